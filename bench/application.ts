@@ -4,15 +4,15 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { wallMs } from "../src/local_cluster/waiting.js";
 
 /** What one client observed during one fault. */
-export interface SeenByClient {
-  readonly errors: SeenError[];
+export interface ClientObservation {
+  readonly errors: ClientError[];
   /** The longest time between two successful transactions. */
   longestMs: number;
   /** The duration of each successful transaction. */
-  readonly tookMs: number[];
+  readonly durationsMs: number[];
 }
 
-export interface SeenError {
+export interface ClientError {
   /** Start of the failed transaction, or null if the client was connecting. */
   readonly beganMs: number | null;
   /** Whether PostgreSQL had responded to BEGIN. */
@@ -22,15 +22,15 @@ export interface SeenError {
 
 const RETRY_MS = 20;
 /** Half of the clients write almost continuously. The others are mostly idle, like most connections in a pool. */
-const REST_MS = [5, 300] as const;
+const THINK_TIME_MS = [5, 300] as const;
 
 /**
  * The clients of one application. A client never retries a transaction: it records the error and starts the next one.
  */
 export class Application {
-  private seen: SeenByClient[] = [];
-  private over = false;
-  private readonly all: Promise<void>[];
+  private observations: ClientObservation[] = [];
+  private stopped = false;
+  private readonly loops: Promise<void>[];
 
   /** @param ports a single port, or several of which only the leader's accepts writes. */
   constructor(
@@ -38,26 +38,26 @@ export class Application {
     private readonly ports: readonly number[],
     clients: number,
   ) {
-    this.seen = Array.from({ length: clients }, fresh);
-    this.all = Array.from({ length: clients }, (_, i) => this.live(i));
+    this.observations = Array.from({ length: clients }, emptyObservation);
+    this.loops = Array.from({ length: clients }, (_, i) => this.runClient(i));
   }
 
   /** Returns the observations since the last call. */
-  take(): readonly SeenByClient[] {
-    const { seen } = this;
-    this.seen = seen.map(fresh);
-    return seen;
+  take(): readonly ClientObservation[] {
+    const { observations } = this;
+    this.observations = observations.map(emptyObservation);
+    return observations;
   }
 
   async end(): Promise<void> {
-    this.over = true;
-    await Promise.all(this.all);
+    this.stopped = true;
+    await Promise.all(this.loops);
   }
 
-  private async live(i: number): Promise<void> {
+  private async runClient(i: number): Promise<void> {
     let client: pg.Client | null = null;
     let lastMs = performance.now();
-    while (!this.over) {
+    while (!this.stopped) {
       let [beganMs, hadBegun]: [number | null, boolean] = [null, false];
       try {
         client ??= await this.connect();
@@ -67,18 +67,19 @@ export class Application {
         await client.query("select 1");
         await client.query("insert into written values ($1)", [i]);
         await client.query("commit");
-        const seen = this.seen[i];
-        seen?.tookMs.push(wallMs() - beganMs);
-        if (seen !== undefined) seen.longestMs = Math.max(seen.longestMs, performance.now() - lastMs);
+        const observations = this.observations[i];
+        observations?.durationsMs.push(wallMs() - beganMs);
+        if (observations !== undefined)
+          observations.longestMs = Math.max(observations.longestMs, performance.now() - lastMs);
       } catch (error) {
-        this.seen[i]?.errors.push({ beganMs, hadBegun, text: String(error) });
+        this.observations[i]?.errors.push({ beganMs, hadBegun, text: String(error) });
         client?.end().catch(() => undefined);
         client = null;
         await delay(RETRY_MS);
         continue;
       }
       // The client's think time does not count as waiting.
-      await delay((REST_MS[i % 2] ?? 0) * (0.5 + Math.random()));
+      await delay((THINK_TIME_MS[i % 2] ?? 0) * (0.5 + Math.random()));
       lastMs = performance.now();
     }
     await client?.end().catch(() => undefined);
@@ -105,6 +106,6 @@ export class Application {
   }
 }
 
-function fresh(): SeenByClient {
-  return { errors: [], longestMs: 0, tookMs: [] };
+function emptyObservation(): ClientObservation {
+  return { errors: [], longestMs: 0, durationsMs: [] };
 }

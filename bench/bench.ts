@@ -4,10 +4,10 @@ import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import { catchInterruption } from "../src/demo/run_demo.js";
 import { LocalCluster } from "../src/local_cluster/cluster.js";
-import { endDemo } from "../src/local_cluster/ending.js";
+import { destroyLocalCluster } from "../src/local_cluster/ending.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
-import { type DemoHome, makeHome } from "../src/local_cluster/home.js";
-import { type NodePlan, planNodes, portsNeeded, SMALL } from "../src/local_cluster/plan.js";
+import { type ClusterPaths, createClusterDir } from "../src/local_cluster/home.js";
+import { LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import type { Binaries } from "../src/postgres/programs/binaries.js";
 import { findBinaries } from "../src/postgres/programs/binaries.js";
@@ -17,16 +17,16 @@ import { type Flags, readFlags, UsageError } from "./options.js";
 export interface Bench {
   readonly flags: Flags;
   readonly signal: AbortSignal;
-  readonly home: DemoHome;
+  readonly home: ClusterPaths;
   readonly binaries: Binaries;
   /** Prints progress to standard error. Standard output is reserved for the result. */
-  say(text: string): void;
+  log(text: string): void;
 }
 
 const EXIT_FAILED = 1;
 const EXIT_USAGE = 64;
 const EXIT_INTERRUPTED = 130;
-const FORM_MS = 90_000;
+const BOOTSTRAP_TIMEOUT_MS = 90_000;
 
 /**
  * Runs a benchmark in a temporary directory and prints its result. Removes all its processes, shared memory and files
@@ -37,26 +37,26 @@ export async function runBench<T>(
   measure: (bench: Bench) => Promise<T>,
   render: (result: T) => string,
 ): Promise<void> {
-  const say = (text: string) => void process.stderr.write(`${text}\n`);
+  const log = (text: string) => void process.stderr.write(`${text}\n`);
   const interruption = catchInterruption((name, first) =>
-    say(first ? `${name}: shutting down` : "still shutting down"),
+    log(first ? `${name}: shutting down` : "still shutting down"),
   );
   const { signal } = interruption;
-  let home: DemoHome | null = null;
+  let home: ClusterPaths | null = null;
   try {
     const flags = readFlags(process.argv.slice(2), { ...defaults, postgres: "" });
     const binaries = await chooseBinaries(flags.postgres ?? "");
-    home = await makeHome(undefined);
-    const result = await measure({ flags, signal, home, binaries, say });
+    home = await createClusterDir(undefined);
+    const result = await measure({ flags, signal, home, binaries, log });
     process.stdout.write(flags.output === "json" ? `${JSON.stringify(result, null, 2)}\n` : `${render(result)}\n`);
   } catch (error) {
     if (!signal.aborted) {
-      say(error instanceof Error ? error.message : String(error));
+      log(error instanceof Error ? error.message : String(error));
       process.exitCode = error instanceof UsageError ? EXIT_USAGE : EXIT_FAILED;
     }
   } finally {
-    const left = home === null ? [] : await endDemo(home);
-    if (left.length > 0) say(`could not clean up: ${left.join("; ")}`);
+    const left = home === null ? [] : await destroyLocalCluster(home);
+    if (left.length > 0) log(`could not clean up: ${left.join("; ")}`);
     if (left.length > 0) process.exitCode = EXIT_FAILED;
     if (signal.aborted) process.exitCode = EXIT_INTERRUPTED;
     interruption.release();
@@ -68,20 +68,20 @@ export async function chooseBinaries(major: string): Promise<Binaries> {
   const user = await chooseOsUser({});
   if (major === "") return findBinaries({ user });
   if (major.includes("/")) return findBinaries({ user, configured: resolve(major) });
-  const seen: string[] = [];
+  const available: string[] = [];
   for (const source of ["path", "distribution", "npm"] as const) {
     const binaries = await findBinaries({ user, sources: [source] }).catch(() => null);
     if (binaries === null) continue;
     if (String(binaries.major) === major) return binaries;
-    seen.push(`${binaries.version} (${source})`);
+    available.push(`${binaries.version} (${source})`);
   }
-  throw new UsageError(`--postgres ${major}: version not found; available: ${seen.join(", ") || "none"}`);
+  throw new UsageError(`--postgres ${major}: version not found; available: ${available.join(", ") || "none"}`);
 }
 
 export interface ClusterOptions {
   readonly policy?: Policy;
   readonly nodes?: number;
-  readonly seated?: (planned: readonly NodePlan[]) => readonly NodePlan[];
+  readonly adjustNodes?: (planned: readonly NodePlan[]) => readonly NodePlan[];
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Path to the built `main.js` of another version. */
   readonly program?: string;
@@ -93,15 +93,15 @@ export interface ClusterOptions {
 }
 
 /** Starts a cluster in the benchmark's directory and waits until it is healthy. */
-export async function formCluster(
-  { home, signal, binaries, say }: Bench,
+export async function startCluster(
+  { home, signal, binaries, log }: Bench,
   options: ClusterOptions = {},
 ): Promise<LocalCluster> {
   const count = options.nodes ?? 3;
   const policy = options.policy ?? "majority";
   const planned = planNodes(home, count, await freePorts(portsNeeded(count)), policy);
-  const nodes = options.seated?.(planned) ?? planned;
-  const settings = { ...SMALL, ...options.settings };
+  const nodes = options.adjustNodes?.(planned) ?? planned;
+  const settings = { ...LOW_MEMORY_SETTINGS, ...options.settings };
   const plan = {
     cluster: "bench",
     nodes,
@@ -115,10 +115,10 @@ export async function formCluster(
   for (const { dataDir } of nodes) await options.prepare?.(dataDir);
   const cluster = new LocalCluster(home, plan, signal, options.program);
   await cluster.writeConfig();
-  say(`starting a cluster of ${count} nodes with PostgreSQL ${binaries.version} in ${home.dir}`);
+  log(`starting a cluster of ${count} nodes with PostgreSQL ${binaries.version} in ${home.dir}`);
   cluster.startAll();
-  await cluster.untilHealthy("the cluster to bootstrap", FORM_MS).catch(async (error: unknown) => {
-    if (!signal.aborted) say(await cluster.logTails());
+  await cluster.untilHealthy("the cluster to bootstrap", BOOTSTRAP_TIMEOUT_MS).catch(async (error: unknown) => {
+    if (!signal.aborted) log(await cluster.logTails());
     throw error;
   });
   return cluster;

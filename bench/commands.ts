@@ -3,9 +3,9 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchCommandsShape } from "./json_shapes.js";
-import { flag, wholeNumber } from "./options.js";
+import { flag, integerFlag } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
@@ -15,7 +15,7 @@ import { quantile, rounded } from "./statistics.js";
 
 type Result = z.output<typeof benchCommandsShape>;
 
-const OFTEN = [
+const COMMANDS = [
   ["status"],
   ["explain"],
   ["history"],
@@ -30,30 +30,30 @@ const OFTEN = [
 const TIMED = 'TIMEFORMAT="%3U %3S"; time "$@" > /dev/null 2>&1';
 
 async function measure(bench: Bench): Promise<Result> {
-  const rounds = wholeNumber(bench.flags, "rounds", 1);
+  const rounds = integerFlag(bench.flags, "rounds", 1);
   const beside = flag(bench.flags, "beside");
   const programs = [quorateCommand(), ...(beside === "" ? [] : [join(resolve(beside), "bin/quorate.js")])];
-  await formCluster(bench);
-  const runs = OFTEN.flatMap((words) => programs.map((program) => ({ program, words, ms: [] as number[] })));
+  await startCluster(bench);
+  const runs = COMMANDS.flatMap((args) => programs.map((program) => ({ program, args, ms: [] as number[] })));
   for (let round = 1; round <= rounds; round += 1) {
-    bench.say(`round ${round} of ${rounds}`);
-    for (const { program, words, ms } of runs) ms.push(await processorMs(bench, [program, ...words]));
+    bench.log(`round ${round} of ${rounds}`);
+    for (const { program, args, ms } of runs) ms.push(await measureCpuMs(bench, [program, ...args]));
   }
-  const medianOf = (program: string | undefined, words: readonly string[]) =>
-    rounded(quantile(runs.find((run) => run.program === program && run.words === words)?.ms ?? [], 0.5) ?? 0, 0);
+  const medianOf = (program: string | undefined, args: readonly string[]) =>
+    rounded(quantile(runs.find((run) => run.program === program && run.args === args)?.ms ?? [], 0.5) ?? 0, 0);
   return {
     schema: "quorate.bench/1",
     bench: "commands",
     machine: describeMachine(bench.binaries),
     settings: { rounds },
-    summary: OFTEN.map((words) => {
-      const own = { command: words.join(" "), cpu_ms: medianOf(programs[0], words) };
-      return beside === "" ? own : { ...own, beside_cpu_ms: medianOf(programs[1], words) };
+    summary: COMMANDS.map((args) => {
+      const row = { command: args.join(" "), cpu_ms: medianOf(programs[0], args) };
+      return beside === "" ? row : { ...row, beside_cpu_ms: medianOf(programs[1], args) };
     }),
   };
 }
 
-async function processorMs({ home, signal }: Bench, command: readonly string[]): Promise<number> {
+async function measureCpuMs({ home, signal }: Bench, command: readonly string[]): Promise<number> {
   const env: NodeJS.ProcessEnv = { ...process.env, QUORATE_CONFIG: home.config };
   // With this variable, Node.js loads all system certificates at startup.
   delete env.NODE_EXTRA_CA_CERTS;

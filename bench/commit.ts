@@ -1,13 +1,13 @@
 import type * as z from "zod";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { HOST, parsePolicy } from "../src/local_cluster/plan.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchCommitShape } from "./json_shapes.js";
 import { measureCommits, prepareLoad } from "./load.js";
-import { flag, milliseconds, UsageError, wholeNumber, wholeNumbers } from "./options.js";
-import { startPlainCluster } from "./plain_cluster.js";
+import { flag, integerFlag, integerListFlag, millisecondsFlag, UsageError } from "./options.js";
+import { startBaselineCluster } from "./plain_cluster.js";
 import { pairedRatio, rounded } from "./statistics.js";
 
 /**
@@ -20,27 +20,27 @@ type Pair = Result["pairs"][number];
 
 const NODES = 3;
 const MEASURE_MS = 2_000;
-const HEAL_MAX_MS = 90_000;
+const RECOVERY_TIMEOUT_MS = 90_000;
 
 async function measure(bench: Bench): Promise<Result> {
-  const levels = wholeNumbers(bench.flags, "clients");
-  const count = wholeNumber(bench.flags, "pairs", 1);
+  const levels = integerListFlag(bench.flags, "clients");
+  const count = integerFlag(bench.flags, "pairs", 1);
   const policy = parsePolicy(flag(bench.flags, "policy"));
   if (policy === null)
     throw new UsageError(
       `invalid value for --policy: "${flag(bench.flags, "policy")}". Specify majority, at_least:2 or zones:2.`,
     );
-  if (milliseconds(bench.flags, "delay") > 0)
+  if (millisecondsFlag(bench.flags, "delay") > 0)
     throw new UsageError("--delay is not supported: this benchmark cannot add network latency");
   const settings = { max_connections: Math.max(50, ...levels.map((clients) => clients + 20)) };
-  const cluster = await formCluster(bench, { policy, nodes: NODES, settings });
-  const { ours, plain, needed } = await startBoth(bench, cluster);
+  const cluster = await startCluster(bench, { policy, nodes: NODES, settings });
+  const { quorate, plain, needed } = await startBoth(bench, cluster);
   const pairs: Pair[] = [];
   for (let round = 0; round < count; round++) {
     for (const clients of levels) {
-      const pair = await measurePair(bench, { ours, plain, clients, oursFirst: round % 2 === 0 });
+      const pair = await measurePair(bench, { quorate, plain, clients, quorateFirst: round % 2 === 0 });
       pairs.push(pair);
-      bench.say(
+      bench.log(
         `pair ${round + 1}/${count}, ${clients} clients: baseline ${pair.baseline_tps}, Quorate ${pair.tps} ` +
           "commits/s",
       );
@@ -58,41 +58,43 @@ async function measure(bench: Bench): Promise<Result> {
 
 /** Returns Quorate's primary and the baseline primary, each with an empty table. */
 async function startBoth(bench: Bench, cluster: LocalCluster) {
-  const status = await cluster.untilHealthy("a leader", HEAL_MAX_MS);
+  const status = await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS);
   const leader = leaderOf(status);
   // The baseline waits for as many standbys as the leader does.
   const names = status.enforced?.names ?? "";
   const needed = Number(/^ANY (\d+) /.exec(names)?.[1]);
   if (!Number.isInteger(needed)) throw new Error(`could not parse the leader's synchronous_standby_names: '${names}'`);
-  const ours = { host: HOST, port: leader.port };
-  const model = await connect(ours, CONNECT_PATIENTLY_MS);
+  const quorate = { host: HOST, port: leader.port };
+  const model = await connect(quorate, LONG_CONNECT_TIMEOUT_MS);
   try {
-    const plain = await startPlainCluster({ bench, model, standbys: NODES - 1, needed });
-    for (const place of [ours, plain]) await prepareLoad(place);
-    return { ours, plain, needed };
+    const plain = await startBaselineCluster({ bench, model, standbys: NODES - 1, needed });
+    for (const address of [quorate, plain]) await prepareLoad(address);
+    return { quorate, plain, needed };
   } finally {
-    hangUp(model);
+    disconnect(model);
   }
 }
 
 interface PairOptions {
-  readonly ours: Place;
-  readonly plain: Place;
+  readonly quorate: ConnectTarget;
+  readonly plain: ConnectTarget;
   readonly clients: number;
-  readonly oursFirst: boolean;
+  readonly quorateFirst: boolean;
 }
 
-async function measurePair({ signal }: Bench, { ours, plain, clients, oursFirst }: PairOptions): Promise<Pair> {
-  const load = (place: Place) => measureCommits(place, clients, MEASURE_MS, signal);
-  const first = await load(oursFirst ? ours : plain);
-  const second = await load(oursFirst ? plain : ours);
-  const [tps, baseline_tps] = oursFirst ? [first, second] : [second, first];
+async function measurePair({ signal }: Bench, { quorate, plain, clients, quorateFirst }: PairOptions): Promise<Pair> {
+  const load = (address: ConnectTarget) => measureCommits(address, clients, MEASURE_MS, signal);
+  const first = await load(quorateFirst ? quorate : plain);
+  const second = await load(quorateFirst ? plain : quorate);
+  const [tps, baseline_tps] = quorateFirst ? [first, second] : [second, first];
   return { clients, baseline_tps: rounded(baseline_tps, 1), tps: rounded(tps, 1) };
 }
 
 function summarize(pairs: readonly Pair[], clients: number): Result["summary"][string] {
-  const own = pairs.filter((pair) => pair.clients === clients);
-  const { ratio, ci95 } = pairedRatio(own.map(({ baseline_tps, tps }) => ({ baseline: baseline_tps, value: tps })));
+  const matching = pairs.filter((pair) => pair.clients === clients);
+  const { ratio, ci95 } = pairedRatio(
+    matching.map(({ baseline_tps, tps }) => ({ baseline: baseline_tps, value: tps })),
+  );
   return { ratio: rounded(ratio, 4), ci95: [rounded(ci95[0], 4), rounded(ci95[1], 4)] };
 }
 

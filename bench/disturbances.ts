@@ -3,9 +3,9 @@ import { rm } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connect, hangUp } from "../src/local_cluster/client.js";
+import { connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { askCluster } from "../src/local_cluster/cluster_status.js";
+import { fetchClusterStatus } from "../src/local_cluster/cluster_status.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { pause } from "../src/local_cluster/waiting.js";
 import type { Bench } from "./bench.js";
@@ -32,7 +32,7 @@ const BUSY_PER_CORE = 10;
 const STALL_S = 1;
 const BETWEEN_STALLS_MS = 8_000;
 
-export interface Scene {
+export interface DisturbanceContext {
   readonly bench: Bench;
   readonly cluster: LocalCluster;
   /** Null if the data directories are on the machine's own disk. */
@@ -42,82 +42,86 @@ export interface Scene {
 }
 
 /** Runs the disturbance until `over` aborts. */
-export async function disturb(kind: Disturbance, scene: Scene, over: AbortSignal): Promise<void> {
+export async function disturb(kind: Disturbance, context: DisturbanceContext, stopSignal: AbortSignal): Promise<void> {
   if (kind === "none") return;
-  if (kind === "busy") return keepBusy(over);
-  while (!over.aborted) {
-    if (kind === "dump") await dump(scene, over);
-    else if (kind === "load") await load(scene, "bench_load", scene.megabytes, over);
-    else await stall(kind, scene, over);
+  if (kind === "busy") return saturateCpus(stopSignal);
+  while (!stopSignal.aborted) {
+    if (kind === "dump") await dump(context, stopSignal);
+    else if (kind === "load") await loadTable(context, "bench_load", context.megabytes, stopSignal);
+    else await stall(kind, context, stopSignal);
   }
 }
 
 /** Recreates the table and fills it with poorly compressible rows. The caller retries after a failover. */
-export async function load(
-  { bench, cluster }: Pick<Scene, "bench" | "cluster">,
+export async function loadTable(
+  { bench, cluster }: Pick<DisturbanceContext, "bench" | "cluster">,
   table: string,
   megabytes: number,
-  over: AbortSignal,
+  stopSignal: AbortSignal,
 ): Promise<void> {
-  const leader = await leaderNow(cluster);
+  const leader = await currentLeader(cluster);
   const client = leader && (await connect({ host: HOST, port: leader.pgPort }).catch(() => undefined));
-  if (client === undefined) return breathe(1000, over);
+  if (client === undefined) return sleep(1000, stopSignal);
   try {
     await client.query(`drop table if exists public.${table}`);
     await client.query(`create table public.${table} (n int, filler text)`);
     const text = `insert into public.${table}
       select i, (select string_agg(md5(random()::text || part), '') from generate_series(1, 31) part)
         from generate_series(1, ${LOAD_MB * 1000}) i`;
-    for (let done = 0; done < megabytes && !over.aborted; done += LOAD_MB) await client.query(text);
-    bench.say(`loaded table ${table}`);
+    for (let done = 0; done < megabytes && !stopSignal.aborted; done += LOAD_MB) await client.query(text);
+    bench.log(`loaded table ${table}`);
   } catch (error) {
-    bench.say(`could not load table ${table}: ${(error as Error).message}`);
-    await breathe(1000, over);
+    bench.log(`could not load table ${table}: ${(error as Error).message}`);
+    await sleep(1000, stopSignal);
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
 /** Dumps the leader's database to the disk that holds the cluster. */
-async function dump({ bench, cluster }: Scene, over: AbortSignal): Promise<void> {
-  const leader = await leaderNow(cluster);
-  if (leader === undefined) return breathe(1000, over);
+async function dump({ bench, cluster }: DisturbanceContext, stopSignal: AbortSignal): Promise<void> {
+  const leader = await currentLeader(cluster);
+  if (leader === undefined) return sleep(1000, stopSignal);
   const file = join(bench.home.dir, "nightly.dump");
   const to = ["-h", HOST, "-p", String(leader.pgPort), "-U", "postgres", "-f", file, "postgres"];
   try {
-    await run(join(bench.binaries.binDir, "pg_dump"), to, { signal: over });
-    bench.say("pg_dump completed");
+    await run(join(bench.binaries.binDir, "pg_dump"), to, { signal: stopSignal });
+    bench.log("pg_dump completed");
   } catch (error) {
-    if (!over.aborted) bench.say(`pg_dump failed: ${(error as Error).message}`);
+    if (!stopSignal.aborted) bench.log(`pg_dump failed: ${(error as Error).message}`);
   } finally {
     await rm(file, { force: true });
   }
 }
 
 /** Each process gets its own session, because some kernels divide CPU time equally among sessions. */
-async function keepBusy(over: AbortSignal): Promise<void> {
+async function saturateCpus(stopSignal: AbortSignal): Promise<void> {
   const all = Array.from({ length: BUSY_PER_CORE * availableParallelism() }, () =>
     spawn("sh", ["-c", "while :; do :; done"], { detached: true, stdio: "ignore" }),
   );
-  await breathe(2 ** 31 - 1, over);
+  await sleep(2 ** 31 - 1, stopSignal);
   for (const child of all) child.kill("SIGKILL");
 }
 
-async function stall(kind: Disturbance, { cluster, disks }: Scene, over: AbortSignal): Promise<void> {
-  const leader = await leaderNow(cluster);
+async function stall(
+  kind: Disturbance,
+  { cluster, disks }: DisturbanceContext,
+  stopSignal: AbortSignal,
+): Promise<void> {
+  const leader = await currentLeader(cluster);
   const followers = cluster.plan.nodes.filter((node) => node !== leader);
   const chosen = { "storage-leader": [leader], "storage-follower": followers.slice(0, 1) }[kind as string];
   const paths = (chosen ?? cluster.plan.nodes).flatMap((node) => node?.dataDir ?? []);
   await disks?.stall(paths, STALL_S);
-  await breathe(BETWEEN_STALLS_MS, over);
+  await sleep(BETWEEN_STALLS_MS, stopSignal);
 }
 
-async function leaderNow({ plan }: LocalCluster): Promise<LocalCluster["plan"]["nodes"][number] | undefined> {
-  const status = await askCluster(plan);
+async function currentLeader({ plan }: LocalCluster): Promise<LocalCluster["plan"]["nodes"][number] | undefined> {
+  const status = await fetchClusterStatus(plan);
   return plan.nodes.find(({ id }) => id === status?.leader);
 }
 
 /** Sleeps, and returns early when the disturbance ends. */
-function breathe(ms: number, over: AbortSignal): Promise<void> {
-  return pause(ms, over).catch(() => undefined);
+function sleep(ms: number, stopSignal: AbortSignal): Promise<void> {
+  return pause(ms, stopSignal).catch(() => undefined);
 }

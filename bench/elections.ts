@@ -3,14 +3,14 @@ import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { logFile } from "../src/local_cluster/sidecars.js";
 
 /** A sidecar log event about an election or its cause. */
-export interface Told {
+export interface ElectionEvent {
   readonly atMs: number;
   readonly node: string;
   readonly mark: string;
   readonly text: string;
 }
 
-const MARKS = new Set([
+const EVENT_NAMES = new Set([
   "established",
   "suspected",
   "suspected_first_hand",
@@ -22,20 +22,23 @@ const MARKS = new Set([
 ]);
 
 /** Returns the election events of all sidecars since the wall-clock time `fromMs`, in order. */
-export async function toldSince({ plan, home }: LocalCluster, fromMs: number): Promise<readonly Told[]> {
+export async function electionEventsSince(
+  { plan, paths }: LocalCluster,
+  fromMs: number,
+): Promise<readonly ElectionEvent[]> {
   const logs = await Promise.all(
     plan.nodes.map(async ({ id }) => {
-      const text = await readFile(logFile(home, id), "utf8");
-      return text.split("\n").flatMap((line) => read(id, line) ?? []);
+      const text = await readFile(logFile(paths, id), "utf8");
+      return text.split("\n").flatMap((line) => parseLine(id, line) ?? []);
     }),
   );
   return logs
     .flat()
-    .filter(({ atMs, mark }) => atMs >= fromMs && MARKS.has(mark))
+    .filter(({ atMs, mark }) => atMs >= fromMs && EVENT_NAMES.has(mark))
     .sort((a, b) => a.atMs - b.atMs);
 }
 
-function read(node: string, line: string): Told | null {
+function parseLine(node: string, line: string): ElectionEvent | null {
   // PostgreSQL and Node.js write plain text lines.
   if (!line.startsWith("{") || !line.endsWith("}")) return null;
   const { time, mark, msg } = JSON.parse(line) as { readonly [name: string]: unknown };

@@ -1,20 +1,20 @@
 import { join, resolve } from "node:path";
 import type * as z from "zod";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { endDemo } from "../src/local_cluster/ending.js";
-import { failOver, healAfter, leaderOf } from "../src/local_cluster/failover.js";
+import { destroyLocalCluster } from "../src/local_cluster/ending.js";
+import { failOver, leaderOf, recoverAfter } from "../src/local_cluster/failover.js";
 import { FAULTS } from "../src/local_cluster/fault.js";
-import { makeHome } from "../src/local_cluster/home.js";
+import { createClusterDir } from "../src/local_cluster/home.js";
 import { Ledger } from "../src/local_cluster/ledger.js";
 import { HOST } from "../src/local_cluster/plan.js";
-import { createTable, judge, missing, readAllNodes } from "../src/local_cluster/verify.js";
-import { DemoFailed, pause } from "../src/local_cluster/waiting.js";
+import { createTable, findLostRows, readAllNodes, verifyRows } from "../src/local_cluster/verify.js";
+import { LocalClusterError, pause } from "../src/local_cluster/waiting.js";
 import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
-import { type Bench, type ClusterOptions, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, type ClusterOptions, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchFailoverShape } from "./json_shapes.js";
-import { flag, UsageError, wholeNumber } from "./options.js";
+import { flag, integerFlag, UsageError } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
-import { type HandedOver, handOver } from "./switchover.js";
+import { measureSwitchover, type SwitchoverResult } from "./switchover.js";
 
 /**
  * Measures the write downtime of a failover. Kills the leader of one cluster repeatedly while clients try to write
@@ -33,11 +33,11 @@ type Trial = Result["trials"][number];
 type Fault = Trial["fault"];
 
 /** The demo's crash faults, and a switchover. */
-const KNOWN: readonly Fault[] = [...FAULTS, "switchover"];
+const KNOWN_FAULTS: readonly Fault[] = [...FAULTS, "switchover"];
 
 const WRITE_BEFORE_MS = 500;
 const WRITE_AFTER_MS = 300;
-const HEAL_MAX_MS = 90_000;
+const RECOVERY_TIMEOUT_MS = 90_000;
 const STUCK = { outage_ms: null, unserved_ms: null, phases: null, term: null, lost: 0 } as const;
 
 /** The trials of one version, which has its own cluster. */
@@ -54,23 +54,23 @@ interface Series {
 
 async function measure(bench: Bench): Promise<Result> {
   const faults = readFaults(flag(bench.flags, "fault"));
-  const each = wholeNumber(bench.flags, "trials", 1);
+  const each = integerFlag(bench.flags, "trials", 1);
   const other = flag(bench.flags, "beside");
-  const otherHome = other === "" ? null : await makeHome(join(bench.home.dir, "beside"));
+  const otherHome = other === "" ? null : await createClusterDir(join(bench.home.dir, "beside"));
   const all: Series[] = [];
   try {
     const walSegment = flag(bench.flags, "wal-segment");
-    all.push(await begin(bench, walSegment === "" ? {} : { walSegment }));
+    all.push(await startSeries(bench, walSegment === "" ? {} : { walSegment }));
     if (otherHome !== null)
-      all.push(await begin({ ...bench, home: otherHome }, { program: join(resolve(other), "dist/main.js") }));
+      all.push(await startSeries({ ...bench, home: otherHome }, { program: join(resolve(other), "dist/main.js") }));
     for (let round = 0; round < each; round++) {
       // Alternate faults and versions, so that each runs at about the same cluster age.
       for (const fault of faults) for (const series of all) await trial(series, fault);
     }
     for (const series of all) await countLost(series);
-    const [own, beside] = all;
-    if (own === undefined) throw new Error("unreachable: no cluster was started");
-    const { plan } = own.cluster;
+    const [current, beside] = all;
+    if (current === undefined) throw new Error("unreachable: no cluster was started");
+    const { plan } = current.cluster;
     const summaryOf = ({ trials }: Series) =>
       Object.fromEntries(faults.map((fault) => [fault, summarize(trials.filter((t) => t.fault === fault))]));
     return {
@@ -80,12 +80,12 @@ async function measure(bench: Bench): Promise<Result> {
       settings: {
         nodes: plan.nodes.length,
         policy: plan.policy,
-        clients: wholeNumber(bench.flags, "clients", 1),
+        clients: integerFlag(bench.flags, "clients", 1),
         retry_ms: RETRY_MS,
         find: flag(bench.flags, "find"),
       },
       trials: all.flatMap(({ trials }) => trials),
-      summary: summaryOf(own),
+      summary: summaryOf(current),
       ...(beside === undefined ? {} : { beside: summaryOf(beside) }),
     };
   } finally {
@@ -93,35 +93,35 @@ async function measure(bench: Bench): Promise<Result> {
       await writer.abort();
       await ledger.close();
     }
-    const left = otherHome === null ? [] : await endDemo(otherHome);
-    if (left.length > 0) bench.say(`could not clean up: ${left.join("; ")}`);
+    const left = otherHome === null ? [] : await destroyLocalCluster(otherHome);
+    if (left.length > 0) bench.log(`could not clean up: ${left.join("; ")}`);
   }
 }
 
-async function begin(bench: Bench, options: Pick<ClusterOptions, "program" | "walSegment">): Promise<Series> {
-  const cluster = await formCluster(bench, options);
-  await createTable(nodeOf(cluster, leaderOf(await cluster.untilHealthy("a leader", HEAL_MAX_MS)).id));
+async function startSeries(bench: Bench, options: Pick<ClusterOptions, "program" | "walSegment">): Promise<Series> {
+  const cluster = await startCluster(bench, options);
+  await createTable(nodeOf(cluster, leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS)).id));
   const ledger = new Ledger(bench.home.ledger);
-  const asksSidecars = readFinder(flag(bench.flags, "find"));
-  const places = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
+  const usesHealthChecks = readFinder(flag(bench.flags, "find"));
+  const addresses = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
     host: HOST,
     port: pgPort,
-    ...(asksSidecars ? { healthPort: httpPort } : {}),
+    ...(usesHealthChecks ? { healthPort: httpPort } : {}),
   }));
-  const writer = new Writer({ places, ledger, clients: wholeNumber(bench.flags, "clients", 1) });
-  writer.rest();
+  const writer = new Writer({ targets: addresses, ledger, clients: integerFlag(bench.flags, "clients", 1) });
+  writer.pause();
   writer.start();
   return { bench, cluster, writer, ledger, beside: options.program !== undefined, bounds: [], trials: [] };
 }
 
 async function trial(series: Series, fault: Fault): Promise<void> {
   const { bench, writer, ledger, trials, bounds, beside } = series;
-  writer.goOn();
+  writer.resume();
   const done = await tryOnce(series, fault);
-  writer.rest();
+  writer.pause();
   trials.push(beside ? { ...done, beside } : done);
   bounds.push(ledger.highest());
-  bench.say(`${trials.length}${beside ? " (other version)" : ""} ${describe(done)}`);
+  bench.log(`${trials.length}${beside ? " (other version)" : ""} ${describe(done)}`);
 }
 
 /**
@@ -133,45 +133,45 @@ async function tryOnce(series: Series, fault: Fault): Promise<Trial> {
   await pause(WRITE_BEFORE_MS, signal);
   const before = ledger.counts().acked;
   try {
-    const { outage_ms, unserved_ms, phases, term } = await strike(series, fault);
+    const { outage_ms, unserved_ms, phases, term } = await injectFault(series, fault);
     const acked = ledger.counts().acked - before;
     return { fault, outage_ms, unserved_ms, phases: { ...phases }, acked, lost: 0, term };
   } catch (error) {
-    if (signal.aborted || !(error instanceof DemoFailed)) throw error;
-    bench.say(`stuck: ${error.message}\n${await cluster.logTails()}`);
+    if (signal.aborted || !(error instanceof LocalClusterError)) throw error;
+    bench.log(`stuck: ${error.message}\n${await cluster.logTails()}`);
     for (const { id } of cluster.plan.nodes) if (cluster.pidOf(id) === null) cluster.start(id);
-    await cluster.untilHealthy("the cluster to recover after a stuck trial", HEAL_MAX_MS);
+    await cluster.untilHealthy("the cluster to recover after a stuck trial", RECOVERY_TIMEOUT_MS);
     return { ...STUCK, fault, acked: ledger.counts().acked - before };
   }
 }
 
-type Struck = Omit<HandedOver, "unserved_ms"> & { readonly unserved_ms: number | null };
+type FaultResult = Omit<SwitchoverResult, "unserved_ms"> & { readonly unserved_ms: number | null };
 
-async function strike({ bench, cluster, writer }: Series, fault: Fault): Promise<Struck> {
+async function injectFault({ bench, cluster, writer }: Series, fault: Fault): Promise<FaultResult> {
   const { signal } = bench;
   if (fault === "switchover") {
-    const handedOver = await handOver(cluster, writer, signal);
+    const switchover = await measureSwitchover(cluster, writer, signal);
     await pause(WRITE_AFTER_MS, signal);
-    await cluster.untilHealthy("the old leader to follow", HEAL_MAX_MS);
-    return handedOver;
+    await cluster.untilHealthy("the old leader to follow", RECOVERY_TIMEOUT_MS);
+    return switchover;
   }
   const failover = await failOver({ cluster, writer, fault, signal });
   await pause(WRITE_AFTER_MS, signal);
-  await healAfter(cluster, failover);
+  await recoverAfter(cluster, failover);
   return { ...failover, unserved_ms: null };
 }
 
 /** Counts the lost rows of each trial. Rows are numbered, and `bounds` holds the highest number of each trial. */
 async function countLost({ bench, cluster, writer, ledger, trials, bounds }: Series): Promise<void> {
   await writer.stop();
-  const status = await cluster.untilHealthy("a healthy cluster to verify", HEAL_MAX_MS);
+  const status = await cluster.untilHealthy("a healthy cluster to verify", RECOVERY_TIMEOUT_MS);
   const nodes = await readAllNodes(cluster.plan.nodes, leaderOf(status).id, bench.signal);
-  for (const n of missing(ledger.get("acked"), nodes)) {
+  for (const n of findLostRows(ledger.get("acked"), nodes)) {
     const during = trials[bounds.findIndex((bound) => n <= bound)] ?? trials.at(-1);
     if (during !== undefined) during.lost++;
   }
-  const { lost, duplicated, phantom } = judge(ledger, nodes);
-  bench.say(
+  const { lost, duplicated, phantom } = verifyRows(ledger, nodes);
+  bench.log(
     `on every node: ${lost} lost, ${duplicated} duplicated, ${phantom} phantom of ${ledger.counts().acked} rows`,
   );
   if (duplicated + phantom > 0)
@@ -181,8 +181,8 @@ async function countLost({ bench, cluster, writer, ledger, trials, bounds }: Ser
 function summarize(trials: readonly Trial[]): NonNullable<Result["summary"][Fault]> {
   const outages = trials.flatMap(({ outage_ms }) => outage_ms ?? []);
   const unserved = trials.flatMap(({ unserved_ms }) => unserved_ms ?? []);
-  const at = (share: number, of: readonly number[] = outages) => {
-    const value = quantile(of, share);
+  const at = (fraction: number, of: readonly number[] = outages) => {
+    const value = quantile(of, fraction);
     return value === null ? null : rounded(value, 1);
   };
   return {
@@ -211,9 +211,9 @@ function readFinder(text: string): boolean {
 
 export function readFaults(text: string): readonly Fault[] {
   return text.split(",").map((name) => {
-    const fault = KNOWN.find((known) => known === name);
+    const fault = KNOWN_FAULTS.find((known) => known === name);
     if (fault === undefined)
-      throw new UsageError(`invalid value for --fault: "${text}". Choose from ${KNOWN.join(",")}.`);
+      throw new UsageError(`invalid value for --fault: "${text}". Choose from ${KNOWN_FAULTS.join(",")}.`);
     return fault;
   });
 }
@@ -229,10 +229,10 @@ function describe(trial: Trial): string {
 }
 
 function render({ summary, beside }: Result): string {
-  const lines = (of: Result["summary"], whose: string) =>
+  const lines = (of: Result["summary"], suffix: string) =>
     Object.entries(of).map(
       ([fault, s]) =>
-        `${fault}${whose}: n ${s.n}, median ${s.median_ms} ` +
+        `${fault}${suffix}: n ${s.n}, median ${s.median_ms} ` +
         `ms${s.unserved_median_ms == null ? "" : ` from the request and ${s.unserved_median_ms} ms from the last acknowledgement`}, ` +
         `p90 ${s.p90_ms} ms, max ${s.max_ms} ms, lost ${s.lost}, stuck ${s.stuck}`,
     );

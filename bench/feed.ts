@@ -4,13 +4,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type pg from "pg";
 import type * as z from "zod";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchFeedShape } from "./json_shapes.js";
-import { UsageError, wholeNumber } from "./options.js";
+import { integerFlag, UsageError } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
@@ -21,33 +21,35 @@ import { quantile, rounded } from "./statistics.js";
 type Result = z.output<typeof benchFeedShape>;
 type Pair = Result["pairs"][number];
 
-const ROWS_OF_A_TRANSACTION = 1_000;
+const ROWS_PER_TRANSACTION = 1_000;
 const PUBLICATION = "bench";
 
 async function measure(bench: Bench): Promise<Result> {
-  const rows = wholeNumber(bench.flags, "rows", ROWS_OF_A_TRANSACTION);
-  const rounds = wholeNumber(bench.flags, "rounds", 1);
+  const rows = integerFlag(bench.flags, "rows", ROWS_PER_TRANSACTION);
+  const rounds = integerFlag(bench.flags, "rounds", 1);
   const recvlogical = join(bench.binaries.binDir, "pg_recvlogical");
   if (!existsSync(recvlogical))
     throw new UsageError(
       `${recvlogical} does not exist. Hint: select a distribution package of PostgreSQL, such as --postgres 15.`,
     );
-  const cluster = await formCluster(bench, { settings: { wal_level: "logical", max_wal_size: "4GB" } });
-  const leader = leaderOf(await cluster.untilHealthy("the cluster", CONNECT_PATIENTLY_MS)).id;
+  const cluster = await startCluster(bench, { settings: { wal_level: "logical", max_wal_size: "4GB" } });
+  const leader = leaderOf(await cluster.untilHealthy("the cluster", LONG_CONNECT_TIMEOUT_MS)).id;
   const port = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
-  const client = await connect({ host: HOST, port }, CONNECT_PATIENTLY_MS);
+  const client = await connect({ host: HOST, port }, LONG_CONNECT_TIMEOUT_MS);
   const uri = `postgresql://postgres@${HOST}:${port}/postgres`;
   try {
-    bench.say(`writing ${rows} rows`);
+    bench.log(`writing ${rows} rows`);
     const end = await write(client, rows, rounds);
     const pairs: Pair[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      const plain = ["-d", uri, "-S", `plain_${round}`, "--start", "-f", "/dev/null", "--endpos", end];
+      const recvlogicalArgs = ["-d", uri, "-S", `plain_${round}`, "--start", "-f", "/dev/null", "--endpos", end];
       const options = ["-o", "proto_version=1", "-o", `publication_names=${PUBLICATION}`];
-      const base = await timed(bench, () => ended(recvlogical, [...plain, ...options], bench.signal));
-      const feed = await timed(bench, () => fed(uri, `feed_${round}`, rows, bench.signal));
+      const base = await timed(bench, () =>
+        runToCompletion(recvlogical, [...recvlogicalArgs, ...options], bench.signal),
+      );
+      const feed = await timed(bench, () => runFeed(uri, `feed_${round}`, rows, bench.signal));
       const pair = { recvlogical_rows_per_s: Math.round(rows / base), feed_rows_per_s: Math.round(rows / feed) };
-      bench.say(`round ${round + 1}: ${JSON.stringify(pair)}`);
+      bench.log(`round ${round + 1}: ${JSON.stringify(pair)}`);
       pairs.push(pair);
     }
     const ratios = pairs.map((pair) => pair.feed_rows_per_s / pair.recvlogical_rows_per_s);
@@ -60,7 +62,7 @@ async function measure(bench: Bench): Promise<Result> {
       summary: { ratio: rounded(quantile(ratios, 0.5) ?? 0, 2) },
     };
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
@@ -71,9 +73,9 @@ async function write(client: pg.Client, rows: number, rounds: number): Promise<s
   for (let round = 0; round < rounds; round += 1)
     for (const name of [`plain_${round}`, `feed_${round}`])
       await client.query(`select pg_create_logical_replication_slot('${name}', 'pgoutput')`);
-  for (let i = 0; i < rows; i += ROWS_OF_A_TRANSACTION)
+  for (let i = 0; i < rows; i += ROWS_PER_TRANSACTION)
     await client.query(
-      `insert into bench select i, 'item number ' || i, i / 7.0 from generate_series(${i + 1}, ${Math.min(rows, i + ROWS_OF_A_TRANSACTION)}) i`,
+      `insert into bench select i, 'item number ' || i, i / 7.0 from generate_series(${i + 1}, ${Math.min(rows, i + ROWS_PER_TRANSACTION)}) i`,
     );
   const { rows: found } = await client.query<{ lsn: string }>("select pg_current_wal_flush_lsn()::text as lsn");
   return found[0]?.lsn ?? "";
@@ -86,14 +88,14 @@ async function timed({ signal }: Bench, work: () => Promise<void>): Promise<numb
   return (performance.now() - startedMs) / 1000;
 }
 
-async function ended(program: string, args: readonly string[], signal: AbortSignal): Promise<void> {
+async function runToCompletion(program: string, args: readonly string[], signal: AbortSignal): Promise<void> {
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"], signal });
   const [code] = (await once(child, "exit")) as [number | null];
   if (code !== 0) throw new Error(`${program} exited with code ${code}`);
 }
 
 /** Runs `quorate feed` until it has printed the last row. */
-async function fed(uri: string, slot: string, rows: number, signal: AbortSignal): Promise<void> {
+async function runFeed(uri: string, slot: string, rows: number, signal: AbortSignal): Promise<void> {
   const args = [quorateCommand(), "feed", PUBLICATION, "--slot", slot, "--uri", uri, "--ack", "written"];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"], signal });
   const last = Buffer.from(`"id":"${rows}"`);
@@ -103,9 +105,9 @@ async function fed(uri: string, slot: string, rows: number, signal: AbortSignal)
     if (text.includes(last)) break;
     tail = text.subarray(-last.length);
   }
-  const gone = once(child, "exit");
+  const exited = once(child, "exit");
   child.kill("SIGKILL");
-  await gone;
+  await exited;
 }
 
 function render({ pairs, summary }: Result): string {

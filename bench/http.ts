@@ -5,9 +5,9 @@ import { fileURLToPath } from "node:url";
 import type * as z from "zod";
 import { pause } from "../src/local_cluster/waiting.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
-import type { Loaded, ServerKind } from "./http_server.js";
+import type { LoopStats, ServerKind } from "./http_server.js";
 import type { benchHttpShape } from "./json_shapes.js";
-import { wholeNumber } from "./options.js";
+import { integerFlag } from "./options.js";
 import { rounded } from "./statistics.js";
 
 /**
@@ -24,8 +24,8 @@ const PIPELINED_BYTES = 65_536;
 const SERVER = fileURLToPath(new URL("./http_server.ts", import.meta.url));
 
 async function measure(bench: Bench): Promise<Result> {
-  const clients = wholeNumber(bench.flags, "clients", 1);
-  const seconds = wholeNumber(bench.flags, "seconds", 1);
+  const clients = integerFlag(bench.flags, "clients", 1);
+  const seconds = integerFlag(bench.flags, "seconds", 1);
   const idle = await load(bench, "quorate", 0, seconds);
   const plain = await load(bench, "plain", clients, seconds);
   const quorate = await load(bench, "quorate", clients, seconds);
@@ -38,44 +38,44 @@ async function measure(bench: Bench): Promise<Result> {
   };
 }
 
-async function load({ signal, say }: Bench, kind: ServerKind, clients: number, seconds: number) {
-  say(`${clients} clients send requests to the ${kind} server for ${seconds} s`);
+async function load({ signal, log }: Bench, kind: ServerKind, clients: number, seconds: number) {
+  log(`${clients} clients send requests to the ${kind} server for ${seconds} s`);
   const server = fork(SERVER, [kind], { signal, stdio: ["ignore", "inherit", "inherit", "ipc"] });
-  const ended = once(server, "exit");
+  const exited = once(server, "exit");
   try {
     const [port] = (await once(server, "message", { signal })) as [number];
-    const over = new AbortController();
-    setMaxListeners(clients + 1, over.signal);
-    const asking = Array.from({ length: clients }, (_, index) =>
-      ask(port, PATHS[index % PATHS.length] ?? "/", over.signal),
+    const finished = new AbortController();
+    setMaxListeners(clients + 1, finished.signal);
+    const senders = Array.from({ length: clients }, (_, index) =>
+      sendRequests(port, PATHS[index % PATHS.length] ?? "/", finished.signal),
     );
     await pause(seconds * 1000, signal);
     server.send("report");
-    const [{ delayMs, heldMs, answers }] = (await once(server, "message", { signal })) as [Loaded];
-    over.abort();
-    await Promise.all(asking);
+    const [{ delayMs, heldMs, responses }] = (await once(server, "message", { signal })) as [LoopStats];
+    finished.abort();
+    await Promise.all(senders);
     return {
       max_delay_ms: rounded(delayMs, 1),
       max_held_ms: rounded(heldMs, 1),
-      answers_per_s: Math.round(answers / seconds),
+      answers_per_s: Math.round(responses / seconds),
     };
   } finally {
     server.kill("SIGKILL");
-    await ended;
+    await exited;
   }
 }
 
 /** Pipelines requests, and reconnects when the server closes the connection. */
-async function ask(port: number, path: string, over: AbortSignal): Promise<void> {
+async function sendRequests(port: number, path: string, finished: AbortSignal): Promise<void> {
   const request = `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
-  const many = request.repeat(Math.floor(PIPELINED_BYTES / request.length));
-  while (!over.aborted) {
+  const batch = request.repeat(Math.floor(PIPELINED_BYTES / request.length));
+  while (!finished.aborted) {
     await new Promise<void>((resolve) => {
       const socket = connect({ host: HOST, port });
       const stop = () => socket.destroy();
-      over.addEventListener("abort", stop, { once: true });
+      finished.addEventListener("abort", stop, { once: true });
       const write = () => {
-        while (socket.writable && socket.write(many));
+        while (socket.writable && socket.write(batch));
       };
       socket.on("connect", write);
       socket.on("drain", write);
@@ -83,7 +83,7 @@ async function ask(port: number, path: string, over: AbortSignal): Promise<void>
       // A server that closes a connection with unread requests resets it.
       socket.on("error", () => undefined);
       socket.once("close", () => {
-        over.removeEventListener("abort", stop);
+        finished.removeEventListener("abort", stop);
         resolve();
       });
     });

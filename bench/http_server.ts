@@ -1,8 +1,8 @@
 import { createServer } from "node:http";
 import type { Request } from "../src/http/connection.js";
-import { gaugesText } from "../src/http/gauges.js";
-import { answer, type RouteOptions } from "../src/http/routes.js";
-import { KeptAnswers, Turns } from "../src/http/scheduling.js";
+import { renderGauges } from "../src/http/gauges.js";
+import { type RouteOptions, routeRequest } from "../src/http/routes.js";
+import { RequestScheduler, ResponseCache } from "../src/http/scheduling.js";
 import { HttpServer } from "../src/http/server.js";
 import { EventMetrics } from "../src/telemetry/prometheus.js";
 import { leader } from "../test/http/fake_view.js";
@@ -13,12 +13,12 @@ import { leader } from "../test/http/fake_view.js";
 
 export type ServerKind = "plain" | "quorate";
 
-export interface Loaded {
+export interface LoopStats {
   /** The longest time between two event loop iterations. On a busy machine, most of it is spent waiting for a CPU. */
   readonly delayMs: number;
   /** The most CPU time used between two iterations. */
   readonly heldMs: number;
-  readonly answers: number;
+  readonly responses: number;
 }
 
 const HOST = "127.0.0.1";
@@ -28,41 +28,41 @@ const EVERY_MS = 1;
 const WARM_UP_ROUNDS = 300;
 
 const metrics = new EventMetrics({ cluster: "shop", node: "n1" });
-let answers = 0;
+let responses = 0;
 
-function routes(kept: KeptAnswers): RouteOptions {
+function routes(kept: ResponseCache): RouteOptions {
   return {
     self: "n1",
     cluster: "shop",
     version: "0",
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
-    shownSettings: () => ({}),
-    lately: () => ({ nowMs: Date.now(), sights: [], terms: [] }),
-    termsBegun: () => Promise.resolve([]),
-    source: { look: () => Promise.resolve({ kind: "seen", view: leader() }) },
-    kept,
+    publicSettings: () => ({}),
+    recentActivity: () => ({ nowMs: Date.now(), samples: [], terms: [] }),
+    termStarts: () => Promise.resolve([]),
+    source: { readView: () => Promise.resolve({ kind: "seen", view: leader() }) },
+    cache: kept,
     metrics: async (look) => {
       const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
       const names = { cluster: "shop", node: "n1", version: "0", nodeVersion: process.versions.node };
-      const body = `${await gaugesText(look, figures, names)}${await metrics.registry.metrics()}`;
+      const body = `${await renderGauges(look, figures, names)}${await metrics.registry.metrics()}`;
       return { type: metrics.registry.contentType, body };
     },
   };
 }
 
-function counted(options: RouteOptions): (request: Request) => ReturnType<typeof answer> {
+function counted(options: RouteOptions): (request: Request) => ReturnType<typeof routeRequest> {
   return (request) => {
-    answers += 1;
-    return answer(request, options);
+    responses += 1;
+    return routeRequest(request, options);
   };
 }
 
 async function serveQuorate(): Promise<number> {
-  const turns = new Turns();
-  const kept = new KeptAnswers({ turns, nowMs: () => performance.now() });
+  const turns = new RequestScheduler();
+  const kept = new ResponseCache({ scheduler: turns, nowMs: () => performance.now() });
   const log = { warn: console.error, info: console.error };
-  const server = new HttpServer({ host: HOST, port: 0, turns, log, answer: counted(routes(kept)) });
+  const server = new HttpServer({ host: HOST, port: 0, scheduler: turns, log, handleRequest: counted(routes(kept)) });
   await server.start();
   return server.port ?? 0;
 }
@@ -70,10 +70,13 @@ async function serveQuorate(): Promise<number> {
 /** The conventional HTTP server: handles each request as soon as it is parsed, and caches no response. */
 async function servePlain(): Promise<number> {
   const server = createServer({ maxHeaderSize: 8192 }, async (request, response) => {
-    const kept = new KeptAnswers({ turns: new Turns(), nowMs: () => 0 });
-    const found = await counted(routes(kept))({ method: request.method ?? "", url: request.url ?? "/" });
-    response.writeHead(found.status, { "content-type": found.type, "content-length": Buffer.byteLength(found.body) });
-    response.end(found.body);
+    const kept = new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => 0 });
+    const result = await counted(routes(kept))({ method: request.method ?? "", url: request.url ?? "/" });
+    response.writeHead(result.status, {
+      "content-type": result.type,
+      "content-length": Buffer.byteLength(result.body),
+    });
+    response.end(result.body);
   });
   server.maxConnections = 128;
   server.maxRequestsPerSocket = 100;
@@ -84,32 +87,33 @@ async function servePlain(): Promise<number> {
 
 async function warmUp(): Promise<void> {
   for (let i = 0; i < WARM_UP_ROUNDS; i++) {
-    const kept = new KeptAnswers({ turns: new Turns(), nowMs: () => 0 });
-    for (const url of ["/metrics", "/primary", "/cluster", "/ui"]) await answer({ method: "GET", url }, routes(kept));
+    const kept = new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => 0 });
+    for (const url of ["/metrics", "/primary", "/cluster", "/ui"])
+      await routeRequest({ method: "GET", url }, routes(kept));
     if (i % 100 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
 }
 
 /** Samples wall-clock time and CPU time once per event loop iteration. */
-function watchLoop(): () => Loaded {
+function watchLoop(): () => LoopStats {
   let delayMs = 0;
   let heldMs = 0;
   let wallMs = performance.now();
   let used = process.cpuUsage();
-  const look = () => {
+  const sample = () => {
     const since = process.cpuUsage(used);
     delayMs = Math.max(delayMs, performance.now() - wallMs - EVERY_MS);
     heldMs = Math.max(heldMs, (since.user + since.system) / 1000);
     wallMs = performance.now();
     used = process.cpuUsage();
-    setTimeout(look, EVERY_MS);
+    setTimeout(sample, EVERY_MS);
   };
-  setTimeout(look, EVERY_MS);
-  return () => ({ delayMs, heldMs, answers });
+  setTimeout(sample, EVERY_MS);
+  return () => ({ delayMs, heldMs, responses });
 }
 
 await warmUp();
 const port = await (process.argv[2] === "plain" ? servePlain() : serveQuorate());
-const loaded = watchLoop();
-process.on("message", () => process.send?.(loaded()));
+const readStats = watchLoop();
+process.on("message", () => process.send?.(readStats()));
 process.send?.(port);

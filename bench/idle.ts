@@ -1,10 +1,10 @@
 import type * as z from "zod";
 import { pause } from "../src/local_cluster/waiting.js";
-import { startBarePeers } from "./bare_peers.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { startBaselinePeers } from "./bare_peers.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import { compareIdle, renderPairs } from "./idle_pairs.js";
 import type { benchIdleShape } from "./json_shapes.js";
-import { flag, wholeNumber } from "./options.js";
+import { flag, integerFlag } from "./options.js";
 import { cpuSeconds, memory } from "./process_cost.js";
 import { rounded } from "./statistics.js";
 
@@ -22,7 +22,7 @@ type Result = z.output<typeof benchIdleShape>;
  * The first minute is measured separately: V8 compiles code, and needs about 25 s to collect the garbage from
  * bootstrap.
  */
-const FIRST_MS = 60_000;
+const WARM_UP_MS = 60_000;
 
 interface Cost {
   readonly id: string;
@@ -33,25 +33,25 @@ interface Cost {
 }
 
 async function measure(bench: Bench): Promise<Result> {
-  const over = new AbortController();
+  const finished = new AbortController();
   try {
-    return await measureBeside(bench, AbortSignal.any([bench.signal, over.signal]));
+    return await measureWithBaseline(bench, AbortSignal.any([bench.signal, finished.signal]));
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
-async function measureBeside(bench: Bench, untilOver: AbortSignal): Promise<Result> {
-  const seconds = wholeNumber(bench.flags, "seconds", 1);
-  const cluster = await formCluster(bench);
+async function measureWithBaseline(bench: Bench, stopSignal: AbortSignal): Promise<Result> {
+  const seconds = integerFlag(bench.flags, "seconds", 1);
+  const cluster = await startCluster(bench);
   const sidecars = cluster.plan.nodes.flatMap(({ id }) => {
     const pid = cluster.pidOf(id);
     return pid === null ? [] : [{ id, pid }];
   });
-  const bare = await startBarePeers(cluster.plan.nodes, untilOver);
-  const pids = [...sidecars.map(({ pid }) => pid), ...bare];
-  bench.say(`measuring for ${FIRST_MS / 1000} s, and then for ${seconds} s`);
-  const first = await cpuPercents(pids, FIRST_MS, bench.signal);
+  const baselinePids = await startBaselinePeers(cluster.plan.nodes, stopSignal);
+  const pids = [...sidecars.map(({ pid }) => pid), ...baselinePids];
+  bench.log(`measuring for ${WARM_UP_MS / 1000} s, and then for ${seconds} s`);
+  const first = await cpuPercents(pids, WARM_UP_MS, bench.signal);
   const later = await cpuPercents(pids, seconds * 1000, bench.signal);
   const costs: Cost[] = [];
   for (const [index, { id, pid }] of sidecars.entries())
@@ -61,8 +61,8 @@ async function measureBeside(bench: Bench, untilOver: AbortSignal): Promise<Resu
       cpu_percent: later[index] ?? Number.NaN,
       ...(await memory(pid)),
     });
-  const bareMost = (percents: readonly number[]) => Math.max(...percents.slice(sidecars.length));
-  const most = (figure: "first_minute_cpu_percent" | "cpu_percent" | "pss_mb") =>
+  const baselineMax = (percents: readonly number[]) => Math.max(...percents.slice(sidecars.length));
+  const maxOf = (figure: "first_minute_cpu_percent" | "cpu_percent" | "pss_mb") =>
     Math.max(...costs.map((cost) => cost[figure]));
   return {
     schema: "quorate.bench/1",
@@ -71,11 +71,11 @@ async function measureBeside(bench: Bench, untilOver: AbortSignal): Promise<Resu
     settings: { nodes: cluster.plan.nodes.length, seconds },
     sidecars: costs,
     summary: {
-      first_minute_cpu_percent: most("first_minute_cpu_percent"),
-      cpu_percent: most("cpu_percent"),
-      pss_mb: most("pss_mb"),
-      bare_first_minute_cpu_percent: bareMost(first),
-      bare_cpu_percent: bareMost(later),
+      first_minute_cpu_percent: maxOf("first_minute_cpu_percent"),
+      cpu_percent: maxOf("cpu_percent"),
+      pss_mb: maxOf("pss_mb"),
+      bare_first_minute_cpu_percent: baselineMax(first),
+      bare_cpu_percent: baselineMax(later),
     },
   };
 }
@@ -92,10 +92,10 @@ async function cpuPercents(pids: readonly number[], ms: number, signal: AbortSig
 
 function render({ summary }: Result): string {
   const { first_minute_cpu_percent: first, cpu_percent: later, pss_mb } = summary;
-  const { bare_first_minute_cpu_percent: bareFirst, bare_cpu_percent: bareLater } = summary;
+  const { bare_first_minute_cpu_percent: baselineFirst, bare_cpu_percent: baselineLater } = summary;
   return [
     `one idle sidecar: ${first} % of a core in its first minute, then ${later} %, ${pss_mb} MB`,
-    `baseline process that only exchanges messages: ${bareFirst} %, then ${bareLater} %`,
+    `baseline process that only exchanges messages: ${baselineFirst} %, then ${baselineLater} %`,
   ].join("\n");
 }
 
@@ -104,7 +104,7 @@ await runBench(
   async (bench) => {
     const other = flag(bench.flags, "beside");
     if (other === "") return measure(bench);
-    return compareIdle(bench, other, wholeNumber(bench.flags, "age", 0), wholeNumber(bench.flags, "seconds", 1));
+    return compareIdle(bench, other, integerFlag(bench.flags, "age", 0), integerFlag(bench.flags, "seconds", 1));
   },
   (result) => (result.bench === "idle" ? render(result) : renderPairs(result)),
 );

@@ -1,11 +1,11 @@
 import { join, resolve } from "node:path";
 import type * as z from "zod";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { endDemo } from "../src/local_cluster/ending.js";
+import { destroyLocalCluster } from "../src/local_cluster/ending.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
-import { makeHome } from "../src/local_cluster/home.js";
+import { createClusterDir } from "../src/local_cluster/home.js";
 import { pause } from "../src/local_cluster/waiting.js";
-import { type Bench, describeMachine, formCluster } from "./bench.js";
+import { type Bench, describeMachine, startCluster } from "./bench.js";
 import type { benchIdlePairsShape } from "./json_shapes.js";
 import { cpuSeconds } from "./process_cost.js";
 import { mean, pairedRatio, rounded } from "./statistics.js";
@@ -21,11 +21,11 @@ type Result = z.output<typeof benchIdlePairsShape>;
  * @param other a built checkout of another version.
  */
 export async function compareIdle(bench: Bench, other: string, minutes: number, seconds: number): Promise<Result> {
-  const home = await makeHome(join(bench.home.dir, "beside"));
+  const home = await createClusterDir(join(bench.home.dir, "beside"));
   try {
-    const own = await formCluster(bench);
-    const beside = await formCluster({ ...bench, home }, { program: join(resolve(other), "dist/main.js") });
-    bench.say(`waiting until both clusters are ${minutes} minutes old`);
+    const own = await startCluster(bench);
+    const beside = await startCluster({ ...bench, home }, { program: join(resolve(other), "dist/main.js") });
+    bench.log(`waiting until both clusters are ${minutes} minutes old`);
     await pause(minutes * 60_000, bench.signal);
     const pids = [await leaderPid(own), await leaderPid(beside)] as const;
     const pairs: Result["pairs"] = [];
@@ -35,7 +35,7 @@ export async function compareIdle(bench: Bench, other: string, minutes: number, 
       const after = await Promise.all(pids.map(cpuSeconds));
       const [own = 0, theirs = 0] = after.map((s, i) => rounded(((s - (before[i] ?? 0)) / WINDOW_MS) * 100_000, 2));
       pairs.push({ cpu_percent: own, beside_cpu_percent: theirs });
-      bench.say(`${pairs.length}: ${own} % of a core, other version ${theirs} %`);
+      bench.log(`${pairs.length}: ${own} % of a core, other version ${theirs} %`);
     }
     const compared = pairs.map((pair) => ({ baseline: pair.beside_cpu_percent, value: pair.cpu_percent }));
     const { ratio, ci95 } = pairedRatio(compared);
@@ -48,8 +48,8 @@ export async function compareIdle(bench: Bench, other: string, minutes: number, 
       summary: { ratio: rounded(ratio, 2), ci95: [rounded(ci95[0], 2), rounded(ci95[1], 2)] },
     };
   } finally {
-    const left = await endDemo(home);
-    if (left.length > 0) bench.say(`could not clean up: ${left.join("; ")}`);
+    const left = await destroyLocalCluster(home);
+    if (left.length > 0) bench.log(`could not clean up: ${left.join("; ")}`);
   }
 }
 

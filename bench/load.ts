@@ -1,4 +1,4 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 
 const STATEMENT = {
   name: "commit",
@@ -8,23 +8,25 @@ const STATEMENT = {
 const WARM_UP_MS = 300;
 
 /** Creates the empty table for `measureCommits`. */
-export async function prepareLoad(place: Place): Promise<void> {
-  const client = await connect(place, CONNECT_PATIENTLY_MS);
+export async function prepareLoad(address: ConnectTarget): Promise<void> {
+  const client = await connect(address, LONG_CONNECT_TIMEOUT_MS);
   try {
     await client.query("create table public.bench_commit (client int, n bigint, filler text)");
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
 /** Measures commits per second. Each client runs single-insert transactions back to back. */
 export async function measureCommits(
-  place: Place,
+  address: ConnectTarget,
   clients: number,
   measureMs: number,
   signal: AbortSignal,
 ): Promise<number> {
-  const connections = await Promise.all(Array.from({ length: clients }, () => connect(place, CONNECT_PATIENTLY_MS)));
+  const connections = await Promise.all(
+    Array.from({ length: clients }, () => connect(address, LONG_CONNECT_TIMEOUT_MS)),
+  );
   try {
     const from = performance.now() + WARM_UP_MS;
     const to = from + measureMs;
@@ -40,6 +42,6 @@ export async function measureCommits(
     await Promise.all(connections.map(loop));
     return commits / (measureMs / 1000);
   } finally {
-    for (const connection of connections) hangUp(connection);
+    for (const connection of connections) disconnect(connection);
   }
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
 import { HOST } from "../src/local_cluster/plan.js";
@@ -14,38 +14,42 @@ import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import type { Bench } from "./bench.js";
-import { initialise, startPostgres } from "./plain_cluster.js";
+import { runInitdb, startPostgres } from "./plain_cluster.js";
 
 export const SETTINGS = { wal_level: "logical", shared_buffers: "256MB", max_wal_size: "4GB", max_connections: 100 };
 export const DATABASE = "shop";
-export const HEAL_MS = 120_000;
+export const RECOVERY_TIMEOUT_MS = 120_000;
 const RETRY_MS = 5;
 
-/** Starts the source server. The benchmark's `endDemo` stops it. */
-export async function singlePostgres(bench: Bench): Promise<Place> {
+/** Starts the source server. The benchmark's `destroyLocalCluster` stops it. */
+export async function startSourceServer(bench: Bench): Promise<ConnectTarget> {
   const user = await chooseOsUser({});
   const root = join(bench.home.dir, "plain");
   await mkdir(root, { mode: 0o711 });
   const dataDir = join(root, "old");
   const [port = 0] = await freePorts(1);
-  await initialise(bench, user, dataDir, { checksums: false, segmentMb: 16 });
+  await runInitdb(bench, user, dataDir, { checksums: false, segmentMb: 16 });
   const settings = Object.fromEntries(Object.entries(SETTINGS).map(([name, value]) => [name, String(value)]));
   await startPostgres(bench, user, dataDir, { ...settings, port: String(port), listen_addresses: HOST });
-  const place = { host: HOST, port };
-  const what = { what: "the source server to accept connections", deadlineMs: HEAL_MS, signal: bench.signal };
-  hangUp(await until(() => connect(place).catch(() => null), what));
-  return place;
+  const address = { host: HOST, port };
+  const what = {
+    what: "the source server to accept connections",
+    deadlineMs: RECOVERY_TIMEOUT_MS,
+    signal: bench.signal,
+  };
+  disconnect(await until(() => connect(address).catch(() => null), what));
+  return address;
 }
 
 /** Runs `quorate move`, and returns its standard output. */
 export async function move(
-  { signal, say }: Bench,
+  { signal, log }: Bench,
   cluster: LocalCluster,
   words: readonly string[],
   exitCode = 0,
 ): Promise<string> {
-  say(`quorate move ${words.join(" ")}`);
-  const args = [quorateCommand(), "move", ...words, "-c", cluster.home.config];
+  log(`quorate move ${words.join(" ")}`);
+  const args = [quorateCommand(), "move", ...words, "-c", cluster.paths.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"], signal });
   const [output, [code]] = await Promise.all([text(command.stdout), once(command, "exit")]);
   if (code !== exitCode) throw new Error(`${output}quorate move ${words[0]} exited with ${code}, not ${exitCode}`);
@@ -66,28 +70,28 @@ export class Writers {
   readonly acked: number[] = [];
   readonly ackedMs: number[] = [];
   private next = 1;
-  private over = false;
-  private readonly all: readonly Promise<void>[];
+  private stopped = false;
+  private readonly loops: readonly Promise<void>[];
 
   constructor(
     private readonly ports: readonly number[],
     clients: number,
     private readonly workload?: Workload,
   ) {
-    this.all = Array.from({ length: clients }, () => this.write());
+    this.loops = Array.from({ length: clients }, () => this.write());
   }
 
   async end(): Promise<void> {
-    this.over = true;
-    await Promise.all(this.all);
+    this.stopped = true;
+    await Promise.all(this.loops);
   }
 
   /** Counts the rows acknowledged so far that are missing on this server. */
   async missingAt(port: number): Promise<number> {
     const acked = [...this.acked];
-    const client = await connect({ host: HOST, port, database: DATABASE }, CONNECT_PATIENTLY_MS);
+    const client = await connect({ host: HOST, port, database: DATABASE }, LONG_CONNECT_TIMEOUT_MS);
     const { rows } = await client.query<{ id: string }>("select id from public.written");
-    hangUp(client);
+    disconnect(client);
     const present = new Set(rows.map(({ id }) => Number(id)));
     return acked.filter((id) => !present.has(id)).length;
   }
@@ -96,7 +100,7 @@ export class Writers {
     const { workload } = this;
     const login = { host: HOST, database: DATABASE, user: workload?.user ?? "postgres" };
     let client: pg.Client | null = null;
-    for (let at = 0; !this.over; ) {
+    for (let at = 0; !this.stopped; ) {
       const id = this.next++;
       if (workload !== undefined) await delay(workload.pauseMs);
       try {
@@ -106,12 +110,12 @@ export class Writers {
         this.ackedMs.push(performance.now());
       } catch (error) {
         if (workload?.isRejection(error) === true) continue;
-        if (client !== null) hangUp(client);
+        if (client !== null) disconnect(client);
         client = null;
         at += 1;
         await delay(RETRY_MS);
       }
     }
-    if (client !== null) hangUp(client);
+    if (client !== null) disconnect(client);
   }
 }

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type * as z from "zod";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { HOST } from "../src/local_cluster/plan.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchMoveShape } from "./json_shapes.js";
-import { DATABASE, HEAL_MS, move, SETTINGS, singlePostgres, Writers } from "./migration.js";
-import { wholeNumber } from "./options.js";
+import { DATABASE, move, RECOVERY_TIMEOUT_MS, SETTINGS, startSourceServer, Writers } from "./migration.js";
+import { integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
 /**
@@ -16,33 +16,33 @@ import { longestPause, rounded } from "./statistics.js";
 
 type Result = z.output<typeof benchMoveShape>;
 
-const SETTLED_MS = 3_000;
+const SETTLE_MS = 3_000;
 /** Pads a row, including its header and key, to 1 kB. */
 const PAD = 960;
-const ROWS_AT_ONCE = 200_000;
+const ROWS_PER_BATCH = 200_000;
 
 async function measure(bench: Bench): Promise<Result> {
-  const gigabytes = wholeNumber(bench.flags, "gb", 0);
-  const clients = wholeNumber(bench.flags, "clients", 1);
-  const objects = wholeNumber(bench.flags, "large-objects", 0);
-  const cluster = await formCluster(bench, { settings: SETTINGS });
-  const old = await singlePostgres(bench);
-  await fill(bench, old, gigabytes);
-  const writers = new Writers([old.port, ...cluster.plan.nodes.map(({ pgPort }) => pgPort)], clients);
+  const gigabytes = integerFlag(bench.flags, "gb", 0);
+  const clients = integerFlag(bench.flags, "clients", 1);
+  const objects = integerFlag(bench.flags, "large-objects", 0);
+  const cluster = await startCluster(bench, { settings: SETTINGS });
+  const source = await startSourceServer(bench);
+  await fill(bench, source, gigabytes);
+  const writers = new Writers([source.port, ...cluster.plan.nodes.map(({ pgPort }) => pgPort)], clients);
   try {
-    await delay(SETTLED_MS, undefined, { signal: bench.signal });
+    await delay(SETTLE_MS, undefined, { signal: bench.signal });
     const startedMs = performance.now();
-    await move(bench, cluster, ["start", `postgresql://postgres@${HOST}:${old.port}/`]);
+    await move(bench, cluster, ["start", `postgresql://postgres@${HOST}:${source.port}/`]);
     await move(bench, cluster, ["status", "--wait"]);
     const copiedMs = performance.now();
     await move(bench, cluster, ["verify"]);
     const verifiedMs = performance.now();
     await move(bench, cluster, ["switch"]);
-    await delay(SETTLED_MS, undefined, { signal: bench.signal });
+    await delay(SETTLE_MS, undefined, { signal: bench.signal });
     const doneMs = performance.now();
-    const withObjects = objects === 0 ? null : await pauseWithLargeObjects(bench, cluster, old, writers, objects);
+    const withObjects = objects === 0 ? null : await pauseWithLargeObjects(bench, cluster, source, writers, objects);
     await writers.end();
-    const { leader } = await cluster.untilHealthy("a healthy cluster", HEAL_MS);
+    const { leader } = await cluster.untilHealthy("a healthy cluster", RECOVERY_TIMEOUT_MS);
     const result = {
       copy_s: rounded((copiedMs - startedMs) / 1000, 0),
       pause_while_copying_ms: rounded(longestPause(writers.ackedMs, startedMs, copiedMs), 0),
@@ -70,41 +70,41 @@ async function measure(bench: Bench): Promise<Result> {
 async function pauseWithLargeObjects(
   bench: Bench,
   cluster: LocalCluster,
-  source: Place,
+  source: ConnectTarget,
   writers: Writers,
   count: number,
 ) {
   await move(bench, cluster, ["back"]);
-  const client = await connect({ ...source, database: DATABASE }, CONNECT_PATIENTLY_MS);
+  const client = await connect({ ...source, database: DATABASE }, LONG_CONNECT_TIMEOUT_MS);
   await client.query(
     "select count(lo_from_bytea(0, repeat(md5(i::text), 6)::bytea)) from generate_series(1, $1) as i",
     [count],
   );
-  hangUp(client);
-  await delay(SETTLED_MS, undefined, { signal: bench.signal });
+  disconnect(client);
+  await delay(SETTLE_MS, undefined, { signal: bench.signal });
   const startedMs = performance.now();
   await move(bench, cluster, ["switch"]);
-  await delay(SETTLED_MS, undefined, { signal: bench.signal });
+  await delay(SETTLE_MS, undefined, { signal: bench.signal });
   return rounded(longestPause(writers.ackedMs, startedMs, performance.now()), 0);
 }
 
-async function fill({ say, signal }: Bench, place: Place, gigabytes: number): Promise<void> {
-  const first = await connect(place, CONNECT_PATIENTLY_MS);
+async function fill({ log, signal }: Bench, address: ConnectTarget, gigabytes: number): Promise<void> {
+  const first = await connect(address, LONG_CONNECT_TIMEOUT_MS);
   await first.query(`create database ${DATABASE}`);
-  hangUp(first);
-  const client = await connect({ ...place, database: DATABASE }, CONNECT_PATIENTLY_MS);
+  disconnect(first);
+  const client = await connect({ ...address, database: DATABASE }, LONG_CONNECT_TIMEOUT_MS);
   await client.query("create table orders (id bigint primary key, pad text)");
   await client.query("create table written (id bigint primary key)");
   const rows = gigabytes * 2 ** 20;
-  for (let from = 0; from < rows; from += ROWS_AT_ONCE) {
+  for (let from = 0; from < rows; from += ROWS_PER_BATCH) {
     signal.throwIfAborted();
-    const to = Math.min(rows, from + ROWS_AT_ONCE) - 1;
+    const to = Math.min(rows, from + ROWS_PER_BATCH) - 1;
     await client.query(
       `insert into orders select i, repeat(md5(i::text), ${PAD / 32}) from generate_series(${from}, ${to}) as i`,
     );
-    say(`wrote ${Math.round((100 * to) / rows)} % of ${gigabytes} GB`);
+    log(`wrote ${Math.round((100 * to) / rows)} % of ${gigabytes} GB`);
   }
-  hangUp(client);
+  disconnect(client);
 }
 
 function render({ settings, copy_s, pause_ms, pause_while_copying_ms, acked, lost: missing, ...more }: Result): string {

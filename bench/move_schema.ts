@@ -9,13 +9,13 @@ import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type pg from "pg";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { until } from "../src/local_cluster/waiting.js";
 import type { VerifyResult } from "../src/migration/api.js";
-import { type Bench, chooseBinaries, formCluster, runBench } from "./bench.js";
-import { DATABASE, HEAL_MS, move, SETTINGS, singlePostgres, Writers } from "./migration.js";
-import { flag, UsageError, wholeNumber } from "./options.js";
+import { type Bench, chooseBinaries, runBench, startCluster } from "./bench.js";
+import { DATABASE, move, RECOVERY_TIMEOUT_MS, SETTINGS, startSourceServer, Writers } from "./migration.js";
+import { flag, integerFlag, UsageError } from "./options.js";
 import { insertInto, isRejection, pick, randomWrite, type Table, tablesOf } from "./schema_load.js";
 
 /** Owns the schema and writes to it. It is a superuser only while the file is loaded. */
@@ -24,11 +24,11 @@ const WRITE_MS = 2_000;
 const FILL_PASSES = 4;
 
 async function withClient<T>(port: number, use: (client: pg.Client) => Promise<T>, database = DATABASE): Promise<T> {
-  const client = await connect({ host: HOST, port, database }, CONNECT_PATIENTLY_MS);
+  const client = await connect({ host: HOST, port, database }, LONG_CONNECT_TIMEOUT_MS);
   try {
     return await use(client);
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
@@ -89,22 +89,22 @@ async function run(bench: Bench) {
   const file = flag(bench.flags, "schema");
   if (file === "") throw new UsageError("--schema FILE: name a SQL file that psql can load into an empty database");
   const sourceBinaries = await chooseBinaries(flag(bench.flags, "source"));
-  const source = await singlePostgres({ ...bench, binaries: sourceBinaries });
+  const source = await startSourceServer({ ...bench, binaries: sourceBinaries });
   await loadSchema(sourceBinaries.binDir, source.port, file);
   const tables = await withClient(source.port, tablesOf);
-  const filled = await withClient(source.port, (client) => fill(client, tables, wholeNumber(bench.flags, "rows", 1)));
-  bench.say(`${filled.length} of ${tables.length} tables accept generated rows`);
+  const filled = await withClient(source.port, (client) => fill(client, tables, integerFlag(bench.flags, "rows", 1)));
+  bench.log(`${filled.length} of ${tables.length} tables accept generated rows`);
   await withClient(source.port, (client) =>
     client.query(`create table public.written (id bigint primary key); alter table public.written owner to ${ROLE}`),
   );
 
-  const cluster = await formCluster(bench, { nodes: wholeNumber(bench.flags, "nodes", 2), settings: SETTINGS });
-  const { leader } = await cluster.untilHealthy("a healthy cluster", CONNECT_PATIENTLY_MS);
+  const cluster = await startCluster(bench, { nodes: integerFlag(bench.flags, "nodes", 2), settings: SETTINGS });
+  const { leader } = await cluster.untilHealthy("a healthy cluster", LONG_CONNECT_TIMEOUT_MS);
   const targetPort = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
   const command = (...words: string[]) => move(bench, cluster, words);
   const verify = async (exitCode: number) =>
     JSON.parse(await move(bench, cluster, ["verify", "-o", "json"], exitCode)) as VerifyResult;
-  const writers = new Writers([source.port, targetPort], wholeNumber(bench.flags, "clients", 1), {
+  const writers = new Writers([source.port, targetPort], integerFlag(bench.flags, "clients", 1), {
     user: ROLE,
     pauseMs: 20,
     statement: () => randomWrite(pick(filled) ?? assert.fail("no table accepts generated rows")),
@@ -122,13 +122,13 @@ async function run(bench: Bench) {
   let last: VerifyResult;
   try {
     const address = `postgresql://postgres@${HOST}:${source.port}/`;
-    bench.say(await command("check", address));
+    bench.log(await command("check", address));
     await command("start", address);
     await command("status", "--wait");
     await verifyUnderWrites(source.port);
-    bench.say(await command("switch"));
+    bench.log(await command("switch"));
     await verifyUnderWrites(targetPort);
-    bench.say(await command("back"));
+    bench.log(await command("back"));
     last = await verifyUnderWrites(source.port);
   } finally {
     await writers.end();
@@ -136,7 +136,7 @@ async function run(bench: Bench) {
 
   await until(async () => ((await writers.missingAt(targetPort)) === 0 ? true : null), {
     what: "the last writes to be replicated",
-    deadlineMs: HEAL_MS,
+    deadlineMs: RECOVERY_TIMEOUT_MS,
     signal: bench.signal,
   });
   await withClient(targetPort, (client) =>

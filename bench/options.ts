@@ -32,13 +32,13 @@ export function flag(flags: Flags, name: string): string {
   return flags[name] ?? "";
 }
 
-export function wholeNumber(flags: Flags, name: string, least: number): number {
+export function integerFlag(flags: Flags, name: string, minimum: number): number {
   const value = Number(flag(flags, name));
-  if (Number.isInteger(value) && value >= least) return value;
-  throw new UsageError(`--${name} ${flag(flags, name)}: expected an integer of at least ${least}`);
+  if (Number.isInteger(value) && value >= minimum) return value;
+  throw new UsageError(`--${name} ${flag(flags, name)}: expected an integer of at least ${minimum}`);
 }
 
-export function wholeNumbers(flags: Flags, name: string): readonly number[] {
+export function integerListFlag(flags: Flags, name: string): readonly number[] {
   return flag(flags, name)
     .split(",")
     .map((text) => {
@@ -49,7 +49,7 @@ export function wholeNumbers(flags: Flags, name: string): readonly number[] {
 }
 
 /** Parses `1ms` or `1`. An empty value is 0. */
-export function milliseconds(flags: Flags, name: string): number {
+export function millisecondsFlag(flags: Flags, name: string): number {
   const text = flag(flags, name);
   const value = text === "" ? 0 : Number(text.replace(/ms$/, ""));
   if (Number.isFinite(value) && value >= 0) return value;

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
 import { freePorts } from "../src/local_cluster/free_ports.js";
-import type { DemoHome } from "../src/local_cluster/home.js";
+import type { ClusterPaths } from "../src/local_cluster/home.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
-import { HOME_VARIABLE } from "../src/local_cluster/processes.js";
+import { CLUSTER_DIR_VARIABLE } from "../src/local_cluster/processes.js";
 import { until } from "../src/local_cluster/waiting.js";
-import { giveTo, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
+import { chownToUser, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 
-/** Runs Debian's Patroni and etcd on loopback. `endDemo` on their directory stops them. */
+/** Runs Debian's Patroni and etcd on loopback. `destroyLocalCluster` on their directory stops them. */
 
 const run = promisify(execFile);
 const [PATRONI, PATRONICTL, ETCD] = ["/usr/bin/patroni", "/usr/bin/patronictl", "/usr/bin/etcd"];
@@ -19,10 +19,10 @@ const [PATRONI, PATRONICTL, ETCD] = ["/usr/bin/patroni", "/usr/bin/patronictl", 
 const DEADLINE_MS = 180_000;
 
 /** The required binaries that are not installed. */
-export const missing = [PATRONI, PATRONICTL, ETCD].filter((program) => !existsSync(program));
+export const missingBinaries = [PATRONI, PATRONICTL, ETCD].filter((program) => !existsSync(program));
 
 export interface PatroniPlan {
-  readonly home: DemoHome;
+  readonly home: ClusterPaths;
   /** Patroni's name for the cluster. */
   readonly scope: string;
   readonly nodes: readonly Pick<NodePlan, "id" | "pgPort" | "dataDir">[];
@@ -47,41 +47,41 @@ export class PatroniCluster {
     readonly plan: PatroniPlan,
     private readonly etcd: string,
     private readonly restPorts: readonly number[],
-    private readonly processes: Map<string, { readonly pid: number; readonly ended: Promise<unknown> }>,
+    private readonly processes: Map<string, { readonly pid: number; readonly exited: Promise<unknown> }>,
   ) {}
 
   static async start(plan: PatroniPlan): Promise<PatroniCluster> {
     const [client = 0, peer = 0, ...restPorts] = await freePorts(2 + plan.nodes.length);
-    const made = new PatroniCluster(plan, `${HOST}:${client}`, restPorts, new Map());
+    const cluster = new PatroniCluster(plan, `${HOST}:${client}`, restPorts, new Map());
     const data = join(plan.home.dir, `etcd-${plan.scope}`);
     await mkdir(data, { mode: 0o700 });
-    await giveTo(plan.user, data);
+    await chownToUser(plan.user, data);
     const [clients, peers] = [`http://${HOST}:${client}`, `http://${HOST}:${peer}`];
-    made.spawn(`etcd-${plan.scope}`, ETCD, [
+    cluster.spawn(`etcd-${plan.scope}`, ETCD, [
       ...["--name", "only", "--data-dir", data, "--initial-cluster", `only=${peers}`],
       ...["--listen-client-urls", clients, "--advertise-client-urls", clients],
       ...["--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers],
     ]);
     for (const { id } of plan.nodes) {
-      await made.configure(id);
-      made.startNode(id);
+      await cluster.configure(id);
+      cluster.startNode(id);
     }
-    return made;
+    return cluster;
   }
 
   /** Waits until all members are running, and returns the leader. */
   async healthy(signal: AbortSignal = new AbortController().signal): Promise<string> {
-    let seen = "no response";
+    let lastState = "no response";
     const probe = async () => {
-      const answer = await fetch(`http://${HOST}:${this.restPorts[0]}/cluster`).catch(() => null);
-      if (answer === null) return null;
-      const { members = [] } = (await answer.json()) as { members?: readonly Member[] };
-      seen = members.map(({ name, role, state }) => `${name} is ${role}, ${state}`).join("; ");
-      const runs = members.filter(({ state }) => state === "running" || state === "streaming");
-      if (runs.length < this.plan.nodes.length) return null;
+      const response = await fetch(`http://${HOST}:${this.restPorts[0]}/cluster`).catch(() => null);
+      if (response === null) return null;
+      const { members = [] } = (await response.json()) as { members?: readonly Member[] };
+      lastState = members.map(({ name, role, state }) => `${name} is ${role}, ${state}`).join("; ");
+      const running = members.filter(({ state }) => state === "running" || state === "streaming");
+      if (running.length < this.plan.nodes.length) return null;
       return members.find(({ role }) => role === "leader")?.name ?? null;
     };
-    return until(probe, { what: () => `Patroni's members to run: ${seen}`, deadlineMs: DEADLINE_MS, signal });
+    return until(probe, { what: () => `Patroni's members to run: ${lastState}`, deadlineMs: DEADLINE_MS, signal });
   }
 
   async ctl(...args: string[]): Promise<string> {
@@ -97,7 +97,7 @@ export class PatroniCluster {
   /** Stops Patroni as `systemctl stop patroni` does. */
   async stop(id: string): Promise<void> {
     process.kill(this.pidOf(id), "SIGTERM");
-    await this.processes.get(id)?.ended;
+    await this.processes.get(id)?.exited;
   }
 
   /** The PID of the node's Patroni process. */
@@ -117,7 +117,7 @@ export class PatroniCluster {
     const { pgPort = 0, dataDir = "" } = nodes[index] ?? {};
     const [rest, listen] = [`${HOST}:${this.restPorts[index]}`, `${HOST}:${pgPort}`];
     await mkdir(dataDir, { recursive: true });
-    await giveTo(user, dataDir);
+    await chownToUser(user, dataDir);
     const config = {
       scope,
       name: id,
@@ -144,7 +144,7 @@ export class PatroniCluster {
     await writeFile(this.fileOf(id), stringify(config));
   }
 
-  /** Sets the environment variable by which `endDemo` finds the processes to kill. */
+  /** Sets the environment variable by which `destroyLocalCluster` finds the processes to kill. */
   private spawn(name: string, program: string, args: readonly string[]): void {
     const { home, user } = this.plan;
     const log = openSync(join(home.logs, `${name}.patroni.log`), "a");
@@ -153,9 +153,9 @@ export class PatroniCluster {
       cwd: "/",
       detached: true,
       stdio: ["ignore", log, log],
-      env: { PATH: process.env.PATH, LC_ALL: "C.UTF-8", [HOME_VARIABLE]: home.dir },
+      env: { PATH: process.env.PATH, LC_ALL: "C.UTF-8", [CLUSTER_DIR_VARIABLE]: home.dir },
     });
-    const ended = new Promise((resolve) => child.once("exit", resolve));
-    if (child.pid !== undefined) this.processes.set(name, { pid: child.pid, ended });
+    const exited = new Promise((resolve) => child.once("exit", resolve));
+    if (child.pid !== undefined) this.processes.set(name, { pid: child.pid, exited });
   }
 }

@@ -1,16 +1,16 @@
 import { join } from "node:path";
-import { connect, hangUp } from "../src/local_cluster/client.js";
+import { connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import type { DemoStatusNode } from "../src/local_cluster/cluster_status.js";
+import type { LocalStatusNode } from "../src/local_cluster/cluster_status.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
-import { type Fault, kill, type Strike, strike } from "../src/local_cluster/fault.js";
+import { type Fault, injectFault, type KillResult, kill } from "../src/local_cluster/fault.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
-import { HOST, type NodePlan, planNodes, portsNeeded, SMALL } from "../src/local_cluster/plan.js";
+import { HOST, LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
 import { readEntry } from "../src/local_cluster/proc_files.js";
-import { DemoFailed, until } from "../src/local_cluster/waiting.js";
+import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
-import { type Bench, formCluster } from "./bench.js";
+import { type Bench, startCluster } from "./bench.js";
 import { PatroniCluster } from "./patroni.js";
 
 /** A cluster managed by Quorate or Patroni, whose leader the benchmark kills. */
@@ -21,29 +21,29 @@ export interface Peer {
   /** Waits until all other nodes follow the leader, and returns it. */
   healthy(): Promise<string>;
   /** Kills the leader that `healthy` last returned. */
-  strike(fault: Fault): Promise<Strike>;
+  injectFault(fault: Fault): Promise<KillResult>;
   /** Restarts whatever the fault killed and nothing else restarts. */
-  revive(fault: Fault): void;
+  restartKilled(fault: Fault): void;
 }
 
-const HEAL_MAX_MS = 180_000;
+const RECOVERY_TIMEOUT_MS = 180_000;
 
 export async function quoratePeer(bench: Bench): Promise<Peer> {
-  const cluster: LocalCluster = await formCluster(bench);
-  let leader: DemoStatusNode | null = null;
+  const cluster: LocalCluster = await startCluster(bench);
+  let leader: LocalStatusNode | null = null;
   return {
     nodes: cluster.plan.nodes,
     cycleMs: 0,
     async healthy() {
-      leader = leaderOf(await cluster.untilHealthy("a healthy cluster", HEAL_MAX_MS));
+      leader = leaderOf(await cluster.untilHealthy("a healthy cluster", RECOVERY_TIMEOUT_MS));
       return leader.id;
     },
-    strike(fault) {
-      if (leader === null) throw new DemoFailed("the leader is unknown: call healthy() first");
+    injectFault(fault) {
+      if (leader === null) throw new LocalClusterError("the leader is unknown: call healthy() first");
       if (fault === "node") cluster.expectDeath(leader.id);
-      return strike(fault, bench.home, leader, bench.signal);
+      return injectFault(fault, bench.home, leader, bench.signal);
     },
-    revive(fault) {
+    restartKilled(fault) {
       if (fault === "node" && leader !== null) cluster.start(leader.id);
     },
   };
@@ -71,7 +71,7 @@ export async function patroniPeer(bench: Bench, scope: string, times: PatroniTim
     binDir: binaries.binDir,
     user: await chooseOsUser({}),
     dynamic: { ...times },
-    shared: SMALL,
+    shared: LOW_MEMORY_SETTINGS,
     local: {},
   });
   let leader: NodePlan | null = null;
@@ -83,27 +83,29 @@ export async function patroniPeer(bench: Bench, scope: string, times: PatroniTim
         async () => {
           const name = await cluster.healthy(signal);
           const node = nodes.find(({ id }) => id === name);
-          return node !== undefined && (await isFollowed(node, nodes.length - 1, times.synchronous_mode)) ? node : null;
+          return node !== undefined && (await hasStreamingStandbys(node, nodes.length - 1, times.synchronous_mode))
+            ? node
+            : null;
         },
-        { what: `the followers in ${scope} to stream`, deadlineMs: HEAL_MAX_MS, everyMs: 200, signal },
+        { what: `the followers in ${scope} to stream`, deadlineMs: RECOVERY_TIMEOUT_MS, everyMs: 200, signal },
       );
       return leader.id;
     },
-    async strike(fault) {
-      if (leader === null) throw new DemoFailed("the leader is unknown: call healthy() first");
+    async injectFault(fault) {
+      if (leader === null) throw new LocalClusterError("the leader is unknown: call healthy() first");
       const manager = readEntry(cluster.pidOf(leader.id));
       const postmaster = readEntry((await readPostmasterPid(join(leader.dataDir, "pgdata")))?.pid ?? 0);
-      if (manager === null || postmaster === null) throw new DemoFailed(`${leader.id} exited before the fault`);
+      if (manager === null || postmaster === null) throw new LocalClusterError(`${leader.id} exited before the fault`);
       return kill(fault, { manager, postmaster, dir: leader.dataDir }, signal);
     },
-    revive(fault) {
+    restartKilled(fault) {
       if (fault === "node" && leader !== null) cluster.startNode(leader.id);
     },
   };
 }
 
 /** Queries PostgreSQL directly, because Patroni's member list can be stale. */
-async function isFollowed(node: NodePlan, followers: number, synchronous: boolean): Promise<boolean> {
+async function hasStreamingStandbys(node: NodePlan, followers: number, synchronous: boolean): Promise<boolean> {
   const client = await connect({ host: HOST, port: node.pgPort }).catch(() => null);
   if (client === null) return false;
   try {
@@ -114,6 +116,6 @@ async function isFollowed(node: NodePlan, followers: number, synchronous: boolea
   } catch {
     return false;
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }

@@ -2,17 +2,17 @@ import { execFile } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { promisify } from "node:util";
 import type * as z from "zod";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import { FAULTS, type Fault } from "../src/local_cluster/fault.js";
 import { Ledger } from "../src/local_cluster/ledger.js";
 import { HOST } from "../src/local_cluster/plan.js";
-import { judge, readAllNodes } from "../src/local_cluster/verify.js";
+import { readAllNodes, verifyRows } from "../src/local_cluster/verify.js";
 import { pause, until } from "../src/local_cluster/waiting.js";
 import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import type { benchPeersShape } from "./json_shapes.js";
-import { flag, UsageError, wholeNumber } from "./options.js";
-import { missing } from "./patroni.js";
+import { flag, integerFlag, UsageError } from "./options.js";
+import { missingBinaries } from "./patroni.js";
 import { type PatroniTimes, type Peer, patroniPeer, quoratePeer } from "./peer_clusters.js";
 import { quantile, rounded } from "./statistics.js";
 
@@ -39,14 +39,16 @@ const WRITE_AFTER_MS = 300;
 const OUTAGE_MAX_MS = 120_000;
 
 async function measure(bench: Bench): Promise<Result> {
-  if (missing.length > 0)
-    throw new UsageError(`not installed: ${missing.join(", ")}. Hint: run apt-get install patroni etcd-server.`);
+  if (missingBinaries.length > 0)
+    throw new UsageError(
+      `not installed: ${missingBinaries.join(", ")}. Hint: run apt-get install patroni etcd-server.`,
+    );
   const names = choose(bench, "peers", NAMES);
   const faults = choose(bench, "fault", FAULTS);
-  const each = wholeNumber(bench.flags, "trials", 1);
+  const each = integerFlag(bench.flags, "trials", 1);
   const peers = new Map<Name, Peer>();
   for (const name of names) {
-    bench.say(`starting ${name}`);
+    bench.log(`starting ${name}`);
     const peer =
       name === "quorate" ? await quoratePeer(bench) : await patroniPeer(bench, name.replace("_", "-"), PATRONI[name]);
     await peer.healthy();
@@ -59,7 +61,7 @@ async function measure(bench: Bench): Promise<Result> {
         const done = { peer: name, fault, ...(await trial(bench, peer, fault, (round + 0.5) / each)) };
         trials.push(done);
         const outage = done.outage_ms === null ? "stuck" : `${done.outage_ms} ms`;
-        bench.say(
+        bench.log(
           `${trials.length}/${each * faults.length * peers.size} ${name}, ${fault}: ${outage}, ${done.lost} lost`,
         );
       }
@@ -94,13 +96,13 @@ async function trial(
   await emptyTable(peer, await peer.healthy(), signal);
   await rm(home.ledger, { force: true });
   const ledger = new Ledger(home.ledger);
-  const places = peer.nodes.map(({ pgPort }) => ({ host: HOST, port: pgPort }));
-  const writer = new Writer({ places, ledger, clients: CLIENTS });
+  const addresses = peer.nodes.map(({ pgPort }) => ({ host: HOST, port: pgPort }));
+  const writer = new Writer({ targets: addresses, ledger, clients: CLIENTS });
   writer.start();
   let outage_ms: number | null = null;
   try {
     await pause(WRITE_BEFORE_MS + phase * peer.cycleMs, signal);
-    const { atMs } = await peer.strike(fault);
+    const { atMs } = await peer.injectFault(fault);
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(OUTAGE_MAX_MS)]);
     const firstMs = await writer.firstAckSince(atMs, deadline).catch(() => null);
     signal.throwIfAborted();
@@ -111,32 +113,32 @@ async function trial(
     await writer.abort();
     await ledger.close();
   }
-  peer.revive(fault);
+  peer.restartKilled(fault);
   const leader = await peer.healthy();
-  const { lost } = judge(ledger, await readAllNodes(peer.nodes, leader, signal));
+  const { lost } = verifyRows(ledger, await readAllNodes(peer.nodes, leader, signal));
   return { outage_ms, acked: ledger.counts().acked, lost };
 }
 
 async function emptyTable(peer: Peer, leader: string, signal: AbortSignal): Promise<void> {
-  const place = { host: HOST, port: peer.nodes.find(({ id }) => id === leader)?.pgPort ?? 0 };
+  const address = { host: HOST, port: peer.nodes.find(({ id }) => id === leader)?.pgPort ?? 0 };
   // A leader accepts clients shortly after it reports that it is established.
-  const client = await until(() => connect(place).catch(() => null), {
+  const client = await until(() => connect(address).catch(() => null), {
     what: `${leader} to accept connections`,
-    deadlineMs: CONNECT_PATIENTLY_MS,
+    deadlineMs: LONG_CONNECT_TIMEOUT_MS,
     signal,
   });
   try {
     await client.query("create table if not exists public.demo_ledger (n bigint primary key)");
     await client.query("truncate public.demo_ledger");
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
 function summarize(peer: Name, fault: Fault, trials: readonly Trial[]): Result["summary"][number] {
   const outages = trials.flatMap(({ outage_ms }) => outage_ms ?? []);
-  const at = (share: number) => {
-    const value = quantile(outages, share);
+  const at = (fraction: number) => {
+    const value = quantile(outages, fraction);
     return value === null ? null : rounded(value, 1);
   };
   return {
@@ -155,10 +157,10 @@ function choose<T extends string>({ flags }: Bench, name: string, known: readonl
   return flag(flags, name)
     .split(",")
     .map((text) => {
-      const found = known.find((one) => one === text);
-      if (found === undefined)
+      const choice = known.find((candidate) => candidate === text);
+      if (choice === undefined)
         throw new UsageError(`invalid value for --${name}: "${flag(flags, name)}". Choose from ${known.join(",")}.`);
-      return found;
+      return choice;
     });
 }
 

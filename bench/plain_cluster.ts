@@ -4,10 +4,10 @@ import { chown, cp, mkdir, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type pg from "pg";
-import { connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
 import { until } from "../src/local_cluster/waiting.js";
-import { chooseOsUser, giveTo, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
+import { chooseOsUser, chownToUser, type OsUser, spawnIdentity } from "../src/platform/os_user.js";
 import type { Bench } from "./bench.js";
 
 /**
@@ -22,7 +22,7 @@ const INITDB_MS = 60_000;
 const HOST = "127.0.0.1";
 
 /** Settings that the two clusters cannot share. */
-const OWN = new Set([
+const INSTANCE_SETTINGS = new Set([
   "port",
   "listen_addresses",
   "unix_socket_directories",
@@ -37,7 +37,7 @@ const OWN = new Set([
   "archive_command",
 ]);
 
-export interface PlainOptions {
+export interface BaselineOptions {
   readonly bench: Bench;
   /** A connection to Quorate's primary, from which the settings are copied. */
   readonly model: pg.Client;
@@ -47,10 +47,15 @@ export interface PlainOptions {
 }
 
 /**
- * Starts the cluster, and returns the primary's address once all standbys are streaming. The benchmark's `endDemo`
+ * Starts the cluster, and returns the primary's address once all standbys are streaming. The benchmark's `destroyLocalCluster`
  * stops it.
  */
-export async function startPlainCluster({ bench, model, standbys, needed }: PlainOptions): Promise<Place> {
+export async function startBaselineCluster({
+  bench,
+  model,
+  standbys,
+  needed,
+}: BaselineOptions): Promise<ConnectTarget> {
   const user = await chooseOsUser({});
   const root = join(bench.home.dir, "plain");
   await mkdir(root, { mode: 0o711 });
@@ -58,15 +63,15 @@ export async function startPlainCluster({ bench, model, standbys, needed }: Plai
   const names = ports.slice(1).map((_, index) => `s${index + 1}`);
   const settings = await readSettings(model);
   const primary = join(root, "primary");
-  await initialise(bench, user, primary, await pageSettings(model));
-  for (const name of names) await copyTo(join(root, name), primary, user);
-  const start = (dataDir: string, port: number, more: Readonly<Record<string, string>>) =>
-    startPostgres(bench, user, dataDir, { ...settings, ...more, port: String(port), listen_addresses: HOST });
+  await runInitdb(bench, user, primary, await pageSettings(model));
+  for (const name of names) await copyDataDir(join(root, name), primary, user);
+  const start = (dataDir: string, port: number, extraSettings: Readonly<Record<string, string>>) =>
+    startPostgres(bench, user, dataDir, { ...settings, ...extraSettings, port: String(port), listen_addresses: HOST });
   const [primaryPort = 0, ...standbyPorts] = ports;
   const quoted = names.map((name) => `"${name}"`).join(", ");
   await start(primary, primaryPort, { synchronous_standby_names: `ANY ${needed} (${quoted})` });
-  const place = { host: HOST, port: primaryPort };
-  const client = await until(() => connect(place).catch(() => null), {
+  const address = { host: HOST, port: primaryPort };
+  const client = await until(() => connect(address).catch(() => null), {
     what: "the baseline primary to accept connections",
     deadlineMs: START_MS,
     signal: bench.signal,
@@ -76,7 +81,7 @@ export async function startPlainCluster({ bench, model, standbys, needed }: Plai
       await client.query("select pg_create_physical_replication_slot($1, true)", [name]);
       const dataDir = join(root, name);
       await writeFile(join(dataDir, "standby.signal"), "");
-      await giveTo(user, join(dataDir, "standby.signal"));
+      await chownToUser(user, join(dataDir, "standby.signal"));
       await start(dataDir, standbyPorts[index] ?? 0, {
         primary_conninfo: `host=${HOST} port=${primaryPort} user=postgres application_name=${name}`,
         primary_slot_name: name,
@@ -84,15 +89,15 @@ export async function startPlainCluster({ bench, model, standbys, needed }: Plai
     }
     await untilStreaming(client, names.length, bench.signal);
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
-  return place;
+  return address;
 }
 
-export async function untilStreaming(client: pg.Client, wanted: number, signal: AbortSignal): Promise<void> {
+export async function untilStreaming(client: pg.Client, expectedCount: number, signal: AbortSignal): Promise<void> {
   const streaming = "select count(*)::int as n from pg_stat_replication where state = 'streaming'";
-  await until(async () => ((await client.query<{ n: number }>(streaming)).rows[0]?.n === wanted ? true : null), {
-    what: `${wanted} baseline standbys to stream`,
+  await until(async () => ((await client.query<{ n: number }>(streaming)).rows[0]?.n === expectedCount ? true : null), {
+    what: `${expectedCount} baseline standbys to stream`,
     deadlineMs: START_MS,
     signal,
   });
@@ -103,7 +108,7 @@ export async function readSettings(model: pg.Client): Promise<Readonly<Record<st
   const { rows } = await model.query<{ name: string; value: string }>(
     "select name, current_setting(name) as value from pg_settings where source in ('command line', 'configuration file')",
   );
-  return Object.fromEntries(rows.flatMap(({ name, value }) => (OWN.has(name) ? [] : [[name, value]])));
+  return Object.fromEntries(rows.flatMap(({ name, value }) => (INSTANCE_SETTINGS.has(name) ? [] : [[name, value]])));
 }
 
 export interface PageSettings {
@@ -118,14 +123,14 @@ async function pageSettings(model: pg.Client): Promise<PageSettings> {
   return { checksums: rows[0]?.checksums === "on", segmentMb: Number(rows[0]?.bytes ?? 0) / 1024 ** 2 };
 }
 
-export async function initialise(
+export async function runInitdb(
   { binaries }: Pick<Bench, "binaries">,
   user: OsUser,
   dataDir: string,
   pages: PageSettings,
 ): Promise<void> {
   await mkdir(dataDir, { mode: 0o700 });
-  await giveTo(user, dataDir);
+  await chownToUser(user, dataDir);
   const checksums = pages.checksums ? ["--data-checksums"] : binaries.major >= 18 ? ["--no-data-checksums"] : [];
   const args = ["-D", dataDir, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-instructions"];
   const all = [...args, `--wal-segsize=${pages.segmentMb}`, ...checksums];
@@ -133,7 +138,7 @@ export async function initialise(
 }
 
 /** Copies the data directory of a stopped server. */
-export async function copyTo(target: string, source: string, user: OsUser): Promise<void> {
+export async function copyDataDir(target: string, source: string, user: OsUser): Promise<void> {
   await cp(source, target, { recursive: true, preserveTimestamps: true });
   if (user.drop) await run("chown", ["-R", `${user.uid}:${user.gid}`, target]);
   await run("chmod", ["0700", target]);

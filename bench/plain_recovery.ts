@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
 import { sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
-import { DemoFailed, until } from "../src/local_cluster/waiting.js";
-import { chooseOsUser, giveTo } from "../src/platform/os_user.js";
+import { LocalClusterError, until } from "../src/local_cluster/waiting.js";
+import { chooseOsUser, chownToUser } from "../src/platform/os_user.js";
 import { readPostmasterPid } from "../src/postgres/data_directory/postmaster_pid.js";
 import { stopFast } from "../src/postgres/server/fence.js";
 import type { Bench } from "./bench.js";
@@ -20,32 +20,32 @@ const DEADLINE_MS = 180_000;
 const EVERY_MS = 10;
 
 type Settings = Readonly<Record<string, string>>;
-type Where = Pick<Bench, "home" | "binaries" | "signal">;
+type BenchContext = Pick<Bench, "home" | "binaries" | "signal">;
 
 /** Measures the time from killing the postmaster to the first write after a restart. */
-export async function crashRestart(
-  where: Where,
+export async function measureCrashRestart(
+  context: BenchContext,
   node: NodePlan,
   settings: Settings,
-  burden: (place: Place, signal: AbortSignal) => Promise<() => void>,
+  applyLoad: (address: ConnectTarget, signal: AbortSignal) => Promise<() => void>,
 ): Promise<number> {
   const dataDir = join(node.dataDir, "pgdata");
-  const place = { host: HOST, port: node.pgPort };
+  const address = { host: HOST, port: node.pgPort };
   await rm(join(dataDir, "standby.signal"), { force: true });
-  await start(where, node, settings);
-  await write(where, place);
-  const release = await burden(place, where.signal);
+  await start(context, node, settings);
+  await write(context, address);
+  const release = await applyLoad(address, context.signal);
   const pid = (await readPostmasterPid(dataDir))?.pid;
   const postmaster = listPostgres(dataDir).find((entry) => entry.pid === pid);
-  if (postmaster === undefined) throw new DemoFailed(`no postmaster is running in ${dataDir}`);
+  if (postmaster === undefined) throw new LocalClusterError(`no postmaster is running in ${dataDir}`);
   const atMs = performance.now();
   sendSignal(postmaster, "SIGKILL");
   // A new postmaster refuses to start until all processes of the old one have exited. The dying postmaster loses its
   // command line before it exits, so check its PID as well.
-  const gone = () => (!existsSync(`/proc/${postmaster.pid}`) && listPostgres(dataDir).length === 0 ? true : null);
-  await until(gone, { ...waitFor(where, "the processes of the killed server to exit"), everyMs: EVERY_MS });
-  await start(where, node, settings);
-  await write(where, place);
+  const allExited = () => (!existsSync(`/proc/${postmaster.pid}`) && listPostgres(dataDir).length === 0 ? true : null);
+  await until(allExited, { ...waitOptions(context, "the processes of the killed server to exit"), everyMs: EVERY_MS });
+  await start(context, node, settings);
+  await write(context, address);
   const tookMs = performance.now() - atMs;
   release();
   await stopFast({ dataDir, deadlineMs: DEADLINE_MS });
@@ -53,29 +53,29 @@ export async function crashRestart(
 }
 
 /** Measures the time from a promotion request to the first write. */
-export async function promotion(where: Where, node: NodePlan, settings: Settings): Promise<number> {
+export async function measurePromotion(context: BenchContext, node: NodePlan, settings: Settings): Promise<number> {
   const dataDir = join(node.dataDir, "pgdata");
   const signalFile = join(dataDir, "standby.signal");
   await writeFile(signalFile, "");
-  await giveTo(await chooseOsUser({}), signalFile);
-  await start(where, node, { ...settings, primary_conninfo: "" });
-  const place = { host: HOST, port: node.pgPort };
+  await chownToUser(await chooseOsUser({}), signalFile);
+  await start(context, node, { ...settings, primary_conninfo: "" });
+  const address = { host: HOST, port: node.pgPort };
   const client = await until(
-    () => connect(place).catch(() => null),
-    waitFor(where, "the standby to accept connections"),
+    () => connect(address).catch(() => null),
+    waitOptions(context, "the standby to accept connections"),
   );
   const atMs = performance.now();
-  await client.query("select pg_promote(false)").finally(() => hangUp(client));
-  await write(where, place);
+  await client.query("select pg_promote(false)").finally(() => disconnect(client));
+  await write(context, address);
   const tookMs = performance.now() - atMs;
   await stopFast({ dataDir, deadlineMs: DEADLINE_MS });
   return tookMs;
 }
 
-async function start(where: Where, node: NodePlan, settings: Settings): Promise<void> {
-  const hba = join(where.home.dir, "plain_hba.conf");
+async function start(context: BenchContext, node: NodePlan, settings: Settings): Promise<void> {
+  const hba = join(context.home.dir, "plain_hba.conf");
   await writeFile(hba, `host all all ${HOST}/32 trust\n`, { mode: 0o644 });
-  await startPostgres(where, await chooseOsUser({}), join(node.dataDir, "pgdata"), {
+  await startPostgres(context, await chooseOsUser({}), join(node.dataDir, "pgdata"), {
     ...settings,
     port: String(node.pgPort),
     listen_addresses: HOST,
@@ -86,9 +86,9 @@ async function start(where: Where, node: NodePlan, settings: Settings): Promise<
 }
 
 /** Retries on new connections until a write is acknowledged. */
-async function write(where: Where, place: Place): Promise<void> {
+async function write(context: BenchContext, address: ConnectTarget): Promise<void> {
   const attempt = async () => {
-    const client = await connect(place).catch(() => null);
+    const client = await connect(address).catch(() => null);
     if (client === null) return null;
     const done = client.query(
       "create table if not exists public.plain_written as select now() as at; insert into public.plain_written values (now())",
@@ -98,11 +98,11 @@ async function write(where: Where, place: Place): Promise<void> {
         () => true,
         () => null,
       )
-      .finally(() => hangUp(client));
+      .finally(() => disconnect(client));
   };
-  await until(attempt, { ...waitFor(where, "a write on the standalone server"), everyMs: EVERY_MS });
+  await until(attempt, { ...waitOptions(context, "a write on the standalone server"), everyMs: EVERY_MS });
 }
 
-function waitFor({ signal }: Where, what: string) {
+function waitOptions({ signal }: BenchContext, what: string) {
   return { what, deadlineMs: DEADLINE_MS, signal };
 }

@@ -2,18 +2,18 @@ import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import { parseDuration } from "../src/config/units.js";
-import { endDemo } from "../src/local_cluster/ending.js";
+import { destroyLocalCluster } from "../src/local_cluster/ending.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
-import { makeHome } from "../src/local_cluster/home.js";
+import { createClusterDir } from "../src/local_cluster/home.js";
 import { Ledger, parseLedger } from "../src/local_cluster/ledger.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { createTable } from "../src/local_cluster/verify.js";
 import { pause, wallMs } from "../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
-import { DISTURBANCES, type Disturbance, disturb, load, type Scene } from "./disturbances.js";
-import { toldSince } from "./elections.js";
-import { flag, UsageError, wholeNumber } from "./options.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
+import { DISTURBANCES, type Disturbance, type DisturbanceContext, disturb, loadTable } from "./disturbances.js";
+import { electionEventsSince } from "./elections.js";
+import { flag, integerFlag, UsageError } from "./options.js";
 import { StallingDisks } from "./stalling_disk.js";
 import { longestPause } from "./statistics.js";
 
@@ -24,9 +24,9 @@ import { longestPause } from "./statistics.js";
  * `taskset -c 1 npm run bench:quiet` uses one core, with ten busy processes.
  */
 
-const HEAL_MAX_MS = 300_000;
+const RECOVERY_TIMEOUT_MS = 300_000;
 /** The clients pause between writes, so that the disturbance is the main load. */
-const REST_MS = 10;
+const THINK_TIME_MS = 10;
 
 interface Row {
   readonly disturbance: Disturbance;
@@ -45,22 +45,22 @@ interface Result {
   readonly rows: readonly Row[];
 }
 
-interface Asked {
+interface Options {
   readonly kinds: readonly Disturbance[];
   readonly minutes: number;
   readonly megabytes: number;
 }
 
 async function measure(bench: Bench): Promise<Result> {
-  const asked = {
+  const options = {
     kinds: readKinds(flag(bench.flags, "disturbance")),
-    minutes: wholeNumber(bench.flags, "minutes", 1),
-    megabytes: wholeNumber(bench.flags, "megabytes", 0),
+    minutes: integerFlag(bench.flags, "minutes", 1),
+    megabytes: integerFlag(bench.flags, "megabytes", 0),
   };
   const detects = flag(bench.flags, "detect").split(",").map(readDetect);
   const rows: Row[] = [];
-  for (const detectMs of detects) rows.push(...(await measureDetect(bench, asked, detectMs)));
-  const { minutes, megabytes } = asked;
+  for (const detectMs of detects) rows.push(...(await measureDetect(bench, options, detectMs)));
+  const { minutes, megabytes } = options;
   return {
     schema: "quorate.bench/1",
     bench: "quiet",
@@ -71,58 +71,63 @@ async function measure(bench: Bench): Promise<Result> {
 }
 
 /** Measures one failure detection timeout in a new cluster. */
-async function measureDetect(outer: Bench, asked: Asked, detectMs: number): Promise<readonly Row[]> {
-  const bench = { ...outer, home: await makeHome(undefined) };
-  const disks = asked.kinds.some((kind) => kind.startsWith("storage")) ? await makeDisks(bench) : null;
+async function measureDetect(outer: Bench, options: Options, detectMs: number): Promise<readonly Row[]> {
+  const bench = { ...outer, home: await createClusterDir(undefined) };
+  const disks = options.kinds.some((kind) => kind.startsWith("storage")) ? await makeDisks(bench) : null;
   const ledger = new Ledger(bench.home.ledger);
   let writer: Writer | null = null;
   try {
     const prepare = async (dataDir: string) => disks?.mount(dataDir);
-    const cluster = await formCluster(bench, { detect: `${detectMs}ms`, prepare });
-    const { id } = leaderOf(await cluster.untilHealthy("a leader", HEAL_MAX_MS));
+    const cluster = await startCluster(bench, { detect: `${detectMs}ms`, prepare });
+    const { id } = leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS));
     const leader = cluster.plan.nodes.find((node) => node.id === id);
     if (leader !== undefined) await createTable(leader);
-    const { megabytes } = asked;
-    if (asked.kinds.includes("dump")) await load({ bench, cluster }, "bench_dumped", megabytes, bench.signal);
-    const places = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
+    const { megabytes } = options;
+    if (options.kinds.includes("dump")) await loadTable({ bench, cluster }, "bench_dumped", megabytes, bench.signal);
+    const addresses = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
       host: HOST,
       port: pgPort,
       healthPort: httpPort,
     }));
-    writer = new Writer({ places, ledger, clients: CLIENTS, pauseMs: REST_MS });
+    writer = new Writer({ targets: addresses, ledger, clients: CLIENTS, pauseMs: THINK_TIME_MS });
     writer.start();
     const rows: Row[] = [];
-    for (const kind of asked.kinds)
-      rows.push(await measureOne({ bench, cluster, disks, megabytes }, kind, asked.minutes, detectMs));
+    for (const kind of options.kinds)
+      rows.push(await measureOne({ bench, cluster, disks, megabytes }, kind, options.minutes, detectMs));
     return rows;
   } finally {
     await writer?.abort();
     await ledger.close();
     // Stop the processes before unmounting the disks, and unmount before removing the directory.
-    if (disks !== null) await endDemo(bench.home);
+    if (disks !== null) await destroyLocalCluster(bench.home);
     await disks?.unmount();
-    for (const left of await endDemo(bench.home)) bench.say(`could not clean up: ${left}`);
+    for (const left of await destroyLocalCluster(bench.home)) bench.log(`could not clean up: ${left}`);
   }
 }
 
-async function measureOne(scene: Scene, disturbance: Disturbance, minutes: number, detectMs: number): Promise<Row> {
-  const { bench, cluster } = scene;
-  const before = await cluster.untilHealthy(`a healthy cluster before "${disturbance}"`, HEAL_MAX_MS);
+async function measureOne(
+  context: DisturbanceContext,
+  disturbance: Disturbance,
+  minutes: number,
+  detectMs: number,
+): Promise<Row> {
+  const { bench, cluster } = context;
+  const before = await cluster.untilHealthy(`a healthy cluster before "${disturbance}"`, RECOVERY_TIMEOUT_MS);
   const fromMs = wallMs();
-  const over = new AbortController();
-  const troubled = disturb(disturbance, scene, AbortSignal.any([over.signal, bench.signal]));
+  const finished = new AbortController();
+  const disturbing = disturb(disturbance, context, AbortSignal.any([finished.signal, bench.signal]));
   try {
     await pause(minutes * 60_000, bench.signal);
   } finally {
-    over.abort();
-    await troubled;
+    finished.abort();
+    await disturbing;
   }
   const toMs = wallMs();
-  const after = await cluster.untilHealthy(`a healthy cluster after "${disturbance}"`, HEAL_MAX_MS);
-  const told = await toldSince(cluster, fromMs);
-  for (const { atMs, node, mark, text } of told)
-    bench.say(`  ${((atMs - fromMs) / 1000).toFixed(1)} s ${node} ${mark}: ${text}`);
-  const leaders = [before.leader, ...told.flatMap(({ mark, node }) => (mark === "established" ? [node] : []))];
+  const after = await cluster.untilHealthy(`a healthy cluster after "${disturbance}"`, RECOVERY_TIMEOUT_MS);
+  const events = await electionEventsSince(cluster, fromMs);
+  for (const { atMs, node, mark, text } of events)
+    bench.log(`  ${((atMs - fromMs) / 1000).toFixed(1)} s ${node} ${mark}: ${text}`);
+  const leaders = [before.leader, ...events.flatMap(({ mark, node }) => (mark === "established" ? [node] : []))];
   const lines = parseLedger(await readFile(bench.home.ledger, "utf8"));
   const acks = lines.flatMap(({ outcome, at_ms }) => (outcome === "acked" ? [at_ms] : []));
   const row = {
@@ -132,7 +137,7 @@ async function measureOne(scene: Scene, disturbance: Disturbance, minutes: numbe
     terms: (after.term ?? 0) - (before.term ?? 0),
     longest_wait_ms: Math.round(longestPause(acks, fromMs, toMs)),
   };
-  bench.say(JSON.stringify(row));
+  bench.log(JSON.stringify(row));
   return row;
 }
 

@@ -3,11 +3,11 @@ import type { Lsn } from "../src/core/log/lsn.js";
 import { enforcementFor } from "../src/core/quorum/enforcement.js";
 import { quorumLsn } from "../src/core/quorum/policy.js";
 import { blocks, missingFor } from "../src/core/quorum/sufficiency.js";
-import type { InForce } from "../src/core/ruleset/in_force.js";
+import type { EffectiveRulesets } from "../src/core/ruleset/in_force.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import type { Member, NodeId, Ruleset } from "../src/core/ruleset/ruleset.js";
 import { heldUntilMs } from "../src/core/term/lease_held.js";
-import { spareFollowers, survivable } from "../src/runtime/enough.js";
+import { spareFollowers, tolerableFailures } from "../src/runtime/enough.js";
 import { quantile } from "./statistics.js";
 
 /**
@@ -42,7 +42,7 @@ interface Result {
   readonly max_us: number;
 }
 
-function cohortOf(nodes: number): Member[] {
+function createMembers(nodes: number): Member[] {
   return Array.from({ length: nodes }, (_, i) => {
     const id = `n${String(i + 1).padStart(2, "0")}`;
     return { id, incarnation: `${id}-a`, labels: { zone: "abc"[i % 3] ?? "a" }, eligible: true };
@@ -50,15 +50,19 @@ function cohortOf(nodes: number): Member[] {
 }
 
 /** Cached computations get a new ruleset on each call. Those that the leader repeats reuse the same one. */
-function questions(nodes: number, policy: Policy, cohort: readonly Member[]): Readonly<Record<string, () => unknown>> {
-  const fresh = (): Ruleset => ({ policy, cohort: [...cohort] });
+function computations(
+  nodes: number,
+  policy: Policy,
+  cohort: readonly Member[],
+): Readonly<Record<string, () => unknown>> {
+  const newRuleset = (): Ruleset => ({ policy, cohort: [...cohort] });
   const ids: NodeId[] = cohort.map(({ id }) => id);
   const [leader = ""] = ids;
-  const rules = [fresh()];
+  const rules = [newRuleset()];
   const live = Object.fromEntries(cohort.map((m) => [m.id, m.incarnation]));
   const flushed = new Map(ids.map((id, i): [NodeId, Lsn] => [id, 0x5_0000_0000n + BigInt((i * 7919) % 101)]));
   const half = ids.slice(0, Math.ceil(nodes / 2) - 1);
-  const inForce = (ruleset: Ruleset): InForce => {
+  const effective = (ruleset: Ruleset): EffectiveRulesets => {
     const number = { term: 2n, subterm: 0 };
     return {
       decided: ruleset,
@@ -68,21 +72,21 @@ function questions(nodes: number, policy: Policy, cohort: readonly Member[]): Re
       newestNumber: number,
       newestDecided: true,
       pending: [],
-      rulesInForce: [ruleset],
+      effectiveRulesets: [ruleset],
       all: [ruleset],
-      givenUpBy: null,
+      forceRemovedBy: null,
     };
   };
   const granted = Object.fromEntries(cohort.map((m, i) => [m.id, { incarnation: m.incarnation, untilMs: i }]));
   return {
     "quorum LSN": () => quorumLsn(rules, leader, flushed, live),
-    "sync names, first": () => enforcementFor([fresh()], leader, live),
-    "sync names, 1 down, first": () => enforcementFor([fresh()], leader, live, ids.slice(2)),
-    "missing votes": () => missingFor([fresh()], new Set(half)),
-    "tolerated failures": () => survivable([fresh()], ids, () => false),
-    "spare followers": () => spareFollowers(inForce(fresh()), leader, ids),
-    "blocking refusals": () => blocks(fresh(), new Set(half)),
-    "lease expiry": () => heldUntilMs([fresh()], { id: leader, incarnation: `${leader}-a` }, granted),
+    "sync names, first": () => enforcementFor([newRuleset()], leader, live),
+    "sync names, 1 down, first": () => enforcementFor([newRuleset()], leader, live, ids.slice(2)),
+    "missing votes": () => missingFor([newRuleset()], new Set(half)),
+    "tolerated failures": () => tolerableFailures([newRuleset()], ids, () => false),
+    "spare followers": () => spareFollowers(effective(newRuleset()), leader, ids),
+    "blocking refusals": () => blocks(newRuleset(), new Set(half)),
+    "lease expiry": () => heldUntilMs([newRuleset()], { id: leader, incarnation: `${leader}-a` }, granted),
   };
 }
 
@@ -92,10 +96,10 @@ const BATCHES = 31;
 const BATCH_US = 1000;
 
 /** Measures CPU time, so that other processes do not affect the result. */
-function measure(ask: () => unknown): Pick<Result, "median_us" | "max_us"> {
+function measure(compute: () => unknown): Pick<Result, "median_us" | "max_us"> {
   const timed = (times: number) => {
     const from = process.cpuUsage();
-    for (let i = 0; i < times; i++) ask();
+    for (let i = 0; i < times; i++) compute();
     const { user, system } = process.cpuUsage(from);
     return (user + system) / times;
   };
@@ -121,9 +125,9 @@ if (values.help) {
 const results: Result[] = [];
 for (const nodes of [3, 7, 25])
   for (const [name, policyOf] of Object.entries(POLICIES)) {
-    const cohort = cohortOf(nodes);
-    for (const [question, ask] of Object.entries(questions(nodes, policyOf(cohort), cohort)))
-      results.push({ question, nodes, policy: name, ...measure(ask) });
+    const cohort = createMembers(nodes);
+    for (const [question, compute] of Object.entries(computations(nodes, policyOf(cohort), cohort)))
+      results.push({ question, nodes, policy: name, ...measure(compute) });
   }
 if (values.output === "json") process.stdout.write(`${JSON.stringify({ results })}\n`);
 else {

@@ -2,7 +2,7 @@ import { join, resolve } from "node:path";
 import { parseKilobytes } from "../src/config/units.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
-import { type Flags, flag, UsageError, wholeNumber } from "./options.js";
+import { type Flags, flag, integerFlag, UsageError } from "./options.js";
 import { measureCell } from "./rto/cell.js";
 import { type Cell, COLUMNS, describeMeasurement, missedTargets, ROWS, type Row, renderMatrix } from "./rto/matrix.js";
 import { createBridge } from "./rto/network.js";
@@ -12,14 +12,14 @@ import { createBridge } from "./rto/network.js";
 const ROW_NAMES = Object.keys(ROWS) as Row[];
 
 async function measure(bench: Bench) {
-  const { flags, say, signal } = bench;
+  const { flags, log, signal } = bench;
   const rows = choices(flags, "rows", ROW_NAMES);
   const columns = choices(flags, "columns", COLUMNS);
   const settings = {
     wal_kb: kilobytes(flags, "wal"),
     lag_kb: kilobytes(flags, "lag"),
     rate_kb: kilobytes(flags, "rate"),
-    rounds: wholeNumber(flags, "rounds", 1),
+    rounds: integerFlag(flags, "rounds", 1),
   };
   const [checkout, logs] = [flag(flags, "checkout"), flag(flags, "logs")];
   const options = {
@@ -27,7 +27,7 @@ async function measure(bench: Bench) {
     walBytes: settings.wal_kb * 1024,
     lagBytes: settings.lag_kb * 1024,
     megabytesPerSecond: settings.rate_kb / 1024,
-    limitMs: wholeNumber(flags, "timeout", 1) * 1000,
+    limitMs: integerFlag(flags, "timeout", 1) * 1000,
   };
   await createBridge();
 
@@ -37,16 +37,16 @@ async function measure(bench: Bench) {
   for (let round = 1; round <= settings.rounds; round++) {
     for (const { row, column, rounds, errors } of cells) {
       const elapsed = Math.round((performance.now() - startMs) / 1000);
-      say(`[${++step}/${cells.length * settings.rounds}, ${elapsed} s] ${ROWS[row]}, ${column}`);
+      log(`[${++step}/${cells.length * settings.rounds}, ${elapsed} s] ${ROWS[row]}, ${column}`);
       try {
-        const kept = logs === "" ? null : join(logs, `${row}-${column}-${round}`);
-        const measurement = await measureCell(bench, row, column, { ...options, logs: kept });
+        const logDir = logs === "" ? null : join(logs, `${row}-${column}-${round}`);
+        const measurement = await measureCell(bench, row, column, { ...options, logs: logDir });
         rounds.push(measurement);
-        say(`  ${describeMeasurement(measurement)}`);
+        log(`  ${describeMeasurement(measurement)}`);
       } catch (error) {
         signal.throwIfAborted();
         errors.push(error instanceof Error ? error.message : String(error));
-        say(`  failed: ${errors.at(-1)}`);
+        log(`  failed: ${errors.at(-1)}`);
       }
     }
   }

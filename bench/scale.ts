@@ -2,23 +2,23 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type * as z from "zod";
-import { connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect } from "../src/local_cluster/client.js";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
-import { endDemo } from "../src/local_cluster/ending.js";
+import { destroyLocalCluster } from "../src/local_cluster/ending.js";
 import { failOver, leaderOf } from "../src/local_cluster/failover.js";
-import { makeHome } from "../src/local_cluster/home.js";
+import { createClusterDir } from "../src/local_cluster/home.js";
 import { Ledger } from "../src/local_cluster/ledger.js";
 import { HOST, type NodePlan } from "../src/local_cluster/plan.js";
-import { readEntry, sendSignal, stillRuns } from "../src/local_cluster/proc_files.js";
+import { isStillRunning, readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { createTable } from "../src/local_cluster/verify.js";
-import { DemoFailed, pause, until } from "../src/local_cluster/waiting.js";
+import { LocalClusterError, pause, until } from "../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../src/local_cluster/writer.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import type { benchScaleShape } from "./json_shapes.js";
-import { flag, UsageError, wholeNumber } from "./options.js";
+import { flag, integerFlag, UsageError } from "./options.js";
 import { readSettings } from "./plain_cluster.js";
-import { crashRestart, promotion } from "./plain_recovery.js";
+import { measureCrashRestart, measurePromotion } from "./plain_recovery.js";
 import { cpuSeconds, memory } from "./process_cost.js";
 import { DIMENSIONS, type Size, sizeOf } from "./scale_sizes.js";
 import { quantile, rounded } from "./statistics.js";
@@ -34,7 +34,7 @@ const run = promisify(execFile);
 type Result = z.output<typeof benchScaleShape>;
 type Row = Result["sizes"][number];
 
-const HEAL_MAX_MS = 300_000;
+const RECOVERY_TIMEOUT_MS = 300_000;
 /** Much shorter than V8 needs to collect the garbage from bootstrap, but equal for all sizes. */
 const SETTLE_MS = 5_000;
 const STATUS_TIMES = 5;
@@ -47,11 +47,11 @@ async function measure(bench: Bench): Promise<Result> {
   const chosen = DIMENSIONS.filter((name) => only.includes(name));
   if (chosen.length !== only.length)
     throw new UsageError(`invalid value for --only: "${only.join(",")}". Choose from ${DIMENSIONS.join(",")}.`);
-  const settings = { trials: wholeNumber(bench.flags, "trials", 1), idle_s: wholeNumber(bench.flags, "seconds", 1) };
+  const settings = { trials: integerFlag(bench.flags, "trials", 1), idle_s: integerFlag(bench.flags, "seconds", 1) };
   const sizes: Row[] = [];
   for (const name of ["usual", ...chosen] as const) {
     const row = await measureSize(bench, sizeOf(name), settings);
-    bench.say(describe(row));
+    bench.log(describe(row));
     sizes.push(row);
   }
   return {
@@ -63,43 +63,44 @@ async function measure(bench: Bench): Promise<Result> {
   };
 }
 
-interface Asked {
+interface Options {
   readonly trials: number;
   readonly idle_s: number;
 }
 
-async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Asked): Promise<Row> {
-  const bench = { ...outer, home: await makeHome(undefined) };
-  const { say, signal } = bench;
+async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Options): Promise<Row> {
+  const bench = { ...outer, home: await createClusterDir(undefined) };
+  const { log, signal } = bench;
   const fromMs = performance.now();
-  const took = () => `${Math.round((performance.now() - fromMs) / 1000)} s`;
+  const elapsed = () => `${Math.round((performance.now() - fromMs) / 1000)} s`;
   try {
-    const cluster = await formCluster(bench, size);
-    const first = placeOf(await leaderIn(cluster));
+    const cluster = await startCluster(bench, size);
+    const first = addressOf(await leaderIn(cluster));
     await size.fill(first, signal);
-    await cluster.untilHealthy("the followers to catch up", HEAL_MAX_MS);
-    say(`${size.name}: filled after ${took()}`);
-    const release = await size.burden(first, signal);
+    await cluster.untilHealthy("the followers to catch up", RECOVERY_TIMEOUT_MS);
+    log(`${size.name}: filled after ${elapsed()}`);
+    const release = await size.applyLoad(first, signal);
     const idle = await idleCost(cluster, idle_s, signal);
     const status_ms = await statusTime(bench.home.config, signal);
     release();
-    say(`${size.name}: idle ${idle.cpu_percent} % and ${idle.pss_mb} MB, status ${status_ms} ms, after ${took()}`);
-    const struck = await failovers(bench, cluster, size, trials);
-    const model = await connect(placeOf(await leaderIn(cluster)));
-    const settings = await readSettings(model).finally(() => hangUp(model));
-    const [one, other] = cluster.plan.nodes;
+    log(`${size.name}: idle ${idle.cpu_percent} % and ${idle.pss_mb} MB, status ${status_ms} ms, after ${elapsed()}`);
+    const results = await failovers(bench, cluster, size, trials);
+    const model = await connect(addressOf(await leaderIn(cluster)));
+    const settings = await readSettings(model).finally(() => disconnect(model));
+    const [crashNode, standbyNode] = cluster.plan.nodes;
     await stopSidecars(cluster, signal);
-    if (one === undefined || other === undefined) throw new DemoFailed("the cluster has too few nodes");
-    const promote_ms = rounded(await promotion(bench, other, settings), 0);
-    const restart_ms = rounded(await crashRestart(bench, one, settings, size.burden), 0);
-    // `rm` removes several hundred thousand files ten times faster than `endDemo` does.
+    if (crashNode === undefined || standbyNode === undefined)
+      throw new LocalClusterError("the cluster has too few nodes");
+    const promote_ms = rounded(await measurePromotion(bench, standbyNode, settings), 0);
+    const restart_ms = rounded(await measureCrashRestart(bench, crashNode, settings, size.applyLoad), 0);
+    // `rm` removes several hundred thousand files ten times faster than `destroyLocalCluster` does.
     await run("rm", ["-rf", ...cluster.plan.nodes.map(({ dataDir }) => join(dataDir, "pgdata", "base"))]);
-    say(`${size.name}: done after ${took()}`);
-    const median = (of: (trial: (typeof struck)[number]) => number) => rounded(quantile(struck.map(of), 0.5) ?? 0, 0);
+    log(`${size.name}: done after ${elapsed()}`);
+    const median = (of: (trial: (typeof results)[number]) => number) => rounded(quantile(results.map(of), 0.5) ?? 0, 0);
     return {
       size: size.name,
       what: size.what,
-      trials: struck,
+      trials: results,
       outage_ms: median((trial) => trial.outage_ms),
       rejoin_ms: median((trial) => trial.rejoin_ms),
       status_ms,
@@ -107,21 +108,21 @@ async function measureSize(outer: Bench, size: Size, { trials, idle_s }: Asked):
       plain: { promote_ms, restart_ms },
     };
   } catch (error) {
-    if (!signal.aborted) say(`${size.name}: ${String(error)}`);
+    if (!signal.aborted) log(`${size.name}: ${String(error)}`);
     throw error;
   } finally {
-    for (const left of await endDemo(bench.home)) say(`could not clean up: ${left}`);
+    for (const left of await destroyLocalCluster(bench.home)) log(`could not clean up: ${left}`);
   }
 }
 
 async function leaderIn(cluster: LocalCluster): Promise<NodePlan> {
-  const { id } = leaderOf(await cluster.untilHealthy("a leader", HEAL_MAX_MS));
+  const { id } = leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS));
   const node = cluster.plan.nodes.find((planned) => planned.id === id);
-  if (node === undefined) throw new DemoFailed(`leader ${id} is not a node of this cluster`);
+  if (node === undefined) throw new LocalClusterError(`leader ${id} is not a node of this cluster`);
   return node;
 }
 
-function placeOf({ pgPort }: NodePlan): Place {
+function addressOf({ pgPort }: NodePlan): ConnectTarget {
   return { host: HOST, port: pgPort };
 }
 
@@ -152,24 +153,24 @@ async function statusTime(config: string, signal: AbortSignal): Promise<number> 
 }
 
 async function failovers(bench: Bench, cluster: LocalCluster, size: Size, each: number): Promise<Row["trials"]> {
-  const { signal, home, say } = bench;
+  const { signal, home, log } = bench;
   await createTable(await leaderIn(cluster));
   const ledger = new Ledger(home.ledger);
-  const writer = new Writer({ places: cluster.plan.nodes.map(placeOf), ledger, clients: CLIENTS });
+  const writer = new Writer({ targets: cluster.plan.nodes.map(addressOf), ledger, clients: CLIENTS });
   const trials: Row["trials"] = [];
   writer.start();
   try {
     while (trials.length < each) {
-      const release = await size.burden(placeOf(await leaderIn(cluster)), signal);
+      const release = await size.applyLoad(addressOf(await leaderIn(cluster)), signal);
       await pause(WRITE_BEFORE_MS, signal);
       const failover = await failOver({ cluster, writer, fault: "postmaster", signal });
       release();
       const fromMs = performance.now();
-      await cluster.untilHealthy("the old leader to rejoin", HEAL_MAX_MS);
+      await cluster.untilHealthy("the old leader to rejoin", RECOVERY_TIMEOUT_MS);
       const rejoin_ms = rounded(performance.now() - fromMs, 0);
       trials.push({ outage_ms: failover.outage_ms, rejoin_ms });
       const { detect_ms, recruit_ms, promote_ms, establish_ms } = failover.phases;
-      say(
+      log(
         `${size.name} ${trials.length}/${each}: ${failover.outage_ms} ms (detection ${detect_ms}, recruitment ` +
           `${recruit_ms}, promotion ${promote_ms}, first write ${establish_ms}); the old leader rejoined after ` +
           `${rejoin_ms} ms`,
@@ -188,8 +189,8 @@ async function stopSidecars(cluster: LocalCluster, signal: AbortSignal): Promise
   const sidecars = cluster.plan.nodes.flatMap(({ id }) => readEntry(cluster.pidOf(id) ?? 0) ?? []);
   for (const { id } of cluster.plan.nodes) cluster.expectDeath(id);
   for (const sidecar of sidecars) sendSignal(sidecar, "SIGINT");
-  const gone = () => (sidecars.some(stillRuns) ? null : true);
-  await until(gone, { what: "the sidecars to exit", deadlineMs: STOP_MAX_MS, signal });
+  const allExited = () => (sidecars.some(isStillRunning) ? null : true);
+  await until(allExited, { what: "the sidecars to exit", deadlineMs: STOP_MAX_MS, signal });
 }
 
 function describe({ size, what, outage_ms, rejoin_ms, cpu_percent, pss_mb, status_ms, plain }: Row): string {

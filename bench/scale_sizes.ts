@@ -1,5 +1,5 @@
 import type pg from "pg";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 
 /** A dimension in which a cluster can be large. */
 
@@ -11,9 +11,9 @@ export interface Size {
   readonly nodes: number;
   readonly settings: Readonly<Record<string, string | number>>;
   /** Loads the data, once per cluster. */
-  fill(leader: Place, signal: AbortSignal): Promise<void>;
+  fill(leader: ConnectTarget, signal: AbortSignal): Promise<void>;
   /** Puts load on the server that is about to be killed. @returns a function that removes the load. */
-  burden(leader: Place, signal: AbortSignal): Promise<() => void>;
+  applyLoad(leader: ConnectTarget, signal: AbortSignal): Promise<() => void>;
 }
 
 const TABLES = 2_500;
@@ -23,70 +23,70 @@ const DATABASES = 250;
 const NODES = 9;
 const WAL_GB = 1;
 const FILL_MS = 240_000;
-const TABLES_AT_ONCE = 500;
-const CONNECTING_AT_ONCE = 10;
+const TABLES_PER_TRANSACTION = 500;
+const CONNECT_CONCURRENCY = 10;
 
-const nothing = async () => () => undefined;
+const noLoad = async () => () => undefined;
 
-const USUAL: Size = {
+const BASELINE: Size = {
   name: "usual",
   what: "3 nodes, 1 database, 1,000 files, 4 connections",
   nodes: 3,
   settings: {},
   fill: async () => undefined,
-  burden: nothing,
+  applyLoad: noLoad,
 };
 
 const LARGE: Readonly<Record<Dimension, Omit<Size, "name">>> = {
   files: {
-    ...USUAL,
+    ...BASELINE,
     what: "200,000 files",
     // Copying a database is much faster than creating its tables.
     fill: async (leader, signal) => {
-      await ask(leader, signal, "create database many");
+      await execute(leader, signal, "create database many");
       // Each table has four files: the heap, its primary key, the TOAST table and the TOAST index.
       const make = `do $$ begin
         for i in 1..${TABLES} loop
           execute format('create table public.t%s (id int primary key, words text)', i);
-          if i % ${TABLES_AT_ONCE} = 0 then commit; end if;
+          if i % ${TABLES_PER_TRANSACTION} = 0 then commit; end if;
         end loop;
       end $$`;
-      await ask({ ...leader, database: "many" }, signal, make);
-      for (let i = 1; i < COPIES; i++) await ask(leader, signal, `create database many${i} template many`);
+      await execute({ ...leader, database: "many" }, signal, make);
+      for (let i = 1; i < COPIES; i++) await execute(leader, signal, `create database many${i} template many`);
     },
   },
   connections: {
-    ...USUAL,
+    ...BASELINE,
     what: "1,000 connections",
     settings: { max_connections: CONNECTIONS + 100 },
-    burden: async (leader, signal) => {
+    applyLoad: async (leader, signal) => {
       const open: pg.Client[] = [];
-      const several = async () => {
+      const connectLoop = async () => {
         while (open.length < CONNECTIONS) {
           signal.throwIfAborted();
-          open.push(await connect(leader, CONNECT_PATIENTLY_MS));
+          open.push(await connect(leader, LONG_CONNECT_TIMEOUT_MS));
         }
       };
-      await Promise.all(Array.from({ length: CONNECTING_AT_ONCE }, several));
-      return () => open.forEach(hangUp);
+      await Promise.all(Array.from({ length: CONNECT_CONCURRENCY }, connectLoop));
+      return () => open.forEach(disconnect);
     },
   },
   databases: {
-    ...USUAL,
+    ...BASELINE,
     what: `${DATABASES} databases`,
     fill: async (leader, signal) => {
-      for (let i = 1; i < DATABASES; i++) await ask(leader, signal, `create database d${i}`);
+      for (let i = 1; i < DATABASES; i++) await execute(leader, signal, `create database d${i}`);
     },
   },
-  nodes: { ...USUAL, what: "9 nodes", nodes: NODES },
+  nodes: { ...BASELINE, what: "9 nodes", nodes: NODES },
   wal: {
-    ...USUAL,
+    ...BASELINE,
     what: `${WAL_GB} GB of WAL since the last checkpoint`,
     settings: { max_wal_size: "20GB", checkpoint_timeout: "1h" },
-    burden: async (leader, signal) => {
-      await ask(leader, signal, "create table if not exists public.many (filler text)");
-      await ask(leader, signal, "truncate public.many");
-      await ask(
+    applyLoad: async (leader, signal) => {
+      await execute(leader, signal, "create table if not exists public.many (filler text)");
+      await execute(leader, signal, "truncate public.many");
+      await execute(
         leader,
         signal,
         `insert into public.many select repeat('x', 1000) from generate_series(1, ${WAL_GB * 950_000})`,
@@ -99,12 +99,12 @@ const LARGE: Readonly<Record<Dimension, Omit<Size, "name">>> = {
 export const DIMENSIONS = Object.keys(LARGE) as readonly Dimension[];
 
 export function sizeOf(name: Size["name"]): Size {
-  return name === "usual" ? USUAL : { ...LARGE[name], name };
+  return name === "usual" ? BASELINE : { ...LARGE[name], name };
 }
 
-async function ask(place: Place, signal: AbortSignal, text: string): Promise<void> {
-  const client = await connect(place, CONNECT_PATIENTLY_MS);
-  const giveUp = () => hangUp(client);
+async function execute(address: ConnectTarget, signal: AbortSignal, text: string): Promise<void> {
+  const client = await connect(address, LONG_CONNECT_TIMEOUT_MS);
+  const giveUp = () => disconnect(client);
   signal.addEventListener("abort", giveUp, { once: true });
   try {
     const statement: pg.QueryConfig & { readonly query_timeout: number } = { text, query_timeout: FILL_MS };
@@ -112,6 +112,6 @@ async function ask(place: Place, signal: AbortSignal, text: string): Promise<voi
     await client.query(statement);
   } finally {
     signal.removeEventListener("abort", giveUp);
-    hangUp(client);
+    disconnect(client);
   }
 }

@@ -99,12 +99,12 @@ const someRow = (table: string, columns: string) =>
 
 /** The share of optional columns that get a value varies, so that some rows satisfy any check constraint. */
 export function insertInto({ name, columns, references }: Table, withParents = true): string {
-  const share = pick([0, 0.5, 1]) ?? 0;
+  const fraction = pick([0, 0.5, 1]) ?? 0;
   const parents = withParents ? references : [];
   const chosen = columns.filter(
     ({ name: column, serial, required, defaulted }) =>
       !serial &&
-      ((required && (!defaulted || parents.some(({ own }) => own.includes(column)))) || Math.random() < share),
+      ((required && (!defaulted || parents.some(({ own }) => own.includes(column)))) || Math.random() < fraction),
   );
   if (chosen.length === 0) return `insert into ${name} default values`;
   const values = chosen.map((column) => {

@@ -10,7 +10,7 @@ const run = promisify(execFile);
 /** Both files are sparse. The outer file system must hold the inner one and its own journal. */
 const OUTER_BYTES = 12 * 2 ** 30;
 const INNER_BYTES = 10 * 2 ** 30;
-const ENDING_MS = 20_000;
+const UNMOUNT_TIMEOUT_MS = 20_000;
 
 /**
  * File systems whose storage can be stalled. Each is backed by a file on an outer file system, which is frozen.
@@ -20,7 +20,7 @@ export class StallingDisks {
   readonly #files: string;
   /** In mount order. */
   readonly #mounted: string[] = [];
-  readonly #below = new Map<string, string>();
+  readonly #outerMounts = new Map<string, string>();
   readonly #resumes: (() => Promise<unknown>)[] = [];
 
   /** @param files an existing directory for the image files. */
@@ -29,13 +29,13 @@ export class StallingDisks {
   }
 
   async mount(path: string): Promise<void> {
-    const name = `disk${this.#below.size + 1}`;
-    const below = join(this.#files, name);
-    await this.#mountFile(join(this.#files, `${name}.img`), OUTER_BYTES, below);
-    await this.#mountFile(join(below, "inner.img"), INNER_BYTES, path);
+    const name = `disk${this.#outerMounts.size + 1}`;
+    const outer = join(this.#files, name);
+    await this.#mountFile(join(this.#files, `${name}.img`), OUTER_BYTES, outer);
+    await this.#mountFile(join(outer, "inner.img"), INNER_BYTES, path);
     // A data directory must be empty.
     await rmdir(join(path, "lost+found"));
-    this.#below.set(path, below);
+    this.#outerMounts.set(path, outer);
   }
 
   /** Mounts a separate file system that never stalls, so that `syncfs` on it flushes no other node's data. */
@@ -49,10 +49,10 @@ export class StallingDisks {
 
   /** Resolves when the stall is over. The storage resumes even if this process dies meanwhile. */
   async stall(paths: readonly string[], seconds: number): Promise<void> {
-    const below = paths.flatMap((path) => this.#below.get(path) ?? []);
+    const outer = paths.flatMap((path) => this.#outerMounts.get(path) ?? []);
     // A freeze first flushes the page cache, which would lengthen the stall.
-    for (const path of below) await run("sync", ["-f", path]);
-    const all = (option: string) => below.map((path) => `fsfreeze ${option} '${path}'`).join("; ");
+    for (const path of outer) await run("sync", ["-f", path]);
+    const all = (option: string) => outer.map((path) => `fsfreeze ${option} '${path}'`).join("; ");
     const child = spawn("sh", ["-c", `${all("-f")}; sleep ${seconds}; ${all("-u")}`], {
       detached: true,
       stdio: "ignore",
@@ -62,17 +62,17 @@ export class StallingDisks {
 
   /** Stalls the storage until `resume` is called or this process exits. Resolves once it is stalled. */
   async hang(path: string): Promise<void> {
-    const below = this.#below.get(path);
-    if (below === undefined) throw new Error(`${path} is not a mount point of these disks`);
+    const outer = this.#outerMounts.get(path);
+    if (outer === undefined) throw new Error(`${path} is not a mount point of these disks`);
     const script = 'fsfreeze -f "$0" || exit; echo frozen; read line; fsfreeze -u "$0"';
-    const child = spawn("sh", ["-c", script, below], { detached: true, stdio: ["pipe", "pipe", "inherit"] });
+    const child = spawn("sh", ["-c", script, outer], { detached: true, stdio: ["pipe", "pipe", "inherit"] });
     const exited = once(child, "exit");
     this.#resumes.push(() => {
       child.stdin.destroy();
       return exited;
     });
     const frozen = await Promise.race([once(child.stdout, "data").then(() => true), exited.then(() => false)]);
-    if (!frozen) throw new Error(`could not freeze ${below}`);
+    if (!frozen) throw new Error(`could not freeze ${outer}`);
   }
 
   async resume(): Promise<void> {
@@ -81,7 +81,7 @@ export class StallingDisks {
 
   /** Retries while a file system is busy: after a kill, the postmaster's children take a moment to exit. */
   async unmount(): Promise<void> {
-    const deadlineMs = Date.now() + ENDING_MS;
+    const deadlineMs = Date.now() + UNMOUNT_TIMEOUT_MS;
     for (const path of this.#mounted.splice(0).reverse()) {
       for (;;) {
         const failure = await run("umount", [path]).then(() => null, String);

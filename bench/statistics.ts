@@ -1,11 +1,11 @@
 /** Returns the quantile by linear interpolation, or null for an empty list. */
-export function quantile(values: readonly number[], share: number): number | null {
+export function quantile(values: readonly number[], fraction: number): number | null {
   if (values.length === 0) return null;
   const sorted = [...values].sort((a, b) => a - b);
-  const place = (sorted.length - 1) * share;
-  const low = sorted[Math.floor(place)] ?? 0;
-  const high = sorted[Math.ceil(place)] ?? low;
-  return low + (high - low) * (place - Math.floor(place));
+  const index = (sorted.length - 1) * fraction;
+  const low = sorted[Math.floor(index)] ?? 0;
+  const high = sorted[Math.ceil(index)] ?? low;
+  return low + (high - low) * (index - Math.floor(index));
 }
 
 export function mean(values: readonly number[]): number {
@@ -42,10 +42,10 @@ export function rounded(value: number, digits: number): number {
 }
 
 /** Returns the longest gap between consecutive timestamps that overlaps the interval. */
-export function longestPause(moments: readonly number[], from: number, to: number): number {
-  const first = moments.findLastIndex((moment) => moment <= from);
-  const last = moments.findIndex((moment) => moment >= to);
-  const within = moments.slice(Math.max(0, first), last < 0 ? undefined : last + 1);
+export function longestPause(timestamps: readonly number[], from: number, to: number): number {
+  const first = timestamps.findLastIndex((timestamp) => timestamp <= from);
+  const last = timestamps.findIndex((timestamp) => timestamp >= to);
+  const within = timestamps.slice(Math.max(0, first), last < 0 ? undefined : last + 1);
   // There may be too many timestamps to spread into Math.max.
-  return within.reduce((longest, moment, i) => Math.max(longest, moment - (within[i - 1] ?? moment)), 0);
+  return within.reduce((longest, timestamp, i) => Math.max(longest, timestamp - (within[i - 1] ?? timestamp)), 0);
 }

@@ -1,4 +1,4 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Place } from "../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../src/local_cluster/client.js";
 import { longestPause } from "./statistics.js";
 
 /** Clients that insert rows continuously on a fixed leader, and record the time of each acknowledgement. */
@@ -14,9 +14,9 @@ export class SteadyLoad {
   }
 
   /** Creates the table and starts the clients. */
-  static async start(place: Place, clients: number): Promise<SteadyLoad> {
+  static async start(address: ConnectTarget, clients: number): Promise<SteadyLoad> {
     const [first, ...others] = await Promise.all(
-      Array.from({ length: clients }, () => connect(place, CONNECT_PATIENTLY_MS)),
+      Array.from({ length: clients }, () => connect(address, LONG_CONNECT_TIMEOUT_MS)),
     );
     if (first === undefined) throw new Error("at least one client is required");
     await first.query("create table if not exists public.bench_steady (at timestamptz default now())");
@@ -31,7 +31,7 @@ export class SteadyLoad {
   async stop(): Promise<void> {
     this.#stopping = true;
     await Promise.all(this.#loops);
-    for (const connection of this.#connections) hangUp(connection);
+    for (const connection of this.#connections) disconnect(connection);
   }
 
   async #insert(connection: Awaited<ReturnType<typeof connect>>): Promise<void> {

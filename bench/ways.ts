@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
-import { HealthQuestion } from "../src/local_cluster/leader_finder.js";
+import { PrimaryCheck } from "../src/local_cluster/leader_finder.js";
 import {
-  type BouncerPlace,
-  endChild,
+  type BouncerOptions,
+  findBinary,
   hostsFile,
+  killChild,
   prepareBouncer,
-  programNamed,
   runBouncer,
   runPooler,
 } from "../src/local_cluster/pgbouncer.js";
@@ -19,43 +19,52 @@ import { chooseOsUser } from "../src/platform/os_user.js";
 import { UsageError } from "./options.js";
 
 /** A method by which an application connects to the leader. */
-export interface Way {
+export interface ConnectionMethod {
   readonly name: string;
   readonly ports: readonly number[];
   readonly end: () => Promise<void>;
 }
 
 /** The poll interval of the script that reconfigures PgBouncer in a conventional setup. */
-const TOLD_EVERY_MS = 50;
+const SCRIPT_POLL_MS = 50;
 /** PgBouncer's default: it reuses a recently used server connection without checking it. */
 const UNCHECKED = "server_check_delay = 30\n";
 
 /** Starts only the methods whose names contain `part`, because the others would compete for CPU time. */
-export async function startWays(cluster: LocalCluster, folder: string, part: string): Promise<readonly Way[]> {
-  const wanted = Object.entries(WAYS).filter(([name]) => name.includes(part));
-  if (wanted.length === 0)
-    throw new UsageError(`--only ${part} matches no connection method; available: ${Object.keys(WAYS).join(", ")}`);
+export async function startConnectionMethods(
+  cluster: LocalCluster,
+  dir: string,
+  filter: string,
+): Promise<readonly ConnectionMethod[]> {
+  const selected = Object.entries(METHODS).filter(([name]) => name.includes(filter));
+  if (selected.length === 0)
+    throw new UsageError(
+      `--only ${filter} matches no connection method; available: ${Object.keys(METHODS).join(", ")}`,
+    );
   // Check first, so that a failure leaves no process running.
-  for (const { program } of wanted.map(([, way]) => way)) if (program !== null) required(program);
-  const ways: Way[] = [];
-  for (const [name, { start }] of wanted) ways.push({ name, ...(await start(cluster, folder)) });
-  return ways;
+  for (const { program } of selected.map(([, way]) => way)) if (program !== null) requireBinary(program);
+  const methods: ConnectionMethod[] = [];
+  for (const [name, { start }] of selected) methods.push({ name, ...(await start(cluster, dir)) });
+  return methods;
 }
 
-type Started = Omit<Way, "name">;
+type Started = Omit<ConnectionMethod, "name">;
 
-const WAYS: Readonly<
+const METHODS: Readonly<
   Record<
     string,
     {
       readonly program: string | null;
-      readonly start: (cluster: LocalCluster, folder: string) => Promise<Started>;
+      readonly start: (cluster: LocalCluster, dir: string) => Promise<Started>;
     }
   >
 > = {
-  "PgBouncer with quorate pooler": { program: "pgbouncer", start: heldBouncer("held", "") },
-  "the same without server_check_delay = 0": { program: "pgbouncer", start: heldBouncer("unchecked", UNCHECKED) },
-  "PgBouncer reconfigured by a script": { program: "pgbouncer", start: toldBouncer },
+  "PgBouncer with quorate pooler": { program: "pgbouncer", start: pgbouncerWithPooler("held", "") },
+  "the same without server_check_delay = 0": {
+    program: "pgbouncer",
+    start: pgbouncerWithPooler("unchecked", UNCHECKED),
+  },
+  "PgBouncer reconfigured by a script": { program: "pgbouncer", start: pgbouncerWithScript },
   "HAProxy with health checks": { program: "haproxy", start: haproxy },
   "a list of hosts in the client": {
     program: null,
@@ -63,63 +72,63 @@ const WAYS: Readonly<
   },
 };
 
-async function bouncerPlace(folder: string, name: string): Promise<BouncerPlace> {
+async function pgbouncerSetup(dir: string, name: string): Promise<BouncerOptions> {
   const [port = 0] = await freePorts(1);
-  return { program: required("pgbouncer"), folder: join(folder, name), port, user: await chooseOsUser({}) };
+  return { binary: requireBinary("pgbouncer"), directory: join(dir, name), port, user: await chooseOsUser({}) };
 }
 
-function required(program: string): string {
-  const found = programNamed(program);
+function requireBinary(program: string): string {
+  const found = findBinary(program);
   if (found === null) throw new UsageError(`${program} is not installed. Hint: run apt-get install ${program}.`);
   return found;
 }
 
-function heldBouncer(name: string, settings: string) {
-  return async (cluster: LocalCluster, folder: string): Promise<Started> => {
-    const place = await bouncerPlace(folder, name);
-    await prepareBouncer(place, settings);
-    return way(place.port, [runBouncer(place), runPooler(place, cluster.home.config)]);
+function pgbouncerWithPooler(name: string, settings: string) {
+  return async (cluster: LocalCluster, dir: string): Promise<Started> => {
+    const setup = await pgbouncerSetup(dir, name);
+    await prepareBouncer(setup, settings);
+    return way(setup.port, [runBouncer(setup), runPooler(setup, cluster.paths.config)]);
   };
 }
 
 /** PgBouncer without `quorate pooler`: a script writes the new leader to its configuration and reloads it. */
-async function toldBouncer(cluster: LocalCluster, folder: string): Promise<Started> {
-  const place = await bouncerPlace(folder, "told");
-  await prepareBouncer(place, UNCHECKED);
-  const bouncer = runBouncer(place);
-  const questions = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
+async function pgbouncerWithScript(cluster: LocalCluster, dir: string): Promise<Started> {
+  const setup = await pgbouncerSetup(dir, "told");
+  await prepareBouncer(setup, UNCHECKED);
+  const bouncer = runBouncer(setup);
+  const healthChecks = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({
     pgPort,
-    health: new HealthQuestion(HOST, httpPort),
+    health: new PrimaryCheck(HOST, httpPort),
   }));
-  let [over, told] = [false, 0];
-  const tell = async () => {
-    while (!over) {
-      for (const { pgPort, health } of questions) {
-        if (pgPort === told || !(await health.leads())) continue;
-        told = pgPort;
-        await writeFile(hostsFile(place), `* = host=${HOST} port=${pgPort}\n`);
+  let [stopped, currentPort] = [false, 0];
+  const followLeader = async () => {
+    while (!stopped) {
+      for (const { pgPort, health } of healthChecks) {
+        if (pgPort === currentPort || !(await health.isPrimary())) continue;
+        currentPort = pgPort;
+        await writeFile(hostsFile(setup), `* = host=${HOST} port=${pgPort}\n`);
         bouncer.kill("SIGHUP");
       }
-      await delay(TOLD_EVERY_MS);
+      await delay(SCRIPT_POLL_MS);
     }
   };
-  const telling = tell();
-  const { end, ...rest } = way(place.port, [bouncer]);
+  const following = followLeader();
+  const { end, ...rest } = way(setup.port, [bouncer]);
   return {
     ...rest,
     end: async () => {
-      over = true;
-      await telling;
-      for (const { health } of questions) health.close();
+      stopped = true;
+      await following;
+      for (const { health } of healthChecks) health.close();
       await end();
     },
   };
 }
 
 /** The configuration from docs/connecting/haproxy.md. */
-async function haproxy({ plan }: LocalCluster, folder: string): Promise<Started> {
+async function haproxy({ plan }: LocalCluster, dir: string): Promise<Started> {
   const [port = 0] = await freePorts(1);
-  const file = join(folder, "haproxy.cfg");
+  const file = join(dir, "haproxy.cfg");
   const servers = plan.nodes.map(
     ({ id, pgPort, httpPort }) => `    server ${id} ${HOST}:${pgPort} check port ${httpPort}`,
   );
@@ -138,9 +147,9 @@ listen postgres_write
 ${servers.join("\n")}
 `,
   );
-  return way(port, [spawn(required("haproxy"), ["-f", file, "-db"], { stdio: "ignore" })]);
+  return way(port, [spawn(requireBinary("haproxy"), ["-f", file, "-db"], { stdio: "ignore" })]);
 }
 
 function way(port: number, children: readonly ChildProcess[]): Started {
-  return { ports: [port], end: async () => void (await Promise.all(children.map(endChild))) };
+  return { ports: [port], end: async () => void (await Promise.all(children.map(killChild))) };
 }

@@ -1,10 +1,10 @@
 import { leaderOf } from "../src/local_cluster/failover.js";
-import { HOST, lastIsWitness } from "../src/local_cluster/plan.js";
+import { HOST, withLastAsWitness } from "../src/local_cluster/plan.js";
 import { readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
-import { type Bench, describeMachine, formCluster, runBench } from "./bench.js";
+import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
 import { measureCommits, prepareLoad } from "./load.js";
-import { wholeNumber } from "./options.js";
+import { integerFlag } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 
 /**
@@ -12,7 +12,7 @@ import { quantile, rounded } from "./statistics.js";
  * the other node is frozen meanwhile.
  */
 const MEASURE_MS = 1_500;
-const HEAL_MAX_MS = 90_000;
+const RECOVERY_TIMEOUT_MS = 90_000;
 
 interface Turn {
   readonly waits_for: "follower" | "witness";
@@ -20,26 +20,26 @@ interface Turn {
 }
 
 async function measure(bench: Bench) {
-  const clients = wholeNumber(bench.flags, "clients", 1);
-  const cluster = await formCluster(bench, { seated: lastIsWitness });
-  const leader = leaderOf(await cluster.untilHealthy("a leader", HEAL_MAX_MS));
-  const place = { host: HOST, port: leader.port };
-  await prepareLoad(place);
+  const clients = integerFlag(bench.flags, "clients", 1);
+  const cluster = await startCluster(bench, { adjustNodes: withLastAsWitness });
+  const leader = leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS));
+  const address = { host: HOST, port: leader.port };
+  await prepareLoad(address);
   const { nodes } = cluster.plan;
   const follower = nodes.find(({ id, witness }) => witness !== true && id !== leader.id);
   const witness = readEntry(cluster.pidOf(nodes.at(-1)?.id ?? "") ?? 0);
   if (follower === undefined || witness === null) throw new Error("the follower or the witness is not running");
   const turns: Turn[] = [];
-  for (let turn = 0; turn < wholeNumber(bench.flags, "turns", 1); turn++)
+  for (let turn = 0; turn < integerFlag(bench.flags, "turns", 1); turn++)
     for (const waitsFor of ["follower", "witness"] as const) {
       const frozen = waitsFor === "follower" ? [witness] : listPostgres(follower.dataDir);
       for (const entry of frozen) sendSignal(entry, "SIGSTOP");
-      const perSecond = await measureCommits(place, clients, MEASURE_MS, bench.signal).finally(() => {
+      const perSecond = await measureCommits(address, clients, MEASURE_MS, bench.signal).finally(() => {
         for (const entry of frozen) sendSignal(entry, "SIGCONT");
       });
       turns.push({ waits_for: waitsFor, commit_ms: rounded((1000 * clients) / perSecond, 2) });
-      bench.say(`commit latency with the ${waitsFor}: ${turns.at(-1)?.commit_ms} ms`);
-      await cluster.untilHealthy("the frozen node to recover", HEAL_MAX_MS);
+      bench.log(`commit latency with the ${waitsFor}: ${turns.at(-1)?.commit_ms} ms`);
+      await cluster.untilHealthy("the frozen node to recover", RECOVERY_TIMEOUT_MS);
     }
   const median = (of: Turn["waits_for"]) =>
     quantile(

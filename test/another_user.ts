@@ -8,18 +8,18 @@ export const ANOTHER_USER = 65534;
  * Runs a script as another user in place of a sidecar. The script receives the port and prints `listens` once bound.
  * @returns a function that returns the output so far.
  */
-export async function listenAsAnotherUser(program: string, port: number): Promise<() => string> {
-  const stranger = spawn(process.execPath, ["-e", program, String(port)], {
+export async function listenAsAnotherUser(script: string, port: number): Promise<() => string> {
+  const child = spawn(process.execPath, ["-e", script, String(port)], {
     uid: ANOTHER_USER,
     gid: ANOTHER_USER,
     cwd: "/",
     stdio: ["ignore", "pipe", "inherit"],
   });
-  onTestFinished(() => void stranger.kill("SIGKILL"));
-  let said = "";
-  stranger.stdout.on("data", (text: Buffer) => {
-    said += text;
+  onTestFinished(() => void child.kill("SIGKILL"));
+  let output = "";
+  child.stdout.on("data", (text: Buffer) => {
+    output += text;
   });
-  await expect.poll(() => said).toBe("listens\n");
-  return () => said;
+  await expect.poll(() => output).toBe("listens\n");
+  return () => output;
 }

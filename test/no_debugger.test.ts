@@ -16,36 +16,36 @@ process.kill(process.pid, "SIGUSR1");
 while (inspector.url() === undefined) await new Promise((done) => setTimeout(done, 5));
 `)}`;
 
-interface Watched {
+interface CapturedProcess {
   readonly child: ChildProcess;
   /** The standard error output so far. */
-  readonly said: () => string;
+  readonly output: () => string;
 }
 
-function watched(child: ChildProcess): Watched {
-  let said = "";
+function captureStderr(child: ChildProcess): CapturedProcess {
+  let output = "";
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-    said += text;
+    output += text;
   });
   onTestFinished(async () => {
     if (child.exitCode !== null || child.signalCode !== null) return;
     child.kill("SIGKILL");
     await once(child, "exit");
   });
-  return { child, said: () => said };
+  return { child, output: () => output };
 }
 
 /** Starts a long-running command and waits for its first output. */
-async function command(...options: readonly string[]): Promise<Watched> {
+async function startCommand(...options: readonly string[]): Promise<CapturedProcess> {
   const { file } = await servedCluster();
   const args = [FREE_PORT, ...options, join(ROOT, "bin", "quorate.js"), "watch", "-c", file];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
-  const running = watched(child);
+  const running = captureStderr(child);
   await once(child.stdout, "data");
   return running;
 }
 
-function takesConnections(port: number): Promise<boolean> {
+function acceptsConnections(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: "127.0.0.1", port });
     socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
@@ -61,21 +61,21 @@ function cloneFrom(port: number): Partial<StartBackup> {
 
 describe("SIGUSR1", () => {
   test("logs a line to standard error and does not start the debugger", async () => {
-    const { child, said } = await command();
-    const lines = () => said().match(/^.*SIGUSR1.*$/gm)?.length;
+    const { child, output } = await startCommand();
+    const lines = () => output().match(/^.*SIGUSR1.*$/gm)?.length;
     for (const times of [1, 2]) {
       child.kill("SIGUSR1");
       await expect.poll(lines).toBe(times);
     }
-    expect(said()).not.toContain("Debugger");
+    expect(output()).not.toContain("Debugger");
     expect(child.exitCode ?? child.signalCode).toBe(null);
   });
 
   test("closes the debugger if the signal arrived before Quorate was loaded", async () => {
-    const { said } = await command("--import", EARLY_SIGNAL);
-    const [, port = ""] = /^Debugger listening on ws:\/\/127\.0\.0\.1:(\d+)\//m.exec(said()) ?? [];
+    const { output } = await startCommand("--import", EARLY_SIGNAL);
+    const [, port = ""] = /^Debugger listening on ws:\/\/127\.0\.0\.1:(\d+)\//m.exec(output()) ?? [];
     expect(port).not.toBe("");
-    await expect.poll(() => takesConnections(Number(port))).toBe(false);
+    await expect.poll(() => acceptsConnections(Number(port))).toBe(false);
   });
 
   test("writes a line to the sidecar's log when sent to the base backup process", async () => {
@@ -83,10 +83,10 @@ describe("SIGUSR1", () => {
     onTestFinished(() => void source.close());
     await once(source, "listening");
     const program = join(ROOT, "dist", "base_backup_child.js");
-    const { child, said } = watched(fork(program, [], { execArgv: [FREE_PORT], silent: true }));
+    const { child, output } = captureStderr(fork(program, [], { execArgv: [FREE_PORT], silent: true }));
     child.send(cloneFrom((source.address() as AddressInfo).port));
     await once(source, "connection");
     child.kill("SIGUSR1");
-    await expect.poll(said).toMatch(/^{"level":"info","time":"[^"]+Z","msg":"[^"]*SIGUSR1[^"]*"}\n$/);
+    await expect.poll(output).toMatch(/^{"level":"info","time":"[^"]+Z","msg":"[^"]*SIGUSR1[^"]*"}\n$/);
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { Turns } from "../src/http/scheduling.js";
+import { RequestScheduler } from "../src/http/scheduling.js";
 import { observedMaxMs } from "../src/http/view.js";
 import type { ClockPort } from "../src/runtime/ports.js";
 import { LoopSource } from "../src/sidecar/status_source.js";
-import { Scripted } from "./runtime/scripted_ports.js";
+import { ScriptedPorts } from "./runtime/scripted_ports.js";
 
 /** The scripted clock does not advance by itself. Here, waiting advances it. */
-function sourceOf(scripted: Scripted, observedMs = () => scripted.nowMs): LoopSource {
+function sourceOf(scripted: ScriptedPorts, observedMs = () => scripted.nowMs): LoopSource {
   const clock: Pick<ClockPort, "nowMs" | "after"> = {
     nowMs: () => scripted.nowMs,
     after: (ms, callback) => {
@@ -18,7 +18,7 @@ function sourceOf(scripted: Scripted, observedMs = () => scripted.nowMs): LoopSo
   return new LoopSource({
     loop: scripted.loop,
     clock,
-    turns: new Turns(),
+    turns: new RequestScheduler(),
     observedMs,
     snapshot: () => {
       throw new Error("unexpected call of snapshot");
@@ -35,48 +35,48 @@ const RECRUIT = {
 
 describe("status from the main loop", () => {
   test("runs a step, so that the status is current", async () => {
-    const scripted = new Scripted();
+    const scripted = new ScriptedPorts();
     scripted.autoPersist = true;
     scripted.loop.start();
     scripted.nowMs = 10_000;
-    const look = await sourceOf(scripted).look();
-    expect(look.kind).toBe("seen");
+    const result = await sourceOf(scripted).readView();
+    expect(result.kind).toBe("seen");
     expect(scripted.loop.state.volatile.nowMs).toBe(10_000);
   });
 
   test("shares one step among concurrent requests", async () => {
-    const scripted = new Scripted();
+    const scripted = new ScriptedPorts();
     scripted.autoPersist = true;
     scripted.loop.start();
     scripted.nowMs = 10_000;
     const source = sourceOf(scripted);
-    await source.look();
+    await source.readView();
     scripted.nowMs += 20;
-    await Promise.all(Array.from({ length: 50 }, () => source.look()));
+    await Promise.all(Array.from({ length: 50 }, () => source.readView()));
     expect(scripted.loop.state.volatile.nowMs).toBe(10_000);
   });
 
   test("is stuck on a hung disk but not on a slow one", async () => {
-    const scripted = new Scripted();
+    const scripted = new ScriptedPorts();
     scripted.loop.start();
     scripted.loop.deliver(RECRUIT);
     expect(scripted.writes).toHaveLength(1);
     const source = sourceOf(scripted);
-    expect((await source.look()).kind).toBe("stuck");
-    const waiting = source.look();
+    expect((await source.readView()).kind).toBe("stuck");
+    const waiting = source.readView();
     scripted.writes[0]?.finish(null);
     expect((await waiting).kind).toBe("seen");
   });
 
   test("is stuck permanently after the loop has ended", async () => {
-    const scripted = new Scripted();
+    const scripted = new ScriptedPorts();
     scripted.loop.start();
     scripted.loop.end();
-    expect((await sourceOf(scripted).look()).kind).toBe("stuck");
+    expect((await sourceOf(scripted).readView()).kind).toBe("stuck");
   });
 
   test("does not report PostgreSQL as alive if the last observation is too old", async () => {
-    const scripted = new Scripted();
+    const scripted = new ScriptedPorts();
     scripted.loop.start();
     const { state } = scripted.loop;
     const running = { ...state.volatile.postgres, process: "running" } as const;
@@ -90,8 +90,14 @@ describe("status from the main loop", () => {
       const snapshot = () => {
         throw new Error("unexpected call of snapshot");
       };
-      const look = await new LoopSource({ loop, clock, turns: new Turns(), snapshot, observedMs: () => -ms }).look();
-      return look.kind === "seen" && look.view.own.alive;
+      const result = await new LoopSource({
+        loop,
+        clock,
+        turns: new RequestScheduler(),
+        snapshot,
+        observedMs: () => -ms,
+      }).readView();
+      return result.kind === "seen" && result.view.local.alive;
     };
     const maxMs = observedMaxMs(state);
     expect([await aliveAfter(maxMs), await aliveAfter(maxMs + 1), await aliveAfter(Number.POSITIVE_INFINITY)]).toEqual([

@@ -55,8 +55,8 @@ export async function fillWal({ primary, replaying, bytes, rowBytes, signal }: F
   // A new leader requests one checkpoint, which may begin after the load.
   const written = async () => end - Math.max(start, await redoLsn(primary));
   for (let number = 0; (await written()) < bytes; number++) {
-    const patient = { text: batch(number, FILL_BATCH_MB, rowBytes), query_timeout: REPLAY_MS };
-    await primary.query(patient);
+    const query = { text: batch(number, FILL_BATCH_MB, rowBytes), query_timeout: REPLAY_MS };
+    await primary.query(query);
     end = await lsnOf(primary, "pg_current_wal_flush_lsn()");
     await replayed(end - FILL_LAG_MAX);
   }

@@ -38,7 +38,7 @@ export async function measureCell(bench: Bench, row: Row, column: Column, option
   try {
     return await cell.measure(row, column);
   } catch (error) {
-    if (!bench.signal.aborted) bench.say(await cluster.logTails());
+    if (!bench.signal.aborted) bench.log(await cluster.logTails());
     throw error;
   } finally {
     await cell.stopClients();
@@ -89,7 +89,7 @@ class Cell {
     ensure(resumed.atMs > faultMs, "the leader changed before the fault");
     const last = await this.#commit("after the failover", limitMs, ({ atMs }) => atMs > resumed.atMs + WRITE_AFTER_MS);
     await this.stopClients();
-    const moments = this.#commits().map(({ atMs }) => Math.max(atMs, faultMs));
+    const commitTimes = this.#commits().map(({ atMs }) => Math.max(atMs, faultMs));
 
     const newPrimary = await cluster.session(last.node);
     const switchPoint = await endOfTimeline(newPrimary, before.timeline, last.timeline);
@@ -98,12 +98,12 @@ class Cell {
     const readyMs = (await Promise.all(sampling.values())).map((samples) => readyAfterMs(samples, switchPoint));
     return {
       ...state,
-      downtime_ms: rounded(longestPause(moments, faultMs, last.atMs), 0),
+      downtime_ms: rounded(longestPause(commitTimes, faultMs, last.atMs), 0),
       new_primary: last.node.id,
       backlog_bytes: backlog.bytes,
       backlog_ms: rounded(backlog.ms, 0),
       unavoidable_ms: rounded(Math.min(backlog.ms, ...readyMs), 0),
-      acked: moments.length,
+      acked: commitTimes.length,
       lost: await this.#countLost(newPrimary),
     };
   }
@@ -118,9 +118,9 @@ class Cell {
     // Completes any checkpoint that the bootstrap has left running.
     await primary.query("checkpoint");
     if (column === "idle") return null;
-    const { signal, say } = this.bench;
+    const { signal, log } = this.bench;
     const bytes = column === "heavy" ? this.options.walBytes : this.options.lagBytes;
-    say(`  writing ${rounded(bytes / MB, 0)} MB of WAL`);
+    log(`  writing ${rounded(bytes / MB, 0)} MB of WAL`);
     // The first standby lags, because it would win a tie that is broken by name.
     const [first, ...rest] = standbys;
     const stopped = column === "lag" && first !== undefined ? await stopReplay(primary, first, signal) : null;
@@ -177,9 +177,9 @@ class Cell {
     return this.#writers.flatMap(({ commits }) => commits).sort((a, b) => a.atMs - b.atMs);
   }
 
-  #commit(when: string, deadlineMs: number, wanted: (commit: Commit) => boolean): Promise<Commit> {
+  #commit(when: string, deadlineMs: number, matches: (commit: Commit) => boolean): Promise<Commit> {
     const what = () => `a commit ${when} (last client error: ${this.#writers[0]?.lastError})`;
-    return until(() => this.#commits().find(wanted), { what, deadlineMs, signal: this.bench.signal });
+    return until(() => this.#commits().find(matches), { what, deadlineMs, signal: this.bench.signal });
   }
 
   async #countLost(primary: pg.Client): Promise<number> {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { connect, hangUp, voidsAcknowledgement } from "../../src/local_cluster/client.js";
+import { connect, disconnect, voidsAcknowledgement } from "../../src/local_cluster/client.js";
 import { type Node, PG_PORT } from "./cluster.js";
 
 /** Not a superuser, so that abandoned sessions cannot take the reserved connection slots. */
@@ -83,7 +83,7 @@ export class ReconnectingClient {
         await delay(Math.max(0, nextMs - performance.now()));
       }
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 }

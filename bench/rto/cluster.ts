@@ -4,13 +4,18 @@ import { cp, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type pg from "pg";
 import { stringify } from "yaml";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
-import { askCluster, type DemoStatus, isHealthy, trouble } from "../../src/local_cluster/cluster_status.js";
-import { endDemo } from "../../src/local_cluster/ending.js";
-import { type DemoHome, makeHome } from "../../src/local_cluster/home.js";
-import { SMALL } from "../../src/local_cluster/plan.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
+import {
+  describeProblem,
+  fetchClusterStatus,
+  isHealthy,
+  type LocalStatus,
+} from "../../src/local_cluster/cluster_status.js";
+import { destroyLocalCluster } from "../../src/local_cluster/ending.js";
+import { type ClusterPaths, createClusterDir } from "../../src/local_cluster/home.js";
+import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import type { ProcEntry } from "../../src/local_cluster/proc_files.js";
-import { HOME_VARIABLE } from "../../src/local_cluster/processes.js";
+import { CLUSTER_DIR_VARIABLE } from "../../src/local_cluster/processes.js";
 import { logFile, logTail } from "../../src/local_cluster/sidecars.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
@@ -23,11 +28,11 @@ export const CLUSTER = "rto";
 export const PG_PORT = 5432;
 export const SIDECAR_PORT = 7432;
 
-const FORM_MS = 120_000;
+const BOOTSTRAP_TIMEOUT_MS = 120_000;
 const LOG_LINES = 12;
 
 const SETTINGS = {
-  ...SMALL,
+  ...LOW_MEMORY_SETTINGS,
   shared_buffers: "128MB",
   max_wal_size: "64GB",
   checkpoint_timeout: "60min",
@@ -50,13 +55,13 @@ export class RtoCluster {
 
   private constructor(
     private readonly bench: Bench,
-    private readonly home: DemoHome,
+    private readonly home: ClusterPaths,
   ) {
     this.disks = new StallingDisks(home.dir);
   }
 
   static async create(bench: Bench): Promise<RtoCluster> {
-    return new RtoCluster(bench, await makeHome(join(bench.home.dir, "cell")));
+    return new RtoCluster(bench, await createClusterDir(join(bench.home.dir, "cell")));
   }
 
   /** Resolves with the leader once the cluster is healthy. */
@@ -98,17 +103,17 @@ export class RtoCluster {
     return found;
   }
 
-  healthy(): Promise<DemoStatus> {
+  healthy(): Promise<LocalStatus> {
     const nodes = this.nodes.map(({ id, host }) => ({ id, host: host.address, port: SIDECAR_PORT }));
-    let last: DemoStatus | null = null;
-    const what = () => `a healthy cluster: ${trouble(last)}`;
+    let last: LocalStatus | null = null;
+    const what = () => `a healthy cluster: ${describeProblem(last)}`;
     return until(
       async () => {
         if (this.#sidecarPids.size < nodes.length) throw new Error("a sidecar has exited");
-        last = await askCluster({ cluster: CLUSTER, nodes });
+        last = await fetchClusterStatus({ cluster: CLUSTER, nodes });
         return last !== null && isHealthy(last) ? last : null;
       },
-      { what, deadlineMs: FORM_MS, everyMs: 200, signal: this.bench.signal },
+      { what, deadlineMs: BOOTSTRAP_TIMEOUT_MS, everyMs: 200, signal: this.bench.signal },
     );
   }
 
@@ -116,12 +121,12 @@ export class RtoCluster {
   async session({ id, host }: Node): Promise<pg.Client> {
     let last = "";
     const attempt = () =>
-      connect({ host: host.address, port: PG_PORT }, CONNECT_PATIENTLY_MS).catch((error: unknown) => {
+      connect({ host: host.address, port: PG_PORT }, LONG_CONNECT_TIMEOUT_MS).catch((error: unknown) => {
         last = String(error);
         return null;
       });
     const what = () => `a connection to ${id}: ${last}`;
-    const client = await until(attempt, { what, deadlineMs: CONNECT_PATIENTLY_MS, signal: this.bench.signal });
+    const client = await until(attempt, { what, deadlineMs: LONG_CONNECT_TIMEOUT_MS, signal: this.bench.signal });
     this.#sessions.push(client);
     return client;
   }
@@ -145,13 +150,13 @@ export class RtoCluster {
 
   /** Kills the nodes: a clean shutdown would write a checkpoint of data that is about to be removed. */
   async destroy(): Promise<void> {
-    for (const client of this.#sessions) hangUp(client);
+    for (const client of this.#sessions) disconnect(client);
     await this.disks.resume();
     await killAll(() => this.nodes.flatMap((node) => this.processesOf(node)));
     for (const { dataDir } of this.nodes) await releaseSharedMemory(join(dataDir, "pgdata"));
     await this.disks.unmount();
     for (const { host } of this.nodes) await host.remove();
-    const left = await endDemo(this.home);
+    const left = await destroyLocalCluster(this.home);
     if (left.length > 0) throw new Error(`could not remove the cluster: ${left.join("; ")}`);
   }
 
@@ -160,7 +165,7 @@ export class RtoCluster {
     const log = await open(logFile(home, node.id), "a");
     try {
       const command = node.host.enter(process.execPath, program, "run", "-c", home.config, "--node", node.id);
-      const env = { ...process.env, [HOME_VARIABLE]: home.dir };
+      const env = { ...process.env, [CLUSTER_DIR_VARIABLE]: home.dir };
       const child = spawn("nsenter", command, {
         cwd: home.dir,
         detached: true,

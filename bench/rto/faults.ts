@@ -2,10 +2,10 @@ import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import type pg from "pg";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { until } from "../../src/local_cluster/waiting.js";
-import { giveOrder, ORDERS } from "../../src/transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/order_client.js";
 import { killAll, killOne, listPostgresOf } from "../../test/pg/cluster/processes.js";
 import { MB } from "./bulk_load.js";
 import type { ReconnectingClient } from "./clients.js";
@@ -146,8 +146,8 @@ async function refuseConnections({ leader, primary, clients, begin }: Target): P
   begin();
   for (const client of clients) client.reconnect();
   const [code] = await Promise.all([
-    connect({ host: leader.host.address, port: PG_PORT }, CONNECT_PATIENTLY_MS).then(
-      hangUp,
+    connect({ host: leader.host.address, port: PG_PORT }, LONG_CONNECT_TIMEOUT_MS).then(
+      disconnect,
       (error: { code?: string }) => error.code,
     ),
     primary.query("select 1"),
@@ -160,7 +160,12 @@ async function switchover({ leader, limitMs, signal, begin }: Target): Promise<V
   const { id, host } = leader;
   const to = { id, host: host.address, port: SIDECAR_PORT, cluster: CLUSTER, deadlineMs: limitMs, tls: null };
   begin();
-  const reply = await giveOrder(to, ORDERS.switchover, { to: null, deadlineMs: limitMs, cause: "bench:rto" }, signal);
+  const reply = await sendAdminRequest(
+    to,
+    ADMIN_CALLS.switchover,
+    { to: null, deadlineMs: limitMs, cause: "bench:rto" },
+    signal,
+  );
   if (!reply.ok) throw new Error(`the switchover request failed: ${reply.reason}`);
   if (reply.result.kind !== "done") throw new Error(`the switchover failed: ${inspect(reply.result)}`);
   return ({ newPrimary }) => ensure(newPrimary !== leader, "the primary did not change");

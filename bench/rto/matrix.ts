@@ -1,4 +1,4 @@
-import { kilobytesText } from "../../src/config/units.js";
+import { formatKilobytes } from "../../src/config/units.js";
 import { quantile } from "../statistics.js";
 
 /** The values of `--rows`, and their titles. */
@@ -54,8 +54,8 @@ export interface Miss {
 
 /** The limit applies to the worst round. The comparison with the idle cell, if that was measured, uses medians. */
 export function missedTargets(cells: readonly Cell[]): readonly Miss[] {
-  const netMs = (cell: Cell | undefined, share: number) =>
-    quantile(cell?.rounds.map(({ downtime_ms, unavoidable_ms }) => downtime_ms - unavoidable_ms) ?? [], share);
+  const netMs = (cell: Cell | undefined, fraction: number) =>
+    quantile(cell?.rounds.map(({ downtime_ms, unavoidable_ms }) => downtime_ms - unavoidable_ms) ?? [], fraction);
   return cells.flatMap((cell) => {
     const { row, column } = cell;
     const misses: Miss[] = cell.errors.map((detail) => ({ row, column, code: "failed", detail }));
@@ -87,7 +87,7 @@ export function describeMeasurement(m: Measurement): string {
 
 /** A Markdown table, followed by the lost rows and the missed targets. */
 export function renderMatrix(cells: readonly Cell[], sizes: { wal_kb: number; lag_kb: number }): string {
-  const size = (kb: number) => kilobytesText(kb).replace(/\d(?=\D)/, "$& ");
+  const size = (kb: number) => formatKilobytes(kb).replace(/\d(?=\D)/, "$& ");
   const titles = {
     idle: "idle",
     heavy: `heavy writes, ${size(sizes.wal_kb)} of WAL since the checkpoint`,

@@ -2,7 +2,7 @@
 
 import { basename, dirname } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
-import type { Trouble } from "../core/messages/postgres_facts.js";
+import type { Problem } from "../core/messages/postgres_facts.js";
 import type { TlsMaterial } from "../tls/material.js";
 
 export interface Output {
@@ -18,15 +18,15 @@ export interface AdminContext {
   /** The version of Quorate. */
   readonly version: string;
   /** Reads a file in a node's `data_dir`. As root, it reads with the privileges of the PostgreSQL user. */
-  readonly readOfNode: (node: NodeConfig, path: string) => Promise<string>;
+  readonly readNodeFile: (node: NodeConfig, path: string) => Promise<string>;
   /**
    * Validates a node's configuration against the local PostgreSQL and the permissions of its TLS files. If run as root,
    * the process switches permanently to the PostgreSQL user.
    */
-  readonly tryNode?: (node: NodeConfig) => Promise<readonly RefusedPart[]>;
+  readonly validateNode?: (node: NodeConfig) => Promise<readonly RejectedSetting[]>;
 }
 
-export interface RefusedPart extends Trouble {
+export interface RejectedSetting extends Problem {
   /** Path of the rejected key, relative to the node. Just `postgres` if the cause is not in the configuration file. */
   readonly key: readonly (string | number)[];
 }
@@ -35,23 +35,23 @@ export interface RefusedPart extends Trouble {
  * The command that started this process, for hints that the user can copy. Never `npx quorate`, which in another
  * directory would download and run whatever is published under that name.
  */
-export function ownCommand(startedAs = process.argv[1] ?? ""): string {
+export function invocationCommand(startedAs = process.argv[1] ?? ""): string {
   if (basename(startedAs) === "quorate" && basename(dirname(startedAs)) !== ".bin") return "quorate";
   const program = startedAs.replace(/\/dist\/main\.js$/, "/bin/quorate.js");
   return /^[\w@%+=:,./-]+$/.test(program) ? program : `'${program.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Prompts the user on the terminal. Tests substitute their own. */
-export interface Answerer {
+export interface Prompter {
   /** False in a script, where no prompt is shown. */
   readonly isTty: boolean;
   /** Asks for confirmation. Ctrl-C and end of input count as no. */
-  yes(question: string): Promise<boolean>;
+  confirm(question: string): Promise<boolean>;
 }
 
-export interface TypedAnswerer extends Answerer {
+export interface TextPrompter extends Prompter {
   /** Reads a line. Returns an empty string on Ctrl-C or end of input. */
-  said(question: string): Promise<string>;
+  readLine(question: string): Promise<string>;
 }
 
 /** The source of SIGINT: the process, or a test. */
@@ -61,9 +61,9 @@ export interface Interrupts {
 }
 
 /** The user's terminal, or a test's substitute. */
-export interface Person {
+export interface UserTerminal {
   readonly interrupts: Interrupts;
-  readonly answerer: Answerer;
+  readonly prompter: Prompter;
 }
 
 export function writeLines(output: Output, text: string): void {

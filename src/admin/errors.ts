@@ -35,7 +35,7 @@ export class CommandFailed extends Error {
 /**
  * Returns the code of a Quorate error, or `fallback`. OS error codes and SQLSTATEs are not lower case and are ignored.
  */
-export function codeOf(error: unknown, fallback: string): string {
+export function errorCodeOf(error: unknown, fallback: string): string {
   const code = error instanceof Error && "code" in error ? error.code : null;
   return typeof code === "string" && /^[a-z][a-z0-9_]*$/.test(code) ? code : fallback;
 }

@@ -31,7 +31,7 @@ export const handoverShape = z.looseObject({
 const position = { timeline: count.nullable(), flush_lsn: parts.lsn.nullable() };
 
 /** `quorate give-up -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
-export const giveUpShape = z.looseObject({
+export const forceRemovalShape = z.looseObject({
   schema: z.literal("quorate.give_up/1"),
   ok: z.boolean(),
   dry_run: z.boolean(),
@@ -234,6 +234,6 @@ export type AdoptJson = z.infer<typeof adoptShape>;
 export type CancelJson = z.infer<typeof cancelShape>;
 export type RestartJson = z.infer<typeof restartShape>;
 export type RestartAllJson = z.infer<typeof restartAllShape>;
-export type GiveUpJson = z.infer<typeof giveUpShape>;
+export type ForceRemovalJson = z.infer<typeof forceRemovalShape>;
 export type HandoverJson = z.infer<typeof handoverShape>;
 export type PauseJson = z.infer<typeof pauseShape>;

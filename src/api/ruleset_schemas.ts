@@ -7,7 +7,7 @@ const { id, count, ms } = parts;
  * `quorate join|remove -o json`: exit code 0 if `ok`, 4 if refused, else 1. The compatibility rules in schemas.ts
  * apply.
  */
-export const cohortShape = z.looseObject({
+export const membershipShape = z.looseObject({
   schema: z.enum(["quorate.join/1", "quorate.remove/1"]),
   ok: z.boolean(),
   node: id,
@@ -26,10 +26,10 @@ export const cohortShape = z.looseObject({
   next_step: z.string().nullable().optional(),
 });
 
-export type CohortJson = z.infer<typeof cohortShape>;
+export type MembershipJson = z.infer<typeof membershipShape>;
 
 /** `quorate maintenance -o json`: the same exit codes. */
-export const maintenanceShape = cohortShape.omit({ next_step: true }).extend({
+export const maintenanceShape = membershipShape.omit({ next_step: true }).extend({
   schema: z.literal("quorate.maintenance/1"),
   /** The requested leader eligibility. */
   may_lead: z.boolean(),
@@ -39,7 +39,7 @@ export type MaintenanceJson = z.infer<typeof maintenanceShape>;
 
 const setting = z.looseObject({ names: z.string(), exact: z.boolean() }).nullable();
 
-const rules = z.looseObject({
+const rulesetSummary = z.looseObject({
   policy,
   members: z.array(member),
   /** The number of copies of each commit, and the failures tolerated when all members are healthy. */
@@ -63,12 +63,12 @@ const joint = z.looseObject({
 
 /** `quorate policy set|check -o json`: exit code 0 if `ok`, 4 if refused, else 1. */
 export const policyShape = z.looseObject({
-  ...cohortShape.pick({ ok: true, asked: true, number: true, took_ms: true, refusal: true, reason: true }).shape,
+  ...membershipShape.pick({ ok: true, asked: true, number: true, took_ms: true, refusal: true, reason: true }).shape,
   schema: z.literal("quorate.policy/1"),
   /** If true, nothing was changed, and `ok` indicates whether the change could start now. */
   dry_run: z.boolean(),
   /** The rulesets before and after, and the setting during the change. Null if the leader returned no plan. */
-  plan: z.looseObject({ before: rules, joint, after: rules }).nullable(),
+  plan: z.looseObject({ before: rulesetSummary, joint, after: rulesetSummary }).nullable(),
   /** On success, how to update the configuration files. */
   next_step: z.string().nullable(),
 });

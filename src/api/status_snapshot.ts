@@ -5,96 +5,99 @@ import { formatLsn, LSN_ZERO, maxLsn } from "../core/log/lsn.js";
 import { TERM_NONE } from "../core/log/position.js";
 import { lookUp } from "../core/look_up.js";
 import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
-import { lacksRoom } from "../core/messages/postgres_facts.js";
-import type { InForce } from "../core/ruleset/in_force.js";
-import { inForce } from "../core/ruleset/in_force.js";
+import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
+import type { EffectiveRulesets } from "../core/ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../core/ruleset/in_force.js";
 import type { NodeId, Ruleset } from "../core/ruleset/ruleset.js";
-import { foundersNamed, memberOf, priorityOf, sameRuleset } from "../core/ruleset/ruleset.js";
-import { heardMsOf } from "../core/state/clock.js";
+import { memberOf, parseBootstrapNodes, priorityOf, sameRuleset } from "../core/ruleset/ruleset.js";
+import { lastContactMsOf } from "../core/state/clock.js";
 import type { State } from "../core/state/state.js";
 import { statusOf } from "../core/status/status.js";
 import { isExpectedBack, knownLeader } from "../core/view/leaders.js";
-import { enoughToGoOn, spareFollowers, survivable } from "../runtime/enough.js";
+import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/enough.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/failover_estimate.js";
-import { type Seen, seatOf, voteJson } from "../runtime/vote_shown.js";
-import type { KnownPlace } from "./status_snapshot_parts.js";
+import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/vote_shown.js";
+import type { KnownNode } from "./status_snapshot_parts.js";
 import {
+  adminRequestsJson,
   changeJson,
+  diskSpaceJson,
   findingsJson,
   leaseJson,
-  ordersJson,
+  multiHostUri,
   phasesJson,
+  problemsJson,
   rejoinJson,
-  roomJson,
   settingsJson,
   timelineJson,
-  troublesJson,
-  uriOf,
 } from "./status_snapshot_parts.js";
 
 export interface SnapshotOptions {
   readonly cluster: string;
-  readonly places: readonly KnownPlace[];
+  readonly addresses: readonly KnownNode[];
   readonly superuser: string;
 }
 
-export function snapshot(state: State, options: SnapshotOptions, rates: ReplayRates) {
-  const places = placesOf(state, options.places);
-  const seen = seenNodes(state, places);
-  const leader = seenLeader(state, seen);
+export function buildSnapshot(state: State, options: SnapshotOptions, rates: ReplayRates) {
+  const addresses = knownNodes(state, options.addresses);
+  const observed = observeNodes(state, addresses);
+  const leader = observedLeader(state, observed);
   const rulesets = (leader ?? statusOf(state)).rulesets;
-  const rules = inForce(rulesets);
-  const term = leader?.term ?? highest(seen);
-  const full = new Set([...seen.keys()].filter((id) => lacksRoom(seen.get(id)?.status)));
+  const effective = effectiveRulesetsOf(rulesets);
+  const term = leader?.term ?? highestPromise(observed);
+  const lowOnDisk = new Set([...observed.keys()].filter((id) => isLowOnDiskSpace(observed.get(id)?.status)));
   const survives =
-    rules === undefined
+    effective === undefined
       ? []
-      : survivable(
-          rules.rulesInForce,
-          copying(rules, seen),
+      : tolerableFailures(
+          effective.effectiveRulesets,
+          streamingVoters(effective, observed),
           // While automatic failover is paused, a failed leader is not replaced.
-          (id) => state.durable.pause.paused && seen.get(id)?.status?.role === "leader",
-          full,
+          (id) => state.durable.pause.paused && observed.get(id)?.status?.role === "leader",
+          lowOnDisk,
         );
   return {
     schema: "quorate.status/1",
     cluster: options.cluster,
     system_identifier: leader?.systemIdentifier ?? state.durable.systemIdentifier,
-    term: rules === undefined && leader === null ? null : Number(term),
+    term: effective === undefined && leader === null ? null : Number(term),
     leader: leader?.node ?? null,
     established: leader?.established ?? false,
     paused: state.durable.pause.paused,
     pause: { number: state.durable.pause.number, by: state.durable.pause.by === "" ? null : state.durable.pause.by },
     quorum_lsn: lsnText(leader?.quorumLsn ?? null),
-    ruleset: rules === undefined ? null : rulesetJson(rules),
-    enforced_by: rules === undefined ? null : "native",
+    ruleset: effective === undefined ? null : rulesetJson(effective),
+    enforced_by: effective === undefined ? null : "native",
     survives,
-    failover_estimate: estimateOf(state, seen, leader, rules, survives, rates),
+    failover_estimate: estimateFailover(state, observed, leader, effective, survives, rates),
     enforced: leader?.enforced ?? null,
     change: changeJson(leader),
-    orders: ordersJson(state),
+    orders: adminRequestsJson(state),
     poolers: state.volatile.poolers.map(({ name, problems }) => ({ name, ...(problems && { problems }) })),
-    spare: rules === undefined || leader === null ? [] : spareFollowers(rules, leader.node, copying(rules, seen), full),
-    nodes: places.map((place) => nodeJson(state, place, seen.get(place.id), leader, rules, rates)),
+    spare:
+      effective === undefined || leader === null
+        ? []
+        : spareFollowers(effective, leader.node, streamingVoters(effective, observed), lowOnDisk),
+    nodes: addresses.map((address) => nodeJson(state, address, observed.get(address.id), leader, effective, rates)),
     timeline: timelineJson(state, leader),
     lease: leaseJson(state),
-    blocked: blockedJson(state, seen, leader, rules),
+    blocked: blockedJson(state, observed, leader, effective),
     uri:
-      rules === undefined
+      effective === undefined
         ? null
-        : uriOf(
+        : multiHostUri(
             options.superuser,
-            placed(rules, places, seen).filter(({ id }) => !isWitness(rules, id)),
+            memberAddresses(effective, addresses, observed).filter(({ id }) => !isWitness(effective, id)),
           ),
   };
 }
 
-export type Snapshot = ReturnType<typeof snapshot>;
+export type Snapshot = ReturnType<typeof buildSnapshot>;
 
 /** The configured nodes, plus nodes that joined later and report their own addresses. */
-function placesOf(state: State, configured: readonly KnownPlace[]): KnownPlace[] {
+function knownNodes(state: State, configured: readonly KnownNode[]): KnownNode[] {
   const others = Object.entries(state.volatile.peers).flatMap(([id, { status }]) => {
-    if (status === null || configured.some((place) => place.id === id)) return [];
+    if (status === null || configured.some((address) => address.id === id)) return [];
     const { host, postgresPort, labels, dataDir } = status.facts;
     return [{ id, host, postgresPort, labels, dataDir }];
   });
@@ -102,48 +105,53 @@ function placesOf(state: State, configured: readonly KnownPlace[]): KnownPlace[]
 }
 
 /** The addresses for the client URI: all members, each at the address that it reports. */
-function placed(rules: InForce, places: readonly KnownPlace[], seen: Map<NodeId, Seen>): KnownPlace[] {
-  const members = places.filter(({ id }) => memberOf(rules.newest, id) !== undefined);
-  return members.map((place) => {
-    const facts = seen.get(place.id)?.status?.facts;
-    return facts === undefined ? place : { ...place, host: facts.host, postgresPort: facts.postgresPort };
+function memberAddresses(
+  effective: EffectiveRulesets,
+  addresses: readonly KnownNode[],
+  observed: Map<NodeId, PeerObservation>,
+): KnownNode[] {
+  const members = addresses.filter(({ id }) => memberOf(effective.newest, id) !== undefined);
+  return members.map((address) => {
+    const facts = observed.get(address.id)?.status?.facts;
+    return facts === undefined ? address : { ...address, host: facts.host, postgresPort: facts.postgresPort };
   });
 }
 
-function seenNodes(state: State, places: readonly KnownPlace[]): Map<NodeId, Seen> {
-  const all = new Map<NodeId, Seen>();
+function observeNodes(state: State, addresses: readonly KnownNode[]): Map<NodeId, PeerObservation> {
+  const all = new Map<NodeId, PeerObservation>();
   const { volatile, config } = state;
-  for (const { id } of places) {
+  for (const { id } of addresses) {
     if (id === config.self) {
       all.set(id, { status: statusOf(state), ageMs: 0, reachable: true, lost: null });
       continue;
     }
     const peer = lookUp(volatile.peers, id);
-    const ageMs = peer?.status == null ? null : Math.max(0, Math.round(volatile.nowMs - heardMsOf(volatile, peer.id)));
+    const ageMs =
+      peer?.status == null ? null : Math.max(0, Math.round(volatile.nowMs - lastContactMsOf(volatile, peer.id)));
     const reachable = peer?.connected === true && ageMs !== null && ageMs < config.timings.detectMs;
     all.set(id, { status: peer?.status ?? null, ageMs, reachable, lost: peer?.lost ?? null });
   }
   return all;
 }
 
-function seenLeader(state: State, seen: Map<NodeId, Seen>): NodeStatus | null {
+function observedLeader(state: State, observed: Map<NodeId, PeerObservation>): NodeStatus | null {
   const known = knownLeader(state);
   if (known === null) return null;
-  const holder = seen.get(known.leader);
+  const holder = observed.get(known.leader);
   if (holder === undefined || holder.status === null) return null;
   if (!holder.reachable && !isExpectedBack(state, known)) return null;
   return holder.status.role === "leader" && holder.status.term === known.term ? holder.status : null;
 }
 
-function highest(seen: Map<NodeId, Seen>): bigint {
+function highestPromise(observed: Map<NodeId, PeerObservation>): bigint {
   let term = TERM_NONE;
-  for (const { status } of seen.values()) if (status !== null && status.promise > term) term = status.promise;
+  for (const { status } of observed.values()) if (status !== null && status.promise > term) term = status.promise;
   return term;
 }
 
-function rulesetJson(rules: InForce) {
-  const { newest, newestNumber, newestDecided, rulesInForce } = rules;
-  const also = rulesInForce.filter((ruleset) => !sameRuleset(ruleset, newest)).map(contentJson);
+function rulesetJson(effective: EffectiveRulesets) {
+  const { newest, newestNumber, newestDecided, effectiveRulesets } = effective;
+  const also = effectiveRulesets.filter((ruleset) => !sameRuleset(ruleset, newest)).map(contentJson);
   return {
     number: [Number(newestNumber.term), newestNumber.subterm],
     decided: newestDecided,
@@ -166,9 +174,9 @@ function contentJson({ policy, cohort }: Ruleset) {
 }
 
 /** The members that are reachable and can vote. */
-function voting(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
-  const members = rules.newest.cohort.filter((m) => {
-    const entry = seen.get(m.id);
+function reachableVoters(effective: EffectiveRulesets, observed: Map<NodeId, PeerObservation>): NodeId[] {
+  const members = effective.newest.cohort.filter((m) => {
+    const entry = observed.get(m.id);
     return entry?.reachable === true && entry.status?.voter === true && entry.status.incarnation === m.incarnation;
   });
   return members.map((m) => m.id);
@@ -178,11 +186,11 @@ function voting(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
  * The voters that receive all writes. Excludes a node that is further behind than a witness retains WAL, because it
  * could not replace the leader.
  */
-function copying(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
-  const members = voting(rules, seen);
-  const from = members.map((id) => seen.get(id)?.status?.witness?.from ?? LSN_ZERO).reduce(maxLsn, LSN_ZERO);
+function streamingVoters(effective: EffectiveRulesets, observed: Map<NodeId, PeerObservation>): NodeId[] {
+  const members = reachableVoters(effective, observed);
+  const from = members.map((id) => observed.get(id)?.status?.witness?.from ?? LSN_ZERO).reduce(maxLsn, LSN_ZERO);
   return members.filter((id) => {
-    const status = seen.get(id)?.status;
+    const status = observed.get(id)?.status;
     return status?.role === "leader" || (status?.streaming === true && (status.flushLsn ?? LSN_ZERO) >= from);
   });
 }
@@ -190,27 +198,27 @@ function copying(rules: InForce, seen: Map<NodeId, Seen>): NodeId[] {
 /** The primary learns a standby's flush LSN before the sidecars exchange it. */
 function flushLsnOf(state: State, id: NodeId, status: NodeStatus | null): Lsn | null {
   const sender = lookUp(state.volatile.leading?.senders, id);
-  const told = status?.flushLsn ?? null;
-  return sender !== undefined && (told === null || sender.flushLsn > told) ? sender.flushLsn : told;
+  const reported = status?.flushLsn ?? null;
+  return sender !== undefined && (reported === null || sender.flushLsn > reported) ? sender.flushLsn : reported;
 }
 
 /** Null if losing the leader would not lead to a failover. */
-function estimateOf(
+function estimateFailover(
   state: State,
-  seen: Map<NodeId, Seen>,
+  observed: Map<NodeId, PeerObservation>,
   leader: NodeStatus | null,
-  rules: InForce | undefined,
+  effective: EffectiveRulesets | undefined,
   survives: readonly (readonly NodeId[])[],
   rates: ReplayRates,
 ) {
   const established = leader?.established === true;
-  if (rules === undefined || (established && !survives.some((lost) => lost.includes(leader.node)))) return null;
+  if (effective === undefined || (established && !survives.some((lost) => lost.includes(leader.node)))) return null;
   // A leader that is not established yet has already been elected, so it is the only candidate.
-  const ids = leader === null || established ? voting(rules, seen) : [leader.node];
+  const ids = leader === null || established ? reachableVoters(effective, observed) : [leader.node];
   const voters = ids.flatMap((id) => {
-    const status = seen.get(id)?.status;
+    const status = observed.get(id)?.status;
     if (status == null || (established && id === leader.node)) return [];
-    const eligible = memberOf(rules.newest, id)?.eligible === true;
+    const eligible = memberOf(effective.newest, id)?.eligible === true;
     return [{ status, eligible, flushLsn: flushLsnOf(state, id, status) ?? LSN_ZERO }];
   });
   return failoverEstimateJson({ voters, established, detectMs: state.config.timings.detectMs }, rates);
@@ -218,28 +226,28 @@ function estimateOf(
 
 function nodeJson(
   state: State,
-  place: KnownPlace,
-  entry: Seen | undefined,
+  address: KnownNode,
+  entry: PeerObservation | undefined,
   leader: NodeStatus | null,
-  rules: InForce | undefined,
+  effective: EffectiveRulesets | undefined,
   rates: ReplayRates,
 ) {
   const status = entry?.status ?? null;
-  const { member, isStranger } = seatOf(place.id, status, rules);
-  const sender = lookUp(state.volatile.leading?.senders, place.id);
+  const { member, isOtherIncarnation } = lookUpMembership(address.id, status, effective);
+  const sender = lookUp(state.volatile.leading?.senders, address.id);
   const reachable = entry?.reachable ?? false;
-  const flushLsn = flushLsnOf(state, place.id, status);
+  const flushLsn = flushLsnOf(state, address.id, status);
   return {
-    id: place.id,
-    role: roleOf(reachable ? status : null, rules, member !== undefined && !isStranger),
+    id: address.id,
+    role: roleOf(reachable ? status : null, effective, member !== undefined && !isOtherIncarnation),
     reachable,
     // The PostgreSQL state of an unreachable node is unknown.
     postgres: reachable ? (status?.postgres ?? null) : null,
     version: status?.facts.postgresVersion ?? null,
     quorate_version: status === null ? null : (status.facts.quorateVersion ?? UNREPORTED_VERSION),
-    host: status?.facts.host ?? place.host,
-    port: status?.facts.postgresPort ?? place.postgresPort,
-    labels: { ...(status?.facts.labels ?? place.labels) },
+    host: status?.facts.host ?? address.host,
+    port: status?.facts.postgresPort ?? address.postgresPort,
+    labels: { ...(status?.facts.labels ?? address.labels) },
     term: status === null ? null : Number(status.term),
     timeline: status === null ? null : Number(status.position.timeline),
     promise: status === null ? null : Number(status.promise),
@@ -250,36 +258,36 @@ function nodeJson(
     ack_age_ms: sender === undefined ? null : Math.max(0, Math.round(state.volatile.nowMs - sender.changedMs)),
     seen_age_ms: entry?.ageMs ?? null,
     streaming: status?.streaming ?? false,
-    ...voteJson(state, place.id, entry, rules),
+    ...voteJson(state, address.id, entry, effective),
     eligible: member?.eligible ?? true,
-    member: status === null || rules === undefined ? null : member !== undefined && !isStranger,
+    member: status === null || effective === undefined ? null : member !== undefined && !isOtherIncarnation,
     sidecar_pid: status?.facts.sidecarPid ?? null,
     postmaster_pid: reachable ? (status?.facts.postmasterPid ?? null) : null,
-    data_dir: status?.facts.dataDir ?? place.dataDir,
+    data_dir: status?.facts.dataDir ?? address.dataDir,
     phases: phasesJson(status),
     rejoin: rejoinJson(status),
     ...settingsJson(reachable ? status : null),
-    ...troublesJson(reachable ? status : null),
+    ...problemsJson(reachable ? status : null),
     ...findingsJson(reachable ? status : null),
-    ...roomJson(reachable ? status : null),
+    ...diskSpaceJson(reachable ? status : null),
     // The ruleset identifies a witness even before it has sent a status.
     ...(status?.witness === undefined && member?.witness !== true
       ? {}
       : { wal_from: lsnText(status?.witness?.from ?? null) }),
-    founds: status === null ? null : foundersNamed(status.initial),
+    founds: status === null ? null : parseBootstrapNodes(status.initial),
   };
 }
 
 /** Clients cannot connect to a witness. */
-function isWitness({ newest }: InForce, id: NodeId): boolean {
+function isWitness({ newest }: EffectiveRulesets, id: NodeId): boolean {
   return memberOf(newest, id)?.witness === true;
 }
 
 /** A follower whose current incarnation is in no ruleset is an observer and does not count toward the quorum. */
-function roleOf(status: NodeStatus | null, rules: InForce | undefined, named: boolean) {
+function roleOf(status: NodeStatus | null, effective: EffectiveRulesets | undefined, isMember: boolean) {
   if (status === null) return "none";
   if (status.role !== "follower") return status.role;
-  return rules !== undefined && !named ? "observer" : status.witness === undefined ? "follower" : "witness";
+  return effective !== undefined && !isMember ? "observer" : status.witness === undefined ? "follower" : "witness";
 }
 
 function lag(leader: NodeStatus | null, flushLsn: Lsn | null): number | null {
@@ -288,20 +296,35 @@ function lag(leader: NodeStatus | null, flushLsn: Lsn | null): number | null {
   return behind > 0n ? Number(behind) : 0;
 }
 
-function blockedJson(state: State, seen: Map<NodeId, Seen>, leader: NodeStatus | null, rules: InForce | undefined) {
-  const own =
+function blockedJson(
+  state: State,
+  observed: Map<NodeId, PeerObservation>,
+  leader: NodeStatus | null,
+  effective: EffectiveRulesets | undefined,
+) {
+  const blocked =
     state.volatile.blocked ??
     (leader?.established
       ? null
-      : ([...seen.values()].find((s) => s.reachable && s.status?.blocked != null)?.status?.blocked ?? null));
-  if (own === null) return null;
-  const there = rules === undefined ? [] : leader === null ? voting(rules, seen) : copying(rules, seen);
+      : ([...observed.values()].find((s) => s.reachable && s.status?.blocked != null)?.status?.blocked ?? null));
+  if (blocked === null) return null;
+  const there =
+    effective === undefined
+      ? []
+      : leader === null
+        ? reachableVoters(effective, observed)
+        : streamingVoters(effective, observed);
   return {
-    code: own.code,
-    reason: own.reason,
-    missing: [...own.missing],
-    next_step: own.nextStep,
-    enough: enoughToGoOn({ blocked: own, rules, leader: leader?.node ?? null, there: new Set(there) }),
+    code: blocked.code,
+    reason: blocked.reason,
+    missing: [...blocked.missing],
+    next_step: blocked.nextStep,
+    enough: nodeSetsToUnblock({
+      blocked,
+      rulesets: effective,
+      leader: leader?.node ?? null,
+      available: new Set(there),
+    }),
   };
 }
 

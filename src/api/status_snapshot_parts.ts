@@ -1,14 +1,14 @@
 /** The parts of `quorate status` that are derived from a single node's state. */
 
 import { formatLsn } from "../core/log/lsn.js";
-import { type Findings, NOTHING_FOUND } from "../core/messages/informational.js";
+import { type Findings, NO_FINDINGS } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type SnakeCase, snakeCase } from "../core/snake_case.js";
 import type { State } from "../core/state/state.js";
 import { leaseOf } from "../core/term/lease_limits.js";
-import { ordersUnderWay } from "../core/view/orders.js";
+import { activeAdminRequests } from "../core/view/orders.js";
 
 /** The ruleset change in progress, or null if there is none. */
 export function changeJson(leader: NodeStatus | null) {
@@ -24,8 +24,8 @@ export function changeJson(leader: NodeStatus | null) {
 }
 
 /** Only the requests that this node received. */
-export function ordersJson(state: State) {
-  return ordersUnderWay(state).map(({ order, waitsFor, untilMs, tooLate }) => ({
+export function adminRequestsJson(state: State) {
+  return activeAdminRequests(state).map(({ order, waitsFor, untilMs, tooLate }) => ({
     node: state.config.self,
     order,
     waits_for: waitsFor === "" ? null : waitsFor,
@@ -83,20 +83,20 @@ export function settingsJson(status: NodeStatus | null) {
 }
 
 /** The field is null for an unreachable node. */
-export function troublesJson(status: NodeStatus | null) {
-  return { troubles: status === null ? null : (status.troubles ?? []).map((trouble) => ({ ...trouble })) };
+export function problemsJson(status: NodeStatus | null) {
+  return { troubles: status === null ? null : (status.troubles ?? []).map((problem) => ({ ...problem })) };
 }
 
 /** The fields are null for an unreachable node. */
 export function findingsJson(status: NodeStatus | null) {
-  const keys = Object.keys(NOTHING_FOUND) as (keyof Findings)[];
+  const keys = Object.keys(NO_FINDINGS) as (keyof Findings)[];
   return Object.fromEntries(keys.map((key) => [snakeCase(key), status?.[key] ?? null])) as {
     readonly [K in keyof Findings as SnakeCase<K>]: number | null;
   };
 }
 
 /** The fields are null if the node is unreachable or has not checked its disks yet. */
-export function roomJson(status: NodeStatus | null) {
+export function diskSpaceJson(status: NodeStatus | null) {
   return { free_bytes: status?.room?.freeBytes ?? null, lacks_room: status?.room?.lacking ?? null };
 }
 
@@ -124,13 +124,13 @@ export function leaseJson(state: State) {
 }
 
 /** https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS */
-export function uriOf(superuser: string, places: readonly KnownPlace[]): string {
-  const hosts = places.map((p) => `${p.host.includes(":") ? `[${p.host}]` : p.host}:${p.postgresPort}`).join(",");
+export function multiHostUri(superuser: string, nodes: readonly KnownNode[]): string {
+  const hosts = nodes.map((p) => `${p.host.includes(":") ? `[${p.host}]` : p.host}:${p.postgresPort}`).join(",");
   return `postgresql://${encodeURIComponent(superuser)}@${hosts}/postgres?target_session_attrs=read-write`;
 }
 
 /** A node's configured address and labels, shown until the node reports its own. */
-export interface KnownPlace {
+export interface KnownNode {
   readonly id: NodeId;
   readonly host: string;
   readonly postgresPort: number;

@@ -57,4 +57,4 @@ export const reportShape = z.looseObject({
 
 export type NodeReportJson = z.infer<typeof nodeReportShape>;
 export type ReportJson = z.infer<typeof reportShape>;
-export type Missing = ReportJson["missing"][number];
+export type MissingPart = ReportJson["missing"][number];

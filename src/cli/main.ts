@@ -3,11 +3,11 @@ import { Command, CommanderError } from "commander";
 import { findConfig } from "../admin/configuration/lookup.js";
 import { CommandFailed, EXIT, type ExitCode } from "../admin/errors.js";
 import { redactText } from "../telemetry/redact.js";
-import { commonFirst, setConfig } from "./arguments/common_options.js";
-import { explainUnknownCommands, registerNotYet } from "./arguments/unknown_command.js";
+import { applyDefaultConfig, reorderCommonOptions } from "./arguments/common_options.js";
+import { handleUnknownCommands, registerPlannedCommands } from "./arguments/unknown_command.js";
 import type { CliContext } from "./context.js";
 import { printableOutput } from "./output/terminal.js";
-import { addParts, type Part, part, partsFor } from "./parts.js";
+import { type CommandModule, commandModule, modulesFor, registerModules } from "./parts.js";
 
 const EXAMPLES = `
 Examples:
@@ -28,14 +28,14 @@ Exit codes: 0 success, 1 failure, 3 no sidecar responded, 4 refused as currently
 78 invalid configuration, 130 interrupted. For status: 0 healthy, 1 degraded, 2 no leader.`;
 
 /** Commands that need no adapters. */
-const OWN: readonly Part[] = [
-  part(["config"], async () => (await import("./commands/config_check.js")).registerConfigCheck),
-  part(["tls"], async () => (await import("./commands/tls_init.js")).registerTlsInit),
-  part(["completion"], async () => (await import("./commands/completion.js")).registerCompletion, {
+const BUILTIN_COMMANDS: readonly CommandModule[] = [
+  commandModule(["config"], async () => (await import("./commands/config_check.js")).registerConfigCheck),
+  commandModule(["tls"], async () => (await import("./commands/tls_init.js")).registerTlsInit),
+  commandModule(["completion"], async () => (await import("./commands/completion.js")).registerCompletion, {
     describesAll: true,
   }),
-  part(["man"], async () => (await import("./commands/completion.js")).registerMan, { describesAll: true }),
-  part(["version"], async () => (await import("./commands/version.js")).registerVersion),
+  commandModule(["man"], async () => (await import("./commands/completion.js")).registerMan, { describesAll: true }),
+  commandModule(["version"], async () => (await import("./commands/version.js")).registerVersion),
 ];
 
 /** The context that main.ts injects; `runCli` adds the rest. */
@@ -48,7 +48,7 @@ export type CliDependencies = Omit<CliContext, "exitWith" | "screen">;
 export async function runCli(
   argv: readonly string[],
   dependencies: CliDependencies,
-  more: readonly Part[] = [],
+  more: readonly CommandModule[] = [],
 ): Promise<number> {
   let code: ExitCode = EXIT.done;
   const context: CliContext = {
@@ -56,41 +56,42 @@ export async function runCli(
     screen: dependencies.stdout,
     stdout: printableOutput(dependencies.stdout),
     stderr: printableOutput(dependencies.stderr),
-    exitWith: (wanted) => {
-      code = wanted;
+    exitWith: (exitCode) => {
+      code = exitCode;
     },
   };
   const program = newProgram(context);
-  await addParts(program, context, partsFor(argv, [...more, ...OWN]));
-  registerNotYet(program, context);
-  inheritBehaviour(program);
-  explainUnknownCommands(program);
+  await registerModules(program, context, modulesFor(argv, [...more, ...BUILTIN_COMMANDS]));
+  registerPlannedCommands(program, context);
+  inheritSettings(program);
+  handleUnknownCommands(program);
   try {
-    await program.parseAsync(commonFirst(argv, program), { from: "user" });
+    await program.parseAsync(reorderCommonOptions(argv, program), { from: "user" });
     return code;
   } catch (error) {
-    const ended = report(error, context);
-    if (ended === EXIT.usage) await sayMeant(argv, program, context);
-    return ended;
+    const errorCode = reportError(error, context);
+    if (errorCode === EXIT.usage) await printSuggestion(argv, program, context);
+    return errorCode;
   }
 }
 
 /** Prints a corrected command line after a usage error, if there is one. */
-async function sayMeant(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
-  const [{ meantBy }, { loadConfig }] = await Promise.all([
+async function printSuggestion(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
+  const [{ suggestCommand }, { loadConfig }] = await Promise.all([
     import("./arguments/suggestions.js"),
     import("../config/load.js"),
   ]);
   const at = argv.findIndex((word) => word === "-c" || word === "--config");
-  const named = at === -1 ? undefined : argv[at + 1];
+  const configArgument = at === -1 ? undefined : argv[at + 1];
   // After `psql`, the value of -c may be a SQL statement.
-  const file = named !== undefined && existsSync(named) ? named : findConfig(context.env)?.file;
+  const file =
+    configArgument !== undefined && existsSync(configArgument) ? configArgument : findConfig(context.env)?.file;
   const read = file === undefined ? null : await loadConfig({ file, env: context.env, secrets: "skip" });
   const config = read?.kind === "loaded" ? read.config : null;
   const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
-  const meant = meantBy(argv, names, program);
-  if (meant === null || meant === ["quorate", ...argv].join(" ")) return;
-  context.stderr.write(`did you mean: ${redactText(meant)}\n`);
+  const suggestion = suggestCommand(argv, names, program);
+  if (suggestion === null || suggestion === ["quorate", ...argv].join(" ")) return;
+  context.stderr.write(`did you mean: ${redactText(suggestion)}\n`);
 }
 
 function newProgram(context: CliContext): Command {
@@ -104,7 +105,7 @@ function newProgram(context: CliContext): Command {
       writeErr: (text) => context.stderr.write(redactText(text)),
     })
     .showSuggestionAfterError()
-    .hook("preAction", (_, command) => setConfig(command, context))
+    .hook("preAction", (_, command) => applyDefaultConfig(command, context))
     .showHelpAfterError("(quorate --help lists the commands and examples)");
   return program;
 }
@@ -113,11 +114,11 @@ function newProgram(context: CliContext): Command {
  * Applies the parent's settings to all subcommands. commander does so only for those that it creates, and the others
  * would exit the process themselves.
  */
-function inheritBehaviour(command: Command): void {
+function inheritSettings(command: Command): void {
   for (const child of command.commands) {
     child.copyInheritedSettings(command);
     child.showHelpAfterError(`(${pathOf(child)} --help shows its options and examples)`);
-    inheritBehaviour(child);
+    inheritSettings(child);
   }
 }
 
@@ -125,7 +126,7 @@ function pathOf(command: Command): string {
   return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 }
 
-function report(error: unknown, context: CliContext): number {
+function reportError(error: unknown, context: CliContext): number {
   // commander has already printed its message. --help and --version exit with 0.
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
   if (error instanceof CommandFailed) {

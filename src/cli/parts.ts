@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { assert } from "../core/assert.js";
 import type { CliContext, RegisterCommand } from "./context.js";
 
-export interface Part {
+export interface CommandModule {
   /** The names and aliases of the commands that it registers. */
   readonly names: readonly string[];
   readonly load: () => Promise<RegisterCommand>;
@@ -12,23 +12,34 @@ export interface Part {
   readonly describesAll?: boolean;
 }
 
-export function part(names: Part["names"], load: Part["load"], more: Pick<Part, "describesAll"> = {}): Part {
+export function commandModule(
+  names: CommandModule["names"],
+  load: CommandModule["load"],
+  more: Pick<CommandModule, "describesAll"> = {},
+): CommandModule {
   return { names, load, ...more };
 }
 
 /** Selects the modules to load. Help, an unknown command and leading options may need all of them. */
-export function partsFor([first = ""]: readonly string[], parts: readonly Part[]): readonly Part[] {
+export function modulesFor(
+  [first = ""]: readonly string[],
+  modules: readonly CommandModule[],
+): readonly CommandModule[] {
   if (first === "--version" || first === "-V") return [];
-  const own = parts.find(({ names }) => names.includes(first));
-  return own === undefined || own.describesAll === true ? parts : [own];
+  const match = modules.find(({ names }) => names.includes(first));
+  return match === undefined || match.describesAll === true ? modules : [match];
 }
 
-export async function addParts(program: Command, context: CliContext, parts: readonly Part[]): Promise<void> {
-  for (const { names, load } of parts) {
+export async function registerModules(
+  program: Command,
+  context: CliContext,
+  modules: readonly CommandModule[],
+): Promise<void> {
+  for (const { names, load } of modules) {
     const register = await load();
     const before = program.commands.length;
     register(program, context);
-    const added = namesOf(program, before);
+    const added = commandNames(program, before);
     assert(
       added.join() === names.join(),
       `the module for ${names.join(", ")} registered the commands ${added.join(", ")}`,
@@ -37,6 +48,6 @@ export async function addParts(program: Command, context: CliContext, parts: rea
 }
 
 /** Returns the names and aliases of the commands from index `from` on. */
-export function namesOf({ commands }: Command, from = 0): string[] {
+export function commandNames({ commands }: Command, from = 0): string[] {
   return commands.slice(from).flatMap((command) => [command.name(), ...command.aliases()]);
 }

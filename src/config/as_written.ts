@@ -6,13 +6,13 @@ import type { Problem } from "./problems.js";
 import { resolvePath } from "./resolve.js";
 import { KNOWN_KEYS } from "./schema.js";
 import type { ConfigSource, Path } from "./source.js";
-import { type Environment, expandVariables, showVariables } from "./text.js";
+import { type Environment, expandVariables, unmaskVariables } from "./text.js";
 
 /**
  * The values of a file, ready for validation: variables and `~` are expanded, and string values keep their original
  * spelling.
  */
-export interface Written {
+export interface ExpandedValues {
   readonly value: unknown;
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
@@ -44,7 +44,7 @@ function kindOf(path: Path): Kind {
   return PATHS.has(String(path.at(-1))) ? "path" : "other";
 }
 
-export function readWritten(source: ConfigSource, env: Environment): Written {
+export function expandValues(source: ConfigSource, env: Environment): ExpandedValues {
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   const refused: Path[] = [];
@@ -54,22 +54,22 @@ export function readWritten(source: ConfigSource, env: Environment): Written {
     return undefined;
   };
 
-  const textOf = (text: string, path: Path): unknown => {
+  const expandString = (text: string, path: Path): unknown => {
     const kind = kindOf(path);
     if (kind === "postgres") return text;
     if (kind === "label") {
-      if (text.includes("${")) warnings.push(source.problem(path, LABEL_STAYS));
+      if (text.includes("${")) warnings.push(source.problem(path, LABEL_NOT_EXPANDED));
       return text;
     }
     if (kind === "path" && /^~|\$\{/.test(text) && existsSync(resolvePath(source.file, text))) {
-      const folder = resolvePath(source.file, text);
+      const directory = resolvePath(source.file, text);
       warnings.push(
         source.problem(
           path,
-          `not expanded, because the literal path ${folder} exists; write that path in full, or rename it`,
+          `not expanded, because the literal path ${directory} exists; write that path in full, or rename it`,
         ),
       );
-      return folder;
+      return directory;
     }
     const expanded = expandVariables(text, env);
     if ("problem" in expanded) return refuse(path, expanded.problem);
@@ -79,22 +79,22 @@ export function readWritten(source: ConfigSource, env: Environment): Written {
     return join(env.HOME || homedir(), expanded.text.slice(1));
   };
 
-  const numberOf = (value: number | bigint | boolean, path: Path): unknown => {
+  const preserveSpelling = (value: number | bigint | boolean, path: Path): unknown => {
     const kind = kindOf(path);
-    const text = kind === "other" || kind === "path" ? undefined : source.writtenText(path);
+    const text = kind === "other" || kind === "path" ? undefined : source.sourceText(path);
     if (text === undefined || (kind === "postgres" && !/^[-+]?\d[\d.]*$/.test(text))) return value;
     return text;
   };
 
   const walk = (value: unknown, path: Path): unknown => {
-    if (typeof value === "string") return textOf(showVariables(value), path);
+    if (typeof value === "string") return expandString(unmaskVariables(value), path);
     if (typeof value === "number" || typeof value === "bigint" || typeof value === "boolean")
-      return numberOf(value, path);
+      return preserveSpelling(value, path);
     if (Array.isArray(value)) return value.map((item, i) => walk(item, [...path, i]));
     if (typeof value !== "object" || value === null) return value;
-    const entries = Object.entries(value).map(([key, inner]) => [showVariables(key), inner] as const);
-    const shown = path.length > 0 ? entries : entries.filter(([key]) => !isTemplate(source, key));
-    return Object.fromEntries(shown.map(([key, inner]) => [key, walk(inner, [...path, key])]));
+    const entries = Object.entries(value).map(([key, inner]) => [unmaskVariables(key), inner] as const);
+    const retained = path.length > 0 ? entries : entries.filter(([key]) => !isTemplate(source, key));
+    return Object.fromEntries(retained.map(([key, inner]) => [key, walk(inner, [...path, key])]));
   };
 
   return { value: walk(source.value(), []), problems, warnings, refused };
@@ -108,9 +108,9 @@ function isTemplate(source: ConfigSource, key: string): boolean {
   const known = KNOWN_KEYS[""] ?? [];
   if (known.includes(key)) return false;
   if (key.startsWith("x-")) return true;
-  const meant = nearestWord(key, known);
-  return (meant === undefined || source.has([meant])) && source.isTemplate([key]);
+  const intended = nearestWord(key, known);
+  return (intended === undefined || source.has([intended])) && source.isTemplate([key]);
 }
 
-const LABEL_STAYS =
+const LABEL_NOT_EXPANDED =
   "variables are not expanded in labels, which must be identical in all files; write the literal value";

@@ -39,17 +39,17 @@ export interface Bounds {
   readonly stale_reads_after_suspension_ms: number | null;
 }
 
-export function boundsOf(detect_ms: number, nodes: number): Bounds {
+export function timingBounds(detect_ms: number, nodes: number): Bounds {
   const timings = coreTimings(detect_ms);
   const common = {
     suspected_ms: detect_ms,
     stalled_leader_yields_ms: detect_ms + timings.observeIdleMs,
     last_coordinator_ms: detect_ms + (nodes - 1) * timings.rankDelayMs,
   };
-  return timings.leaseMs === 0 ? { ...common, ...NOTHING_BOUND } : { ...common, ...withLeases(timings) };
+  return timings.leaseMs === 0 ? { ...common, ...NO_LEASE_BOUNDS } : { ...common, ...leaseBounds(timings) };
 }
 
-const NOTHING_BOUND = {
+const NO_LEASE_BOUNDS = {
   isolated_leader_fenced_ms: null,
   old_lease_over_ms: null,
   clock_ratio_max: null,
@@ -58,7 +58,7 @@ const NOTHING_BOUND = {
   stale_reads_after_suspension_ms: null,
 } as const;
 
-function withLeases({ leaseMs, leaseFenceMs, leaseRenewMs }: CoreTimings) {
+function leaseBounds({ leaseMs, leaseFenceMs, leaseRenewMs }: CoreTimings) {
   return {
     isolated_leader_fenced_ms: leaseMs - leaseFenceMs,
     old_lease_over_ms: holdMs(leaseMs),
@@ -71,6 +71,6 @@ function withLeases({ leaseMs, leaseFenceMs, leaseRenewMs }: CoreTimings) {
 }
 
 /** The warning for a `detect` that is too short for leases. */
-export const WITHOUT_LEASES =
+export const LEASES_DISABLED_WARNING =
   `leases are disabled below ${LEASE_DETECT_MIN_MS} ms, so an old leader that is partitioned together with its ` +
   `clients serves stale reads until the partition ends; use ${LEASE_DETECT_MIN_MS}ms or more`;

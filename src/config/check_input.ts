@@ -18,14 +18,14 @@ export function checkInput(source: ConfigSource, file: FileConfig, refused: read
 }
 
 /** Whether the value at `path`, one of its children or one of its ancestors was rejected. */
-export function isRefused({ refused }: Pick<CheckInput, "refused">, path: Path): boolean {
+export function isRejected({ refused }: Pick<CheckInput, "refused">, path: Path): boolean {
   return refused.some((other) => {
     const [short, long] = other.length < path.length ? [other, path] : [path, other];
     return short.every((step, i) => String(step) === String(long[i]));
   });
 }
 
-/** Like `isRefused`, for a node's key, which can be set inside the node or at the top level. */
-export function isKeyRefused(input: Pick<CheckInput, "refused">, id: string, key: Path): boolean {
-  return isRefused(input, key) || isRefused(input, ["nodes", id, ...key]);
+/** Like `isRejected`, for a node's key, which can be set inside the node or at the top level. */
+export function isNodeKeyRejected(input: Pick<CheckInput, "refused">, id: string, key: Path): boolean {
+  return isRejected(input, key) || isRejected(input, ["nodes", id, ...key]);
 }

@@ -97,17 +97,17 @@ export interface ClusterConfig {
 }
 
 /** The keys that determine a node's directories. */
-export interface Folders extends Pick<NodeConfig, "data_dir"> {
+export interface NodeDirectories extends Pick<NodeConfig, "data_dir"> {
   readonly postgres: Pick<PostgresConfig, "data_dir">;
 }
 
 /** The PostgreSQL data directory of a node. */
-export function postgresDirOf({ data_dir, postgres }: Folders): string {
+export function postgresDirOf({ data_dir, postgres }: NodeDirectories): string {
   return postgres.data_dir ?? join(data_dir, "pgdata");
 }
 
 /** All directories in which a node stores data. A witness has no PostgreSQL data directory. */
-export function foldersOf(node: Folders & Pick<NodeConfig, "witness">): readonly string[] {
+export function nodeDirectories(node: NodeDirectories & Pick<NodeConfig, "witness">): readonly string[] {
   return node.witness ? [node.data_dir] : [node.data_dir, postgresDirOf(node)];
 }
 

@@ -1,21 +1,21 @@
 import { sep } from "node:path";
-import { COHORT_MAX } from "../core/limits.js";
+import { MEMBERS_MAX } from "../core/limits.js";
 import { lookUp } from "../core/look_up.js";
-import { findNamesake, HOW_NAMES_DIFFER, isNodeName, NAME_RULE } from "../core/ruleset/node_names.js";
-import { refusalMessage, refuseSetting } from "../postgres/managed_settings.js";
-import { WITHOUT_LEASES } from "./bounds.js";
-import { type CheckInput, isKeyRefused, isRefused } from "./check_input.js";
+import { findConflictingName, isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
+import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
+import { LEASES_DISABLED_WARNING } from "./bounds.js";
+import { type CheckInput, isNodeKeyRejected, isRejected } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
 import { walSendersNeeded } from "./derive.js";
 import { isLoopback, sameAddress, sameMachine } from "./hosts.js";
 import type { Problem } from "./problems.js";
 import { DEFAULT_HTTP_PORT, settingText } from "./resolve.js";
 import type { FileConfig } from "./schema.js";
-import { type ConfigSource, type Path, written } from "./source.js";
-import { checkTls, namesTls } from "./tls_checks.js";
+import { type ConfigSource, nodeKeyPath, type Path } from "./source.js";
+import { checkTls, configuresTls } from "./tls_checks.js";
 import { checkWitnesses, witnessWarnings } from "./witness_checks.js";
 
-/** Runs all checks that involve more than one value, except the policy check in `judgePolicy`. */
+/** Runs all checks that involve more than one value, except the policy check in `checkPolicy`. */
 export function crossCheck(input: CheckInput): readonly Problem[] {
   return [
     checkRequired,
@@ -51,7 +51,7 @@ function checkRequired(input: CheckInput): readonly Problem[] {
     ]),
   ];
   return required
-    .filter(([path, value]) => value === undefined && !isRefused(input, path))
+    .filter(([path, value]) => value === undefined && !isRejected(input, path))
     .map(([path, , message]) => source.problem(path, message));
 }
 
@@ -59,11 +59,14 @@ function checkNodes({ source, file, nodes }: CheckInput): readonly Problem[] {
   if (file.nodes === undefined) return [];
   const ids = nodes.map(({ id }) => id);
   const problems = ids.flatMap((id, i) => {
-    if (!isNodeName(id)) return [source.problem(["nodes", id], `invalid node name; ${NAME_RULE}`)];
-    const other = findNamesake(id, ids.slice(0, i));
+    if (!isNodeName(id)) return [source.problem(["nodes", id], `invalid node name; ${NODE_NAME_HINT}`)];
+    const other = findConflictingName(id, ids.slice(0, i));
     if (other === undefined) return [];
     return [
-      source.problem(["nodes", id], `node names ${id} and ${other} are equivalent in PostgreSQL; ${HOW_NAMES_DIFFER}`),
+      source.problem(
+        ["nodes", id],
+        `node names ${id} and ${other} are equivalent in PostgreSQL; ${NAME_CONFLICT_HINT}`,
+      ),
     ];
   });
   const members = membersOf(nodes).length;
@@ -75,7 +78,9 @@ function checkNodes({ source, file, nodes }: CheckInput): readonly Problem[] {
 }
 
 export function tooManyNodes(source: ConfigSource, count: number): readonly Problem[] {
-  return count > COHORT_MAX ? [source.problem(["nodes"], `too many nodes (${count}); use at most ${COHORT_MAX}`)] : [];
+  return count > MEMBERS_MAX
+    ? [source.problem(["nodes"], `too many nodes (${count}); use at most ${MEMBERS_MAX}`)]
+    : [];
 }
 
 function checkHosts(input: CheckInput): readonly Problem[] {
@@ -93,8 +98,8 @@ function checkHosts(input: CheckInput): readonly Problem[] {
   }
   const remote = nodes.filter(({ host }) => host !== "" && !isLoopback(host));
   const first = remote[0];
-  const open = file.insecure !== true && !isRefused(input, ["insecure"]) && !namesTls({ source, nodes });
-  if (first !== undefined && open) {
+  const isUnprotected = file.insecure !== true && !isRejected(input, ["insecure"]) && !configuresTls({ source, nodes });
+  if (first !== undefined && isUnprotected) {
     const ids = remote.map(({ id }) => id).join(", ");
     const message =
       `sidecars would communicate over the network without TLS (${ids}); add \`tls: { ca: tls/ca.crt, cert: ` +
@@ -119,48 +124,48 @@ function checkPorts(input: CheckInput): readonly Problem[] {
     { id, host, port: postgres.port, key: ["postgres", "port"] },
     ...(http.port === null ? [] : [{ id, host, port: http.port, key: ["http", "port"] }]),
   ]);
-  const known = listeners.filter(({ id, host, key }) => host !== "" && !isKeyRefused(input, id, key));
-  return clashes(source, known);
+  const known = listeners.filter(({ id, host, key }) => host !== "" && !isNodeKeyRejected(input, id, key));
+  return portConflicts(source, known);
 }
 
 /** Finds listeners with the same address and port. */
-function clashes(source: ConfigSource, listeners: readonly Listener[]): readonly Problem[] {
+function portConflicts(source: ConfigSource, listeners: readonly Listener[]): readonly Problem[] {
   return listeners.flatMap(({ id, host, port, key }, i) => {
     const other = listeners.slice(0, i).find((entry) => entry.port === port && sameAddress(entry.host, host));
     if (other === undefined) return [];
     const message =
       `port ${port} on ${host} is already used as ${other.key.join(".")} of ${other.id}; set a different ` +
       `${key.join(".")} for ${id}`;
-    return [source.problem(written(source, id, key), message)];
+    return [source.problem(nodeKeyPath(source, id, key), message)];
   });
 }
 
 function checkDataDirs(input: CheckInput): readonly Problem[] {
   const { source } = input;
-  const nodes = input.nodes.filter(({ id, host }) => host !== "" && !isKeyRefused(input, id, ["data_dir"]));
+  const nodes = input.nodes.filter(({ id, host }) => host !== "" && !isNodeKeyRejected(input, id, ["data_dir"]));
   return nodes.flatMap((node, i) => {
-    const inside = node.postgres.data_dir;
-    if (inside !== null && (inside === node.data_dir || node.data_dir.startsWith(inside + sep))) {
+    const pgdata = node.postgres.data_dir;
+    if (pgdata !== null && (pgdata === node.data_dir || node.data_dir.startsWith(pgdata + sep))) {
       const message =
-        `data_dir ${node.data_dir} of ${node.id} is inside its PostgreSQL data directory ${inside}; use another ` +
+        `data_dir ${node.data_dir} of ${node.id} is inside its PostgreSQL data directory ${pgdata}; use another ` +
         `directory, such as /var/lib/quorate/CLUSTER/${node.id}`;
-      return [source.problem(written(source, node.id, ["postgres", "data_dir"]), message)];
+      return [source.problem(nodeKeyPath(source, node.id, ["postgres", "data_dir"]), message)];
     }
     const others = nodes.slice(0, i).filter(({ host }) => sameMachine(host, node.host));
     for (const other of others) {
-      const taken = foldersOf(node).find((a) => foldersOf(other).some((b) => overlap(a, b)));
-      if (taken === undefined) continue;
-      const key = taken === node.data_dir ? ["data_dir"] : ["postgres", "data_dir"];
+      const conflict = configuredDirectories(node).find((a) => configuredDirectories(other).some((b) => overlap(a, b)));
+      if (conflict === undefined) continue;
+      const key = conflict === node.data_dir ? ["data_dir"] : ["postgres", "data_dir"];
       const message =
-        `${taken} on ${node.host} overlaps with a data directory of ${other.id}; use a separate directory for ` +
+        `${conflict} on ${node.host} overlaps with a data directory of ${other.id}; use a separate directory for ` +
         `${node.id}`;
-      return [source.problem(written(source, node.id, key), message)];
+      return [source.problem(nodeKeyPath(source, node.id, key), message)];
     }
     return [];
   });
 }
 
-function foldersOf({ data_dir, postgres }: NodeConfig): readonly string[] {
+function configuredDirectories({ data_dir, postgres }: NodeConfig): readonly string[] {
   return postgres.data_dir === null ? [data_dir] : [data_dir, postgres.data_dir];
 }
 
@@ -169,17 +174,17 @@ function overlap(a: string, b: string): boolean {
 }
 
 function checkSettings({ source, file, nodes }: CheckInput): readonly Problem[] {
-  const places: [Path, FileConfig["postgres"]][] = [
+  const blocks: [Path, FileConfig["postgres"]][] = [
     [["postgres", "settings"], file.postgres],
     ...nodes.map(({ id }): [Path, FileConfig["postgres"]] => [
       ["nodes", id, "postgres", "settings"],
       lookUp(file.nodes, id)?.postgres,
     ]),
   ];
-  return places.flatMap(([path, postgres]) =>
+  return blocks.flatMap(([path, postgres]) =>
     Object.entries(postgres?.settings ?? {}).flatMap(([name, value]) => {
-      const refusal = refuseSetting(name, settingText(value), walSendersNeeded(nodes.length));
-      return refusal === undefined ? [] : [source.problem([...path, name], refusalMessage(refusal))];
+      const refusal = checkSetting(name, settingText(value), walSendersNeeded(nodes.length));
+      return refusal === undefined ? [] : [source.problem([...path, name], rejectionMessage(refusal))];
     }),
   );
 }
@@ -191,7 +196,7 @@ function checkSettings({ source, file, nodes }: CheckInput): readonly Problem[] 
 function checkRoles(input: CheckInput): readonly Problem[] {
   const { source } = input;
   const nodes = input.nodes.filter(
-    ({ id }) => !["superuser", "replication"].some((role) => isKeyRefused(input, id, ["postgres", role, "user"])),
+    ({ id }) => !["superuser", "replication"].some((role) => isNodeKeyRejected(input, id, ["postgres", role, "user"])),
   );
   const first = nodes[0];
   if (first === undefined) return [];
@@ -201,14 +206,14 @@ function checkRoles(input: CheckInput): readonly Problem[] {
       const expected = first.postgres[role].user;
       if (postgres[role].user === expected) continue;
       const message = `role ${postgres[role].user} differs from ${expected} on ${first.id}; use the same ${role} role on all nodes`;
-      problems.push(source.problem(written(source, id, ["postgres", role, "user"]), message));
+      problems.push(source.problem(nodeKeyPath(source, id, ["postgres", role, "user"]), message));
     }
   }
   if (first.postgres.superuser.user === first.postgres.replication.user) {
     const message =
       `role ${first.postgres.superuser.user} is already the superuser; use another role for replication, or remove ` +
       "this key";
-    problems.push(source.problem(written(source, first.id, ["postgres", "replication", "user"]), message));
+    problems.push(source.problem(nodeKeyPath(source, first.id, ["postgres", "replication", "user"]), message));
   }
   return problems;
 }
@@ -216,23 +221,23 @@ function checkRoles(input: CheckInput): readonly Problem[] {
 /** Warns about configurations that are valid but probably unintended. */
 export function findWarnings({ source, nodes }: CheckInput): readonly Problem[] {
   const warnings: Problem[] = [];
-  const silent = nodes.find(({ http }) => http.port === null);
-  if (silent !== undefined) {
+  const withoutHttp = nodes.find(({ http }) => http.port === null);
+  if (withoutHttp !== undefined) {
     const message =
-      `HTTP is disabled on ${silent.id}, because several nodes at ${silent.host} cannot share the default ` +
+      `HTTP is disabled on ${withoutHttp.id}, because several nodes at ${withoutHttp.host} cannot share the default ` +
       `http.port ${DEFAULT_HTTP_PORT}; set a separate http.port for each of them`;
-    warnings.push(source.problem(["nodes", silent.id], message));
+    warnings.push(source.problem(["nodes", withoutHttp.id], message));
   }
   const detect = nodes.find(({ timings }) => timings.detect_ms !== nodes[0]?.timings.detect_ms);
   if (detect !== undefined) {
     const message =
       "nodes with different failure detection timeouts compete for leadership; set timings.detect once, at the top " +
       "level";
-    warnings.push(source.problem(written(source, detect.id, ["timings", "detect"]), message));
+    warnings.push(source.problem(nodeKeyPath(source, detect.id, ["timings", "detect"]), message));
   }
-  const unleased = nodes.find(({ timings }) => timings.lease_ms === 0);
-  if (unleased !== undefined)
-    warnings.push(source.problem(written(source, unleased.id, ["timings", "detect"]), WITHOUT_LEASES));
+  const withoutLease = nodes.find(({ timings }) => timings.lease_ms === 0);
+  if (withoutLease !== undefined)
+    warnings.push(source.problem(nodeKeyPath(source, withoutLease.id, ["timings", "detect"]), LEASES_DISABLED_WARNING));
   const local = nodes.find(({ host }) => isLoopback(host));
   if (local !== undefined && nodes.some(({ host }) => !isLoopback(host))) {
     const message =

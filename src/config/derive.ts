@@ -50,7 +50,7 @@ export function deriveTimings(detect_ms: number): Timings {
     leaseRenewMs,
     leaseFenceMs,
     backWithinMs: awayMs,
-    fuseMs,
+    fencingWatchdogMs,
   } = coreTimings(detect_ms);
   return {
     detect_ms,
@@ -67,7 +67,7 @@ export function deriveTimings(detect_ms: number): Timings {
     lease_renew_ms: leaseRenewMs,
     lease_fence_ms: leaseFenceMs,
     away_ms: awayMs,
-    fuse_ms: fuseMs,
+    fuse_ms: fencingWatchdogMs,
   };
 }
 

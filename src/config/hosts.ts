@@ -5,37 +5,38 @@ import { domainToASCII } from "node:url";
 const HOST_NAME = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9])?\.?$/;
 
 /** Four numbers, as in an IPv4 address. */
-const NUMBERS = /^\d+(\.\d+){3}$/;
+const DOTTED_QUAD = /^\d+(\.\d+){3}$/;
 
 function isHost(text: string): boolean {
   if (isIP(text) !== 0) return true;
-  return NUMBERS.test(text) ? text.split(".").every(isPart) : HOST_NAME.test(text);
+  return DOTTED_QUAD.test(text) ? text.split(".").every(isOctet) : HOST_NAME.test(text);
 }
 
 /** Resolvers parse an octet with a leading 0 as octal: 01 is 1, but 010 is 8. */
-function isPart(digits: string): boolean {
+function isOctet(digits: string): boolean {
   return Number(digits) < (digits.startsWith("0") ? 8 : 256);
 }
 
 /** Parses a host name or IP address. An IPv6 address may be in brackets. Returns a hint for invalid input. */
-export function readHost(value: unknown): { readonly host: string } | { readonly todo: string } {
+export function readHost(value: unknown): { readonly host: string } | { readonly hint: string } {
   // YAML parses an unquoted `[fe80::1]` as a list.
   const inner = Array.isArray(value) && value.length === 1 ? `[${String(value[0])}]` : value;
-  if (typeof inner !== "string") return { todo: "use a host name or IP address" };
+  if (typeof inner !== "string") return { hint: "use a host name or IP address" };
   const text = inner.trim();
   const bare = /^\[(.*)\]$/.exec(text)?.[1] ?? text;
   if (bare === text ? isHost(text) : isIPv6(bare)) return { host: bare };
-  return { todo: whatToWrite(text) };
+  return { hint: hostHint(text) };
 }
 
-function whatToWrite(text: string): string {
-  const alone = text
+function hostHint(text: string): string {
+  const stripped = text
     .replace(/^[A-Za-z][A-Za-z0-9+.-]*:\/\//, "")
     .replace(/\/.*$/, "")
     .replace(/^\[(.*)\](:\d+)?$/, "$1");
-  const host = isHost(alone) ? alone : alone.replace(/:\d*$/, "");
+  const host = isHost(stripped) ? stripped : stripped.replace(/:\d*$/, "");
   if (host !== text && isHost(host)) return `use only ${host}, and set any port with its own key`;
-  if (NUMBERS.test(host)) return "each part of an IPv4 address must be a number from 0 to 255, without leading zeros";
+  if (DOTTED_QUAD.test(host))
+    return "each part of an IPv4 address must be a number from 0 to 255, without leading zeros";
   const ascii = domainToASCII(text);
   if (ascii !== "" && isHost(ascii)) return `use the ASCII form of this name, ${ascii}`;
   return "use a single host name or IP address, consisting of letters, digits, `-`, `_` and dots";
@@ -68,6 +69,6 @@ export function sameMachine(a: string, b: string): boolean {
 }
 
 /** Whether a node's host is this machine. `own` holds the names and addresses of this machine. */
-export function isOnThisHost(host: string, own: readonly string[]): boolean {
-  return isLoopback(host) || own.some((name) => canonical(name) === canonical(host));
+export function isOnThisHost(host: string, localNames: readonly string[]): boolean {
+  return isLoopback(host) || localNames.some((name) => canonical(name) === canonical(host));
 }

@@ -3,24 +3,24 @@ import { join } from "node:path";
 import type * as z from "zod";
 import { lookUp } from "../core/look_up.js";
 import { nearestWord } from "../core/nearest_word.js";
-import { readWritten, type Written } from "./as_written.js";
+import { type ExpandedValues, expandValues } from "./as_written.js";
 import { type CheckInput, checkInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
 import { isOnThisHost } from "./hosts.js";
 import { readPasswords } from "./passwords.js";
-import { judgePolicy, policyWarnings } from "./policy.js";
+import { checkPolicy, policyWarnings } from "./policy.js";
 import { type Problem, sortProblems } from "./problems.js";
 import { resolveCluster } from "./resolve.js";
 import { type FileConfig, fileSchema, KNOWN_KEYS } from "./schema.js";
-import { ConfigSource, type Path, written } from "./source.js";
+import { ConfigSource, nodeKeyPath, type Path } from "./source.js";
 import { readText } from "./text.js";
 import { checkCertificates } from "./tls_checks.js";
 
 export interface LoadOptions {
   readonly file: string;
   /** Resolve relative paths as if the file were at this path. */
-  readonly placedAt?: string;
+  readonly asIfAt?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
    * Whether to read passwords and certificates. A command that only queries the sidecars may lack permission. A sidecar
@@ -38,7 +38,7 @@ export type LoadResult =
   | { readonly kind: "refused"; readonly problems: readonly Problem[] };
 
 /** A process parses few files, so compiling the schema would cost more than it saves. */
-const ONCE = { jitless: true } as const;
+const PARSE_OPTIONS = { jitless: true } as const;
 
 /** Reads and validates a quorate.yaml and applies defaults. On failure it returns all errors, not only the first. */
 export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
@@ -50,47 +50,54 @@ export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
   }
   const source = new ConfigSource(file, read.text);
   const result = await readConfig(source, options);
-  return result.kind === "loaded" ? result : { ...result, problems: sortProblems(findPasted(source, result.problems)) };
+  return result.kind === "loaded"
+    ? result
+    : { ...result, problems: sortProblems(explainPasteArtifacts(source, result.problems)) };
 }
 
 async function readConfig(source: ConfigSource, options: LoadOptions): Promise<LoadResult> {
   const syntax = source.syntaxProblems();
   if (syntax.length > 0) return { kind: "refused", problems: syntax };
   // Check this first: the other checks compare nodes pairwise and would report an excessive number of errors.
-  const crowd = tooManyNodes(source, source.keysAt(["nodes"]));
-  if (crowd.length > 0) return { kind: "refused", problems: crowd };
-  let written: Written;
+  const countProblems = tooManyNodes(source, source.keysAt(["nodes"]));
+  if (countProblems.length > 0) return { kind: "refused", problems: countProblems };
+  let written: ExpandedValues;
   try {
-    written = readWritten(source, options.env);
+    written = expandValues(source, options.env);
   } catch {
     const message = "YAML: an alias is recursive or expands too many times; write the values without aliases";
     return { kind: "refused", problems: [source.problem([], message)] };
   }
-  const shaped = checkShape(source, written);
+  const parsed = checkSchema(source, written);
   // The file is not a map, so nothing else can be checked.
-  if (shaped.file === undefined) return { kind: "refused", problems: shaped.problems };
+  if (parsed.file === undefined) return { kind: "refused", problems: parsed.problems };
 
-  const input = checkInput(source, shaped.file, shaped.refused);
-  const problems = [...shaped.problems, ...crossCheck(input)];
-  const judged = judgePolicy(input);
-  if (!judged.ok && judged.problem !== null) problems.push(judged.problem);
+  const input = checkInput(source, parsed.file, parsed.refused);
+  const problems = [...parsed.problems, ...crossCheck(input)];
+  const policyResult = checkPolicy(input);
+  if (!policyResult.ok && policyResult.problem !== null) problems.push(policyResult.problem);
 
   const ids = options.node === undefined ? input.nodes.map(({ id }) => id) : [options.node];
-  const read = options.secrets !== "skip" ? await readPasswords(source, shaped.file, ids, options.env) : undefined;
+  const read = options.secrets !== "skip" ? await readPasswords(source, parsed.file, ids, options.env) : undefined;
   problems.push(...(read?.problems ?? []));
   const certificates =
     options.secrets === "read" ? await checkCertificates(input, options.node, options.hosts ?? []) : undefined;
   problems.push(...(certificates?.problems ?? []));
-  if (problems.length > 0 || !judged.ok) return { kind: "refused", problems };
+  if (problems.length > 0 || !policyResult.ok) return { kind: "refused", problems };
 
-  const missing = await missingPrograms(input, options.hosts ?? []);
+  const missing = await missingBinaryWarnings(input, options.hosts ?? []);
   return {
     kind: "loaded",
-    config: resolveCluster(options.placedAt ?? source.file, shaped.file, judged.policy, read?.passwords ?? new Map()),
+    config: resolveCluster(
+      options.asIfAt ?? source.file,
+      parsed.file,
+      policyResult.policy,
+      read?.passwords ?? new Map(),
+    ),
     warnings: sortProblems([
       ...written.warnings,
       ...findWarnings(input),
-      ...policyWarnings(input, judged.policy),
+      ...policyWarnings(input, policyResult.policy),
       ...(read?.warnings ?? []),
       ...(certificates?.warnings ?? []),
       ...missing,
@@ -98,18 +105,18 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
   };
 }
 
-interface Shaped {
+interface SchemaResult {
   /** The file without its rejected values, so that the rest can still be checked. */
   readonly file: FileConfig | undefined;
   readonly problems: readonly Problem[];
   readonly refused: readonly Path[];
 }
 
-function checkShape(source: ConfigSource, { value, ...written }: Written): Shaped {
+function checkSchema(source: ConfigSource, { value, ...written }: ExpandedValues): SchemaResult {
   for (const path of written.refused) remove(value, path);
-  const first = fileSchema.safeParse(value, ONCE);
+  const first = fileSchema.safeParse(value, PARSE_OPTIONS);
   if (first.success) return { file: first.data, ...written };
-  const problems = [...written.problems, ...first.error.issues.flatMap((issue) => describe(source, issue))];
+  const problems = [...written.problems, ...first.error.issues.flatMap((issue) => describeIssue(source, issue))];
   if (first.error.issues.some((issue) => issue.path.length === 0 && issue.code !== "unrecognized_keys")) {
     return { file: undefined, problems, refused: [] };
   }
@@ -120,24 +127,24 @@ function checkShape(source: ConfigSource, { value, ...written }: Written): Shape
     for (const key of keys) {
       remove(value, [...path, key]);
       // Do not also report the misspelled key as missing.
-      const meant = nearestWord(key, knownKeys(path));
-      if (meant !== undefined) refused.push([...path, meant]);
+      const intended = nearestWord(key, knownKeys(path));
+      if (intended !== undefined) refused.push([...path, intended]);
     }
     if (keys.length > 0) continue;
     remove(value, path);
     refused.push(path);
   }
-  return { file: fileSchema.safeParse(value, ONCE).data, problems, refused };
+  return { file: fileSchema.safeParse(value, PARSE_OPTIONS).data, problems, refused };
 }
 
-function describe(source: ConfigSource, issue: z.core.$ZodIssue): readonly Problem[] {
+function describeIssue(source: ConfigSource, issue: z.core.$ZodIssue): readonly Problem[] {
   const path = issue.path as Path;
   if (issue.code !== "unrecognized_keys") {
-    const text = source.writtenText(path) ?? "";
+    const text = source.sourceText(path) ?? "";
     const message = text.includes("${") ? issue.message.replace("; ", ` (expanded from ${text}); `) : issue.message;
     return [source.problem(path, message)];
   }
-  return issue.keys.map((key) => source.problem([...path, key], `unknown key; ${adviceFor(path, key)}`));
+  return issue.keys.map((key) => source.problem([...path, key], `unknown key; ${unknownKeyHint(path, key)}`));
 }
 
 function knownKeys(path: Path): readonly string[] {
@@ -146,16 +153,16 @@ function knownKeys(path: Path): readonly string[] {
 }
 
 /** Suggests a similar key in the same block, or else the block where this key belongs. */
-function adviceFor(path: Path, key: string): string {
+function unknownKeyHint(path: Path, key: string): string {
   const known = knownKeys(path);
   // This file is on every host and in every backup, so it must not contain passwords.
   if (key === "password") return "store the password in a separate file and set password_file to its path";
-  const meant = nearestWord(key, known);
-  if (meant !== undefined) return `did you mean ${meant}?`;
-  const home = Object.entries(KNOWN_KEYS).find(([, keys]) => keys.includes(key))?.[0];
-  if (home === "node") return "move this key into a node";
-  if (home === "") return "move this key to the top level";
-  if (home !== undefined) return `did you mean ${home}.${key}?`;
+  const intended = nearestWord(key, known);
+  if (intended !== undefined) return `did you mean ${intended}?`;
+  const owningBlock = Object.entries(KNOWN_KEYS).find(([, keys]) => keys.includes(key))?.[0];
+  if (owningBlock === "node") return "move this key into a node";
+  if (owningBlock === "") return "move this key to the top level";
+  if (owningBlock !== undefined) return `did you mean ${owningBlock}.${key}?`;
   return `valid keys here are ${known.join(", ")}`;
 }
 
@@ -180,56 +187,56 @@ function remove(root: unknown, path: Path): void {
 }
 
 /** Warns if `postgres.bin_dir` has no `postgres` binary. Only local nodes can be checked. */
-async function missingPrograms(
+async function missingBinaryWarnings(
   { source, nodes }: CheckInput,
-  ownHosts: readonly string[],
+  localHosts: readonly string[],
 ): Promise<readonly Problem[]> {
   const warnings: Problem[] = [];
-  if (ownHosts.length === 0) return warnings;
+  if (localHosts.length === 0) return warnings;
   for (const { id, host, postgres } of nodes) {
-    if (postgres.bin_dir === null || !isOnThisHost(host, ownHosts)) continue;
-    const found = await access(join(postgres.bin_dir, "postgres")).then(
+    if (postgres.bin_dir === null || !isOnThisHost(host, localHosts)) continue;
+    const exists = await access(join(postgres.bin_dir, "postgres")).then(
       () => true,
       () => false,
     );
-    if (found) continue;
+    if (exists) continue;
     const message =
       `${join(postgres.bin_dir, "postgres")} does not exist on this host, where ${id} runs; specify the directory ` +
       "that contains postgres and initdb, or remove this key";
-    warnings.push(source.problem(written(source, id, ["postgres", "bin_dir"]), message));
+    warnings.push(source.problem(nodeKeyPath(source, id, ["postgres", "bin_dir"]), message));
   }
   return warnings;
 }
 
 /** An easily overlooked artifact of pasting or templating: a pattern for the line, and the error message. */
-type Leftover = readonly [RegExp, string];
+type PasteArtifact = readonly [RegExp, string];
 
-const SPACE: Leftover = [
+const SPACE: PasteArtifact = [
   /^\s*[\u00a0\u2000-\u200b\u202f\u3000]|[:,[{-][\u00a0\u2000-\u200b\u202f\u3000]/,
   "non-ASCII space character, probably pasted from a web page or word processor; replace it with a regular space",
 ];
-const LEFTOVERS: readonly Leftover[] = [
+const PASTE_ARTIFACTS: readonly PasteArtifact[] = [
   SPACE,
   [/^\s*```/, "Markdown code fence, probably pasted by accident; remove this line"],
   [/^\s*\{[{%]|[:,]\s*\{\{/, "unexpanded template placeholder; run the template tool first, or write the value"],
 ];
-const QUOTES = /[\u201c\u201d\u201e\u2018\u2019]/;
+const TYPOGRAPHIC_QUOTES = /[\u201c\u201d\u201e\u2018\u2019]/;
 
 /** An artifact on a line with an error is reported instead of all errors, since it also causes those on other lines. */
-function findPasted(source: ConfigSource, problems: readonly Problem[]): readonly Problem[] {
+function explainPasteArtifacts(source: ConfigSource, problems: readonly Problem[]): readonly Problem[] {
   const causes = problems.flatMap((problem) => {
     // If a line is indented with such spaces, the parser reports the error on the next line.
     const above = problem.path === "" && SPACE[0].test(source.line(problem.line - 1)) ? problem.line - 1 : problem.line;
     const line = source.line(above);
-    const found = LEFTOVERS.find(([pattern]) => pattern.test(line));
-    if (found === undefined) return [];
-    const [pattern, message] = found;
+    const artifact = PASTE_ARTIFACTS.find(([pattern]) => pattern.test(line));
+    if (artifact === undefined) return [];
+    const [pattern, message] = artifact;
     return [{ ...problem, line: above, column: line.search(pattern) + 1, path: "", message }];
   });
   if (causes.length > 0) return causes;
   return problems.map((problem) => {
     // Typographic quotes became part of the rejected value.
-    if (!QUOTES.test(problem.message)) return problem;
+    if (!TYPOGRAPHIC_QUOTES.test(problem.message)) return problem;
     return { ...problem, message: `${problem.message.split("; ")[0]}; use straight quotes (") or no quotes` };
   });
 }

@@ -1,14 +1,14 @@
 import { stat } from "node:fs/promises";
 import { lookUp } from "../core/look_up.js";
-import { explain } from "../platform/errors.js";
-import { shellWord } from "../platform/shell_word.js";
+import { errorMessage } from "../platform/errors.js";
+import { shellQuote } from "../platform/shell_word.js";
 import { readAtMost } from "../tls/files.js";
 import type { Problem } from "./problems.js";
 import { type Passwords, passwordKey, type RoleName, resolvePath } from "./resolve.js";
 import type { FileConfig } from "./schema.js";
-import { type ConfigSource, written } from "./source.js";
+import { type ConfigSource, nodeKeyPath } from "./source.js";
 
-export interface PasswordsFound {
+export interface PasswordsResult {
   readonly passwords: Passwords;
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
@@ -21,7 +21,7 @@ const VARIABLES: Readonly<Record<RoleName, string>> = {
   replication: "QUORATE_REPLICATION_PASSWORD",
 };
 /** The permission bits for group and others. */
-const OTHERS = 0o077;
+const GROUP_OTHER_BITS = 0o077;
 const BYTES_MAX = 65_536;
 
 /**
@@ -33,28 +33,28 @@ export async function readPasswords(
   file: FileConfig,
   ids: readonly string[],
   env: Environment,
-): Promise<PasswordsFound> {
+): Promise<PasswordsResult> {
   const passwords = new Map<string, string>();
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   for (const id of ids) {
     for (const role of rolesOf(file, id)) {
-      const place = written(source, id, ["postgres", role, "password_file"]);
+      const keyPath = nodeKeyPath(source, id, ["postgres", role, "password_file"]);
       const path = lookUp(file.nodes, id)?.postgres?.[role]?.password_file ?? file.postgres?.[role]?.password_file;
-      const given = lookUp(env, VARIABLES[role]);
-      if (given !== undefined && given !== "") {
+      const fromEnv = lookUp(env, VARIABLES[role]);
+      if (fromEnv !== undefined && fromEnv !== "") {
         if (path !== undefined)
           warnings.push(
             source.problem(
-              place,
+              keyPath,
               `ignored because ${VARIABLES[role]} is set and takes precedence; remove one of the two`,
             ),
           );
-        passwords.set(passwordKey(id, role), given);
+        passwords.set(passwordKey(id, role), fromEnv);
       } else if (path !== undefined) {
         const read = await readPasswordFile(resolvePath(source.file, path));
         if (read.kind === "read") passwords.set(passwordKey(id, role), read.password);
-        else problems.push(source.problem(place, read.message));
+        else problems.push(source.problem(keyPath, read.message));
       }
     }
   }
@@ -74,10 +74,10 @@ async function readPasswordFile(path: string): Promise<FileRead> {
   const refused = (message: string): FileRead => ({ kind: "refused", message });
   try {
     const { mode } = await stat(path);
-    if ((mode & OTHERS) !== 0) {
+    if ((mode & GROUP_OTHER_BITS) !== 0) {
       return refused(
         `${path} has group or world access (mode ${(mode & 0o777).toString(8)}); run \`chmod 600 ` +
-          `${shellWord(path)}\``,
+          `${shellQuote(path)}\``,
       );
     }
     const bytes = await readAtMost(path, BYTES_MAX);
@@ -88,7 +88,9 @@ async function readPasswordFile(path: string): Promise<FileRead> {
     return { kind: "read", password };
   } catch (error) {
     const cause =
-      (error as NodeJS.ErrnoException).code === "ENOENT" ? "does not exist" : `could not be read: ${explain(error)}`;
+      (error as NodeJS.ErrnoException).code === "ENOENT"
+        ? "does not exist"
+        : `could not be read: ${errorMessage(error)}`;
     return refused(`${path} ${cause}; create it with the password, readable only by the sidecar's user`);
   }
 }

@@ -1,68 +1,68 @@
-import { placesAsked, withoutLabel } from "../core/quorum/fault_causes.js";
-import { faultOfRules, namedIn } from "../core/quorum/fault_of_rules.js";
-import { neededBy, survivalOf } from "../core/quorum/survival.js";
+import { describeMissingLabel, failureDomainLabels } from "../core/quorum/fault_causes.js";
+import { nodeReferences, validateRuleset } from "../core/quorum/fault_of_rules.js";
+import { faultToleranceOf, indispensableNodes } from "../core/quorum/survival.js";
 import type { Path, Policy } from "../core/ruleset/policy.js";
 import { pathAsWritten, readPolicy } from "../core/ruleset/read_policy.js";
 import type { Ruleset } from "../core/ruleset/ruleset.js";
-import { type CheckInput, isRefused } from "./check_input.js";
+import { type CheckInput, isRejected } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
 import type { Problem } from "./problems.js";
 
-export type PolicyJudged =
+export type PolicyCheckResult =
   | { readonly ok: true; readonly policy: Policy }
   /** Null if the cause has already been reported by another check. */
   | { readonly ok: false; readonly problem: Problem | null };
 
 /** The node keys that affect the ruleset. */
-const JUDGED = ["labels", "lead", "observer"];
+const RULESET_KEYS = ["labels", "lead", "observer"];
 
 /** Parses the bootstrap policy and validates it against the configured nodes. */
-export function judgePolicy(input: CheckInput): PolicyJudged {
+export function checkPolicy(input: CheckInput): PolicyCheckResult {
   const { source, file, nodes } = input;
   // Other checks report a missing policy or an unset variable.
-  if (file.policy === undefined || isRefused(input, ["policy"])) return { ok: false, problem: null };
+  if (file.policy === undefined || isRejected(input, ["policy"])) return { ok: false, problem: null };
   const read = readPolicy(file.policy);
   if (!read.ok) return { ok: false, problem: source.problem(["policy", ...read.path], read.message) };
   // Too few nodes is reported elsewhere. A node with rejected labels might lack exactly the label that the policy
   // requires.
   const members = membersOf(nodes);
-  const unread = nodes.some(({ id }) => JUDGED.some((key) => isRefused(input, ["nodes", id, key])));
-  if (members.length < 2 || unread) return { ok: false, problem: null };
+  const hasRejectedKeys = nodes.some(({ id }) => RULESET_KEYS.some((key) => isRejected(input, ["nodes", id, key])));
+  if (members.length < 2 || hasRejectedKeys) return { ok: false, problem: null };
   const { policy } = read;
-  const refuse = (path: Path, message: string): PolicyJudged => ({
+  const refuse = (path: Path, message: string): PolicyCheckResult => ({
     ok: false,
     problem: source.problem(["policy", ...pathAsWritten(file.policy, path)], message),
   });
-  const observer = namedIn(policy).find(({ id }) => nodes.some((node) => node.id === id && node.observer));
+  const observer = nodeReferences(policy).find(({ id }) => nodes.some((node) => node.id === id && node.observer));
   if (observer !== undefined)
     return refuse(
       observer.path,
       `${observer.id} is an observer and does not count toward the quorum; use another node`,
     );
-  const fault = faultOfRules(foundingRules(policy, nodes));
+  const fault = validateRuleset(bootstrapRuleset(policy, nodes));
   return fault === null ? { ok: true, policy } : refuse(fault.path, `${fault.reason}; ${fault.nextStep}`);
 }
 
 /** The ruleset of a new cluster, in the core's representation. */
-export function foundingRules(policy: Policy, nodes: readonly NodeConfig[]): Ruleset {
+export function bootstrapRuleset(policy: Policy, nodes: readonly NodeConfig[]): Ruleset {
   const cohort = membersOf(nodes).map(({ id, labels, lead }) => ({ id, incarnation: "", labels, eligible: lead }));
   return { policy, cohort: cohort.sort((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
 /** Warns about policies that are valid but probably unintended. */
 export function policyWarnings({ source, nodes }: CheckInput, policy: Policy): readonly Problem[] {
-  const rules = foundingRules(policy, nodes);
-  const { cohort } = rules;
+  const ruleset = bootstrapRuleset(policy, nodes);
+  const { cohort } = ruleset;
   const warn = (message: string) => source.problem(["policy"], message);
-  const places = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];
-  const unlabelled = [...new Set(places.flatMap(placesAsked))].flatMap((label) => {
-    const lacking = withoutLabel(cohort, label);
+  const policies = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];
+  const unlabelled = [...new Set(policies.flatMap(failureDomainLabels))].flatMap((label) => {
+    const lacking = describeMissingLabel(cohort, label);
     return lacking === null
       ? []
       : [`${lacking.reason}, so a copy there does not count toward any ${label}; ${lacking.nextStep}`];
   });
-  const needed = neededBy(rules);
-  const { copies } = survivalOf(rules);
+  const needed = indispensableNodes(ruleset);
+  const { copies } = faultToleranceOf(ruleset);
   const advice =
     needed.length === cohort.length
       ? `with ${copies} copies on ${cohort.length} nodes, failover is impossible because it would need the failed ` +
@@ -82,7 +82,7 @@ export interface Tolerance {
   readonly failover_survives: number;
 }
 
-export function toleranceOf(rules: Ruleset): Tolerance {
-  const { copies, followers, nodes } = survivalOf(rules);
+export function faultTolerance(ruleset: Ruleset): Tolerance {
+  const { copies, followers, nodes } = faultToleranceOf(ruleset);
   return { copies, commits_survive: followers, failover_survives: nodes };
 }

@@ -45,8 +45,8 @@ export function resolvePath(file: string, path: string): string {
 }
 
 export function dataDirOf(file: string, top: FileConfig, node: FileNode, id: string): string {
-  const written = node.data_dir ?? top.data_dir;
-  return written === undefined ? join(DATA_ROOT, top.cluster ?? "", id) : resolvePath(file, written);
+  const configured = node.data_dir ?? top.data_dir;
+  return configured === undefined ? join(DATA_ROOT, top.cluster ?? "", id) : resolvePath(file, configured);
 }
 
 /** Null unless all three files are set, in the node or at the top level. */
@@ -111,11 +111,11 @@ function rejoinOf(top: FileConfig, node: FileNode): RejoinConfig {
  * Null if several nodes at one address would use the default port, because a health check could reach the wrong node.
  */
 function httpPort(top: FileConfig, id: string): number | null {
-  const { [id]: own, ...others } = top.nodes ?? {};
-  const written = own?.http?.port ?? top.http?.port;
-  if (written !== undefined) return written;
-  const beside = Object.values(others).filter(({ host }) => sameAddress(host ?? "", own?.host ?? ""));
-  return beside.some(({ http }) => http?.port === undefined) ? null : DEFAULT_HTTP_PORT;
+  const { [id]: self, ...others } = top.nodes ?? {};
+  const configured = self?.http?.port ?? top.http?.port;
+  if (configured !== undefined) return configured;
+  const colocated = Object.values(others).filter(({ host }) => sameAddress(host ?? "", self?.host ?? ""));
+  return colocated.some(({ http }) => http?.port === undefined) ? null : DEFAULT_HTTP_PORT;
 }
 
 export function resolveCluster(file: string, top: FileConfig, policy: Policy, passwords: Passwords): ClusterConfig {

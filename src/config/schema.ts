@@ -1,18 +1,18 @@
 import * as z from "zod";
 import {
+  booleanKey,
   duration,
   hostName,
+  integerInRange,
+  invalidValue,
   locale,
   logLevel,
   nonEmpty,
-  not,
   portNumber,
   settingValue,
   size,
   walSegment,
-  whole,
   withForm,
-  yesOrNo,
 } from "./value_types.js";
 
 /**
@@ -43,8 +43,11 @@ const role = (what: string, user: string) =>
   z.strictObject(
     {
       user: key(
-        z.string({ error: not("a role name", "use a string") }).regex(/^(?!pg_)[a-z_][a-z0-9_]{0,62}$/, {
-          error: not("a valid role name", "use at most 63 lower-case letters, digits and _, not beginning with pg_"),
+        z.string({ error: invalidValue("a role name", "use a string") }).regex(/^(?!pg_)[a-z_][a-z0-9_]{0,62}$/, {
+          error: invalidValue(
+            "a valid role name",
+            "use at most 63 lower-case letters, digits and _, not beginning with pg_",
+          ),
         }),
         "Name of the role: lower-case letters, digits and `_`, at most 63 characters, not beginning with `pg_`.",
         { value: user },
@@ -54,18 +57,18 @@ const role = (what: string, user: string) =>
         `File with mode 0600 that contains only the password. \`QUORATE_${what.toUpperCase()}_PASSWORD\` takes precedence. Without either, the password is generated at bootstrap.`,
       ),
     },
-    { error: not(`a valid ${what} role definition`, "use { user: NAME, password_file: PATH }") },
+    { error: invalidValue(`a valid ${what} role definition`, "use { user: NAME, password_file: PATH }") },
   );
 
 /** The limits of MAX_RATE in BASE_BACKUP: https://www.postgresql.org/docs/current/protocol-replication.html */
 const RATE = { min: 32, max: 2 ** 20, of: "the clone rate per second", word: "unlimited", perSecond: true } as const;
 /** With less, a follower could lose the WAL it needs during a simple restart and would have to be cloned. */
-const KEPT_WAL = { min: 256 * 1024, max: 2 ** 31, of: "WAL retention" } as const;
+const WAL_RETENTION = { min: 256 * 1024, max: 2 ** 31, of: "WAL retention" } as const;
 
 /** Each log file gets a quarter of this and must be large enough to hold the reason for a failed start. */
-const KEPT_LOG = { min: 1024, max: 2 ** 30, of: "PostgreSQL log retention" } as const;
+const LOG_RETENTION = { min: 1024, max: 2 ** 30, of: "PostgreSQL log retention" } as const;
 
-const atOnce = whole("a number of clones", 1, 8);
+const concurrentClones = integerInRange("a number of clones", 1, 8);
 
 /** Accepts lines pasted from a pg_hba.conf as one string, including comments and blank lines. */
 function hbaLines(value: unknown): unknown {
@@ -98,7 +101,7 @@ const postgres = z.strictObject(
     ),
     settings: key(
       z.record(z.string(), settingValue, {
-        error: not("a map of parameters", "add NAME: VALUE lines below this key, or remove it"),
+        error: invalidValue("a map of parameters", "add NAME: VALUE lines below this key, or remove it"),
       }),
       "PostgreSQL parameters, as in `postgresql.conf`. Parameters that Quorate manages, such as `synchronous_standby_names` and `port`, are rejected. A node's parameters are merged with those at the top level.",
     ),
@@ -109,11 +112,11 @@ const postgres = z.strictObject(
           hbaLines,
           z.array(
             z
-              .string({ error: not("a pg_hba.conf line", "use a string") })
+              .string({ error: invalidValue("a pg_hba.conf line", "use a string") })
               .regex(/^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/, {
-                error: not("a valid pg_hba.conf line", "use the form `host all all 10.0.0.0/8 scram-sha-256`"),
+                error: invalidValue("a valid pg_hba.conf line", "use the form `host all all 10.0.0.0/8 scram-sha-256`"),
               }),
-            { error: not("a list of pg_hba.conf lines", "write each line as `- host ...`") },
+            { error: invalidValue("a list of pg_hba.conf lines", "write each line as `- host ...`") },
           ),
         ),
       ),
@@ -123,7 +126,7 @@ const postgres = z.strictObject(
     superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
     replication: key(role("replication", "quorate_replication"), "The role for streaming replication and cloning."),
   },
-  { error: not("a map", "add keys such as `port: 5432` below this key, or remove it") },
+  { error: invalidValue("a map", "add keys such as `port: 5432` below this key, or remove it") },
 );
 
 const tls = z.strictObject(
@@ -135,7 +138,7 @@ const tls = z.strictObject(
       "Private key for `tls.cert`.",
     ),
   },
-  { error: not("a map", "use { ca: PATH, cert: PATH, key: PATH }, or remove this key") },
+  { error: invalidValue("a map", "use { ca: PATH, cert: PATH, key: PATH }, or remove this key") },
 );
 
 /** At the top level these keys apply to all nodes. The same key inside a node takes precedence. */
@@ -159,7 +162,7 @@ const perNode = {
           { value: 8008 },
         ),
       },
-      { error: not("a map", "use { port: 8008 }, or remove this key") },
+      { error: invalidValue("a map", "use { port: 8008 }, or remove this key") },
     ),
     "The HTTP server for health checks, the REST API, metrics and the web page.",
   ),
@@ -171,16 +174,20 @@ const perNode = {
     z.strictObject(
       {
         max_rate: key(size(RATE), "Maximum transfer rate of one clone, per second.", { value: "100MB" }),
-        at_once: key(atOnce, "Maximum number of clones that a leader serves concurrently. Further clones wait.", {
-          value: 2,
-        }),
+        at_once: key(
+          concurrentClones,
+          "Maximum number of clones that a leader serves concurrently. Further clones wait.",
+          {
+            value: 2,
+          },
+        ),
         keep_wal: key(
-          size(KEPT_WAL),
+          size(WAL_RETENTION),
           "Maximum amount of WAL that each node retains for nodes that are down or being cloned.",
           { value: "4GB" },
         ),
       },
-      { error: not("a map", "use { max_rate: 100MB }, or remove this key") },
+      { error: invalidValue("a map", "use { max_rate: 100MB }, or remove this key") },
     ),
     "Limits for cloning and for WAL retention.",
   ),
@@ -194,7 +201,7 @@ const perNode = {
         on_start: key(callback, "Command that runs when PostgreSQL has started as a primary or a standby."),
         on_stop: key(callback, "Command that runs when PostgreSQL has stopped."),
       },
-      { error: not("a map", "use { on_role_change: COMMAND }, or remove this key") },
+      { error: invalidValue("a map", "use { on_role_change: COMMAND }, or remove this key") },
     ),
     "Commands that are called as in Patroni, with three arguments: the event, the role (`primary` or `replica`) and the cluster name. They run asynchronously as the sidecar's user, are terminated after 30 s, and are not retried.",
   ),
@@ -207,7 +214,7 @@ const perNode = {
           { value: "1500ms" },
         ),
       },
-      { error: not("a map", "use { detect: 1500ms }, or remove this key") },
+      { error: invalidValue("a map", "use { detect: 1500ms }, or remove this key") },
     ),
     "Timeouts.",
   ),
@@ -216,12 +223,12 @@ const perNode = {
       {
         level: key(logLevel, "Minimum level of the sidecar's log messages.", { value: "info" }),
         postgres: key(
-          size(KEPT_LOG),
+          size(LOG_RETENTION),
           "Disk space for the PostgreSQL server log on each node, including rotated files.",
           { value: "64MB" },
         ),
       },
-      { error: not("a map", "use { level: info }, or remove this key") },
+      { error: invalidValue("a map", "use { level: info }, or remove this key") },
     ),
     "Logging.",
   ),
@@ -236,20 +243,24 @@ const node = z.strictObject(
       "required",
     ),
     observer: key(
-      yesOrNo("observer"),
+      booleanKey("observer"),
       "Makes the node an asynchronous read replica that never becomes leader and does not count toward the quorum. Set it in the file on every host: a leader admits the observers in its own file, at most five.",
       { value: false },
     ),
-    lead: key(yesOrNo("lead"), "Whether the node may become leader. With `false` it still counts toward the quorum.", {
-      value: true,
-    }),
+    lead: key(
+      booleanKey("lead"),
+      "Whether the node may become leader. With `false` it still counts toward the quorum.",
+      {
+        value: true,
+      },
+    ),
     witness: key(
-      yesOrNo("witness"),
+      booleanKey("witness"),
       "Makes the node a witness, which stores recent WAL but no data. It votes and counts toward the quorum, and never becomes leader.",
       { value: false },
     ),
     priority: key(
-      whole("a valid priority", 1, PRIORITY_MAX),
+      integerInRange("a valid priority", 1, PRIORITY_MAX),
       "Failover priority. Among nodes with the same WAL, the one with the highest priority is elected.",
       { value: 1 },
     ),
@@ -258,20 +269,20 @@ const node = z.strictObject(
         z.string(),
         withForm(
           { kind: "label" },
-          z.string({ error: not("a string", 'put the label value in quotes, for example "1"') }),
+          z.string({ error: invalidValue("a string", 'put the label value in quotes, for example "1"') }),
         ),
         {
-          error: not("a map of labels", "use the form { zone: a }"),
+          error: invalidValue("a map of labels", "use the form { zone: a }"),
         },
       ),
       "Location of the node, such as `{ zone: a, rack: r7 }`. Durability policies select nodes by label, and so does the health check `/replica?tag_zone=a`.",
     ),
   },
-  { error: not("a node definition", "use the form { host: 10.0.0.1 }") },
+  { error: invalidValue("a node definition", "use the form { host: 10.0.0.1 }") },
 );
 
 /** Expands the short forms `n1: 10.0.0.1` and `n1: [fe80::1]`, which YAML parses as a list. */
-function hostAlone(value: unknown): unknown {
+function expandHostShorthand(value: unknown): unknown {
   return (typeof value === "string" && value !== "") || Array.isArray(value) ? { host: value } : value;
 }
 
@@ -283,8 +294,8 @@ export const fileSchema = z.strictObject(
     cluster: key(
       withForm(
         { kind: "name" },
-        z.string({ error: not("a cluster name", "use a string") }).regex(CLUSTER_NAME, {
-          error: not(
+        z.string({ error: invalidValue("a cluster name", "use a string") }).regex(CLUSTER_NAME, {
+          error: invalidValue(
             "a valid cluster name",
             "use at most 63 letters, digits, `_`, `.` and `-`, beginning with a letter or digit",
           ),
@@ -294,8 +305,8 @@ export const fileSchema = z.strictObject(
       "required",
     ),
     nodes: key(
-      z.record(z.string(), withForm({ kind: "node" }, z.preprocess(hostAlone, node)), {
-        error: not("a map of nodes", "use the form { n1: { host: 10.0.0.1 }, ... }"),
+      z.record(z.string(), withForm({ kind: "node" }, z.preprocess(expandHostShorthand, node)), {
+        error: invalidValue("a map of nodes", "use the form { n1: { host: 10.0.0.1 }, ... }"),
       }),
       "The nodes by name: 2 to 25, and at least three for automatic failover. A name is a letter, then letters, digits, `-`, `_` and `.`, at most 40 characters. Names must differ in more than case, `-`, `_` and `.`.",
       "required",
@@ -307,17 +318,17 @@ export const fileSchema = z.strictObject(
       "required",
     ),
     insecure: key(
-      yesOrNo("insecure"),
+      booleanKey("insecure"),
       "Allows sidecars to communicate without TLS, on a trusted network. Not needed if all hosts are loopback addresses.",
       { value: false },
     ),
     founded: key(
-      yesOrNo("founded"),
+      booleanKey("founded"),
       "Declares that the cluster has been bootstrapped. Set it to `true` on every host once the cluster exists: a node without data then waits for a leader to clone from, and never bootstraps a second cluster. An explicit `false` allows a bootstrap on hosts that have data under another cluster name.",
       { text: "not set" },
     ),
   },
-  { error: not("a valid configuration", "the file must be a map that begins with `cluster: NAME`") },
+  { error: invalidValue("a valid configuration", "the file must be a map that begins with `cluster: NAME`") },
 );
 
 export type FileConfig = z.output<typeof fileSchema>;

@@ -18,14 +18,14 @@ export type NodeSelection =
 /** Selects the local node: the specified one, or else the only node whose host is a name or address of this machine. */
 export function selectNode(config: ClusterConfig, hints: NodeHints): NodeSelection {
   const ids = config.nodes.map(({ id }) => id).join(", ");
-  const asked = hints.flag ?? (hints.env === "" ? undefined : hints.env);
-  if (asked !== undefined) {
-    const node = config.nodes.find(({ id }) => id === asked);
+  const requested = hints.flag ?? (hints.env === "" ? undefined : hints.env);
+  if (requested !== undefined) {
+    const node = config.nodes.find(({ id }) => id === requested);
     if (node !== undefined) return { kind: "selected", node };
     const from = hints.flag !== undefined ? "--node" : "QUORATE_NODE";
     return {
       kind: "refused",
-      message: `${from}: node ${JSON.stringify(asked)} is not listed in ${config.file}; use one of ${ids}`,
+      message: `${from}: node ${JSON.stringify(requested)} is not listed in ${config.file}; use one of ${ids}`,
     };
   }
   const matching = config.nodes.filter(({ host }) => isOnThisHost(host, hints.hosts));

@@ -3,7 +3,7 @@
  * version, is withheld until it is added here.
  */
 
-export interface ShownConfiguration {
+export interface RedactedConfiguration {
   readonly shown: unknown;
   /** The withheld strings. They may also appear elsewhere, such as in the log of a failed command. */
   readonly withheld: readonly string[];
@@ -12,13 +12,13 @@ export interface ShownConfiguration {
 export const WITHHELD = "(not shown)";
 
 /** `all` allows the value and all its children. A function returns null to withhold a value. */
-type Allowed = "all" | ((value: unknown) => unknown) | { readonly [key: string]: Allowed };
+type Allowlist = "all" | ((value: unknown) => unknown) | { readonly [key: string]: Allowlist };
 
 /**
  * Core PostgreSQL parameters with numeric, boolean or keyword values. Others may hold commands, keys or connection
  * strings.
  */
-const SETTINGS = new Set(
+const SAFE_SETTINGS = new Set(
   `max_connections superuser_reserved_connections shared_buffers huge_pages work_mem maintenance_work_mem temp_buffers
   autovacuum_work_mem logical_decoding_work_mem effective_cache_size effective_io_concurrency maintenance_io_concurrency
   max_worker_processes max_parallel_workers max_parallel_workers_per_gather max_parallel_maintenance_workers
@@ -34,17 +34,17 @@ const SETTINGS = new Set(
   log_checkpoints log_lock_waits log_temp_files log_autovacuum_min_duration track_io_timing track_commit_timestamp
   password_encryption ssl ssl_min_protocol_version timezone shared_preload_libraries io_method io_workers`.split(/\s+/),
 );
-const PLAIN_VALUE = /^[\w.%+, -]{0,100}$/;
+const SAFE_VALUE = /^[\w.%+, -]{0,100}$/;
 
 function settings(value: unknown): unknown {
-  return typeof value !== "object" || value === null ? null : shownSettings({ ...value });
+  return typeof value !== "object" || value === null ? null : redactSettings({ ...value });
 }
 
 /** Redacts `postgres.settings`: keeps all names, and only the values that cannot be secret. */
-export function shownSettings<T>(all: Readonly<Record<string, T>>): Record<string, T | string> {
+export function redactSettings<T>(all: Readonly<Record<string, T>>): Record<string, T | string> {
   const shown = Object.entries(all).map(([name, set]) => {
-    const isPlain = SETTINGS.has(name.toLowerCase()) && PLAIN_VALUE.test(String(set));
-    return [name, isPlain ? set : WITHHELD];
+    const isSafe = SAFE_SETTINGS.has(name.toLowerCase()) && SAFE_VALUE.test(String(set));
+    return [name, isSafe ? set : WITHHELD];
   });
   return Object.fromEntries(shown);
 }
@@ -62,7 +62,7 @@ function hba(value: unknown): unknown {
   });
 }
 
-const NODE: Allowed = {
+const NODE: Allowlist = {
   id: "all",
   host: "all",
   port: "all",
@@ -92,7 +92,7 @@ const NODE: Allowed = {
   log: { level: "all", postgres_kb: "all" },
 };
 
-const CLUSTER: Allowed = {
+const CLUSTER: Allowlist = {
   cluster: "all",
   nodes: NODE,
   policy: "all",
@@ -103,29 +103,29 @@ const CLUSTER: Allowed = {
 };
 
 /** @param values in the form of `ClusterConfig`, or as reported by another sidecar. */
-export function shownConfiguration(values: unknown): ShownConfiguration {
-  const shown = shownOf(values, CLUSTER);
-  const seen = new Set(textsIn(shown));
-  return { shown, withheld: [...new Set(textsIn(values))].filter((text) => !seen.has(text)) };
+export function redactConfiguration(values: unknown): RedactedConfiguration {
+  const shown = applyAllowlist(values, CLUSTER);
+  const visible = new Set(stringsIn(shown));
+  return { shown, withheld: [...new Set(stringsIn(values))].filter((text) => !visible.has(text)) };
 }
 
-function shownOf(value: unknown, allowed: Allowed): unknown {
+function applyAllowlist(value: unknown, allowed: Allowlist): unknown {
   if (allowed === "all" || value === null) return value;
   if (typeof allowed === "function") return allowed(value) ?? WITHHELD;
-  if (Array.isArray(value)) return value.map((item) => shownOf(item, allowed));
+  if (Array.isArray(value)) return value.map((item) => applyAllowlist(item, allowed));
   if (typeof value !== "object") return WITHHELD;
   const rules = new Map(Object.entries(allowed));
   const fields = Object.entries(value).map(([key, item]) => {
     const rule = rules.get(key);
-    return [key, item === null ? null : rule === undefined ? WITHHELD : shownOf(item, rule)];
+    return [key, item === null ? null : rule === undefined ? WITHHELD : applyAllowlist(item, rule)];
   });
   return Object.fromEntries(fields);
 }
 
 /** All strings in a value, including its keys. */
-export function textsIn(value: unknown): readonly string[] {
+export function stringsIn(value: unknown): readonly string[] {
   if (typeof value === "string") return [value];
   if (typeof value !== "object" || value === null) return [];
-  if (Array.isArray(value)) return value.flatMap(textsIn);
-  return Object.entries(value).flatMap(([key, item]) => [key, ...textsIn(item)]);
+  if (Array.isArray(value)) return value.flatMap(stringsIn);
+  return Object.entries(value).flatMap(([key, item]) => [key, ...stringsIn(item)]);
 }

@@ -11,14 +11,14 @@ import {
   type YAMLMap,
 } from "yaml";
 import type { Problem } from "./problems.js";
-import { hideVariables, readText, showVariables } from "./text.js";
+import { maskVariables, readText, unmaskVariables } from "./text.js";
 
 export type Path = readonly (string | number)[];
 
 /** Length limits, so that a very long key or value does not bury the error. */
-const SHOWN_MAX = { path: 200, message: 4000 };
+const DISPLAY_MAX = { path: 200, message: 4000 };
 
-const WHAT_TO_DO: Readonly<Record<string, string>> = {
+const SYNTAX_HINTS: Readonly<Record<string, string>> = {
   DUPLICATE_KEY: "remove one of them",
   TAB_AS_INDENT: "indent with spaces",
   BAD_INDENT: "align the key with the other keys of its block",
@@ -30,7 +30,7 @@ const WHAT_TO_DO: Readonly<Record<string, string>> = {
 };
 
 /** Replaces YAML library messages that are written for programmers. */
-const WHAT_IS_WRONG: Readonly<Record<string, string>> = {
+const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   DUPLICATE_KEY: "duplicate key",
   MULTIPLE_DOCS: "more than one YAML document in the file",
 };
@@ -45,7 +45,7 @@ export class ConfigSource {
   constructor(file: string, text: string) {
     this.file = file;
     this.#text = text;
-    this.#document = parseDocument(hideVariables(this.#text), {
+    this.#document = parseDocument(maskVariables(this.#text), {
       lineCounter: this.#lines,
       prettyErrors: false,
       merge: true,
@@ -59,13 +59,13 @@ export class ConfigSource {
     const errors = [...this.#document.errors, ...this.#document.warnings].sort((a, b) => a.pos[0] - b.pos[0]);
     // Only the first syntax error is reliable, because the parser misreads what follows. Duplicate keys are reliable
     // anywhere.
-    const [first, ...behind] = errors.filter(({ code }) => code !== "DUPLICATE_KEY");
-    const shown = first === undefined ? errors : [first];
-    const problems = shown.map((error) => {
-      const what = WHAT_IS_WRONG[error.code] ?? `YAML: ${error.message}`;
-      const more = behind.length > 0 ? ` (and ${behind.length} more after it)` : "";
-      const todo = WHAT_TO_DO[error.code] ?? "correct the syntax at this position";
-      return this.#at(error.pos[0], "", `${what}${more}; ${todo}`);
+    const [first, ...later] = errors.filter(({ code }) => code !== "DUPLICATE_KEY");
+    const reported = first === undefined ? errors : [first];
+    const problems = reported.map((error) => {
+      const what = SYNTAX_MESSAGES[error.code] ?? `YAML: ${error.message}`;
+      const more = later.length > 0 ? ` (and ${later.length} more after it)` : "";
+      const hint = SYNTAX_HINTS[error.code] ?? "correct the syntax at this position";
+      return this.#at(error.pos[0], "", `${what}${more}; ${hint}`);
     });
     return first === undefined ? [...problems, ...this.#unknownAliases()] : problems;
   }
@@ -110,9 +110,9 @@ export class ConfigSource {
    * The source text of a scalar that YAML may have parsed as a number or boolean. As a string, `1.10` must not become
    * 1.1.
    */
-  writtenText(path: Path): string | undefined {
+  sourceText(path: Path): string | undefined {
     const node = this.#find(path)?.value;
-    return isScalar(node) && node.source !== undefined ? showVariables(node.source) : undefined;
+    return isScalar(node) && node.source !== undefined ? unmaskVariables(node.source) : undefined;
   }
 
   /** Whether an alias somewhere in the file refers to the value at `path`, or to a part of it. */
@@ -157,13 +157,13 @@ export class ConfigSource {
       file: this.file,
       line: Math.max(line, 1),
       column: Math.max(col, 1),
-      path: shortened(path, SHOWN_MAX.path),
-      message: shortened(message, SHOWN_MAX.message),
+      path: truncateMiddle(path, DISPLAY_MAX.path),
+      message: truncateMiddle(message, DISPLAY_MAX.message),
     };
   }
 
   /** The offset and value of the key or list item at `path`. Undefined if it is not in the file. */
-  #find(path: Path): Found | undefined {
+  #find(path: Path): LocatedValue | undefined {
     let node: unknown = this.#document.contents;
     let offset = 0;
     for (const step of path) {
@@ -182,7 +182,7 @@ export class ConfigSource {
   }
 
   /** Looks up a key in a map, and then in the maps merged into it with `<<`. */
-  #entry(map: YAMLMap, key: string): Found | undefined {
+  #entry(map: YAMLMap, key: string): LocatedValue | undefined {
     const merged: unknown[] = [];
     for (const pair of map.items) {
       if (!isScalar(pair.key)) continue;
@@ -206,11 +206,11 @@ export class ConfigSource {
 }
 
 /** Removes the middle of a long text, keeping the hint at its end. */
-function shortened(text: string, max: number): string {
+function truncateMiddle(text: string, max: number): string {
   return text.length <= max ? text : `${text.slice(0, max / 2)} ... ${text.slice(-max / 2)}`;
 }
 
-interface Found {
+interface LocatedValue {
   readonly offset: number;
   readonly value: unknown;
 }
@@ -219,19 +219,19 @@ interface Found {
  * Rereads the file and returns a function that locates problems found later in a node's values, if the file is still
  * readable.
  */
-export async function placesIn(file: string): Promise<(id: string, key: Path, message: string) => Problem> {
+export async function loadProblemLocator(file: string): Promise<(id: string, key: Path, message: string) => Problem> {
   const read = await readText(file);
   const source = read.kind === "refused" ? null : new ConfigSource(file, read.text);
   return (id, key, message) =>
     source === null
       ? { file, line: 1, column: 1, path: ["nodes", id, ...key].join("."), message }
-      : source.problem(written(source, id, key), message);
+      : source.problem(nodeKeyPath(source, id, key), message);
 }
 
 /**
  * The path at which a node's value is set: inside the node or at the top level. A default is attributed to the node.
  */
-export function written(source: ConfigSource, id: string, key: Path): Path {
+export function nodeKeyPath(source: ConfigSource, id: string, key: Path): Path {
   const inside = ["nodes", id, ...key];
   return source.has(inside) || !source.has(key) ? inside : key;
 }

@@ -16,21 +16,21 @@ export async function readText(file: string): Promise<TextRead> {
   try {
     bytes = await readAtMost(file, BYTES_MAX);
   } catch (error) {
-    return { kind: "refused", line: 1, message: unreadable(file, error as NodeJS.ErrnoException) };
+    return { kind: "refused", line: 1, message: describeReadError(file, error as NodeJS.ErrnoException) };
   }
   if (bytes === null) {
     const message =
       "the file is larger than 1 MB, too large for a configuration file; specify the correct file with --config";
     return { kind: "refused", line: 1, message };
   }
-  const text = decoded(bytes);
+  const text = decode(bytes);
   // A file without line feeds uses classic Mac OS line endings.
   if (text !== null) return { kind: "read", text: text.includes("\n") ? text : text.replaceAll("\r", "\n") };
   const message = "the file is not valid UTF-8; save it as UTF-8";
-  return { kind: "refused", line: firstForeignLine(bytes), message };
+  return { kind: "refused", line: firstInvalidLine(bytes), message };
 }
 
-function unreadable(file: string, { code, message }: NodeJS.ErrnoException): string {
+function describeReadError(file: string, { code, message }: NodeJS.ErrnoException): string {
   if (code === "EISDIR") return "the path is a directory; specify the file, for example DIRECTORY/quorate.yaml";
   const other = file.endsWith(".yml") ? file.replace(/yml$/, "yaml") : file.replace(/yaml$/, "yml");
   if (code === "ENOENT" && existsSync(other))
@@ -45,7 +45,7 @@ function encodingOf(bytes: Uint8Array): string {
   return bytes[0] === 0xfe && bytes[1] === 0xff ? "utf-16be" : "utf-8";
 }
 
-function decoded(bytes: Uint8Array): string | null {
+function decode(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
   } catch {
@@ -54,12 +54,12 @@ function decoded(bytes: Uint8Array): string | null {
 }
 
 /** In UTF-8 the line feed byte never occurs inside another character, so each line can be checked separately. */
-function firstForeignLine(bytes: Buffer): number {
+function firstInvalidLine(bytes: Buffer): number {
   let line = 1;
   for (let start = 0; start < bytes.length; line += 1) {
     const end = bytes.indexOf(0x0a, start);
     const next = end === -1 ? bytes.length : end + 1;
-    if (decoded(bytes.subarray(start, next)) === null) return line;
+    if (decode(bytes.subarray(start, next)) === null) return line;
     start = next;
   }
   return 1;
@@ -76,12 +76,12 @@ const INNER = /^([A-Za-z_][A-Za-z0-9_]*)(?::-(.*))?$/;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export function hideVariables(text: string): string {
+export function maskVariables(text: string): string {
   return text.replace(/\$\{([^{}\r\n]*)\}/g, `$$${OPEN}$1${CLOSE}`);
 }
 
-/** Reverses `hideVariables`. */
-export function showVariables(text: string): string {
+/** Reverses `maskVariables`. */
+export function unmaskVariables(text: string): string {
   return text.replace(/\$\uE000([^\uE000\uE001]*)\uE001/g, "$${$1}");
 }
 
@@ -90,9 +90,9 @@ export type Expanded = { readonly text: string } | { readonly problem: string };
 /**
  * Expands environment variables. Their values are not expanded again, and `$${NAME}` yields the literal text `${NAME}`.
  */
-export function expandVariables(written: string, env: Environment): Expanded {
+export function expandVariables(input: string, env: Environment): Expanded {
   let problem: string | undefined;
-  const text = written.replace(/(\$?)\$\{([^{}]*)\}/g, (all: string, escaped: string, inner: string) => {
+  const text = input.replace(/(\$?)\$\{([^{}]*)\}/g, (all: string, escaped: string, inner: string) => {
     if (escaped !== "") return all.slice(1);
     const [, name, fallback] = INNER.exec(inner) ?? [];
     if (name === undefined) {

@@ -1,62 +1,64 @@
-import { expirySoon, readMaterial } from "../tls/material.js";
-import { type CheckInput, isKeyRefused } from "./check_input.js";
+import { describeUpcomingExpiry, readMaterial } from "../tls/material.js";
+import { type CheckInput, isNodeKeyRejected } from "./check_input.js";
 import { isOnThisHost } from "./hosts.js";
 import type { Problem } from "./problems.js";
-import { written } from "./source.js";
+import { nodeKeyPath } from "./source.js";
 
 const KEYS = ["ca", "cert", "key"] as const;
 
 /** Whether `tls` is set anywhere in the file. If so, it must be set for all nodes. */
-export function namesTls({ source, nodes }: Pick<CheckInput, "source" | "nodes">): boolean {
+export function configuresTls({ source, nodes }: Pick<CheckInput, "source" | "nodes">): boolean {
   return source.has(["tls"]) || nodes.some(({ id }) => source.has(["nodes", id, "tls"]));
 }
 
 /** TLS must be enabled on all nodes or on none, because a node with TLS cannot communicate with one without. */
 export function checkTls(input: CheckInput): readonly Problem[] {
   const { source, file, nodes } = input;
-  if (!namesTls({ source, nodes })) return [];
+  if (!configuresTls({ source, nodes })) return [];
   const problems: Problem[] = [];
   if (file.insecure === true) {
     problems.push(source.problem(["insecure"], "conflicts with `tls`, which would be ignored; remove one of the two"));
   }
   for (const { id } of nodes) {
     const missing = KEYS.filter((key) => !source.has(["tls", key]) && !source.has(["nodes", id, "tls", key]));
-    if (missing.length === 0 || isKeyRefused(input, id, ["tls"])) continue;
+    if (missing.length === 0 || isNodeKeyRejected(input, id, ["tls"])) continue;
     const message =
       `${id} is missing ${missing.map((key) => `tls.${key}`).join(", ")}; set the path inside ${id}, or at the top ` +
       "level for all nodes";
-    problems.push(source.problem(written(source, id, ["tls"]), message));
+    problems.push(source.problem(nodeKeyPath(source, id, ["tls"]), message));
   }
   return problems;
 }
 
-export interface CertificatesFound {
+export interface CertificateCheckResult {
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
 }
 
-/** Verifies local certificates as a peer would: those of `node`, or else of every node whose host is in `ownHosts`. */
+/** Verifies local certificates as a peer would: those of `node`, or else of every node whose host is in `localHosts`. */
 export async function checkCertificates(
   { source, file, nodes }: CheckInput,
   node: string | undefined,
-  ownHosts: readonly string[],
-): Promise<CertificatesFound> {
+  localHosts: readonly string[],
+): Promise<CertificateCheckResult> {
   const problems: Problem[] = [];
   const warnings: Problem[] = [];
   // A certificate contains the cluster name, so it cannot be verified without one.
   if (file.cluster === undefined) return { problems, warnings };
   const nowMs = Date.now();
-  const here = nodes.filter(({ id, host }) => (node === undefined ? isOnThisHost(host, ownHosts) : id === node));
-  for (const { id, tls } of ownHosts.length === 0 && node === undefined ? [] : here) {
+  const localNodes = nodes.filter(({ id, host }) =>
+    node === undefined ? isOnThisHost(host, localHosts) : id === node,
+  );
+  for (const { id, tls } of localHosts.length === 0 && node === undefined ? [] : localNodes) {
     if (tls === null) continue;
-    const at = (key: (typeof KEYS)[number]) => written(source, id, ["tls", key]);
+    const at = (key: (typeof KEYS)[number]) => nodeKeyPath(source, id, ["tls", key]);
     const read = await readMaterial(tls, { cluster: file.cluster, node: id, nowMs });
     if (read.kind === "refused") {
       for (const { file: key, message } of read.problems) problems.push(source.problem(at(key), message));
       continue;
     }
-    const soon = expirySoon(read.material.notAfterMs, nowMs);
-    if (soon !== null) warnings.push(source.problem(at("cert"), `the certificate of ${id} ${soon}; renew it`));
+    const expiry = describeUpcomingExpiry(read.material.notAfterMs, nowMs);
+    if (expiry !== null) warnings.push(source.problem(at("cert"), `the certificate of ${id} ${expiry}; renew it`));
   }
   return { problems, warnings };
 }

@@ -31,7 +31,7 @@ export function parseKilobytes(text: string): number | undefined {
 }
 
 /** Formats a size in the largest unit that gives an integer. */
-export function kilobytesText(kb: number): string {
+export function formatKilobytes(kb: number): string {
   const units = ["TB", "GB", "MB"] as const;
   const unit = units.find((name) => kb >= UNIT_KB[name] && kb % UNIT_KB[name] === 0) ?? "kB";
   return `${kb / UNIT_KB[unit]}${unit}`;
@@ -50,7 +50,7 @@ export function readBoolean(value: unknown): boolean | undefined {
 }
 
 /** `5432`, `"5432"` and `5_432`. */
-export function readWhole(value: unknown): number | undefined {
+export function readInteger(value: unknown): number | undefined {
   if (typeof value === "number") return Number.isInteger(value) ? value : undefined;
   if (typeof value !== "string" || !/^\s*\d{1,3}(\d*|(_\d{3})+)\s*$/.test(value)) return undefined;
   const number = Number(value.replaceAll("_", ""));

@@ -6,7 +6,7 @@ import type { FileNode } from "./schema.js";
 import type { Path } from "./source.js";
 
 /** Keys that do not apply to a node without PostgreSQL. */
-const OF_A_DATABASE: readonly (readonly [Path, (node: FileNode) => unknown])[] = [
+const POSTGRES_ONLY_KEYS: readonly (readonly [Path, (node: FileNode) => unknown])[] = [
   [["priority"], ({ priority }) => priority],
   [["postgres", "settings"], ({ postgres }) => postgres?.settings],
   [["postgres", "hba"], ({ postgres }) => postgres?.hba],
@@ -18,25 +18,25 @@ export function checkWitnesses({ source, file, nodes }: CheckInput): readonly Pr
   const witnesses = nodes.filter(({ witness }) => witness);
   if (witnesses.length === 0) return [];
   const problems = witnesses.flatMap(({ id }) => {
-    const written = lookUp(file.nodes, id) ?? {};
+    const fileNode = lookUp(file.nodes, id) ?? {};
     const at = (path: Path) => ["nodes", id, ...path];
-    const found = OF_A_DATABASE.filter(([, of]) => of(written) !== undefined).map(([path]) =>
+    const nodeProblems = POSTGRES_ONLY_KEYS.filter(([, of]) => of(fileNode) !== undefined).map(([path]) =>
       source.problem(at(path), `${id} is a witness and does not run PostgreSQL; remove this key`),
     );
-    if (written.lead === true)
-      found.push(source.problem(at(["lead"]), `${id} is a witness and cannot become leader; remove this key`));
-    if (written.observer === true)
-      found.push(
+    if (fileNode.lead === true)
+      nodeProblems.push(source.problem(at(["lead"]), `${id} is a witness and cannot become leader; remove this key`));
+    if (fileNode.observer === true)
+      nodeProblems.push(
         source.problem(at(["observer"]), `${id} cannot be both a witness and an observer; remove one of the two keys`),
       );
-    return found;
+    return nodeProblems;
   });
   const leaders = membersOf(nodes).filter(({ lead }) => lead);
   if (leaders.length < 2)
     problems.push(
       source.problem(
         ["nodes"],
-        `${ids(witnesses)} cannot become leader; list at least 2 nodes that run PostgreSQL and may become ` +
+        `${joinIds(witnesses)} cannot become leader; list at least 2 nodes that run PostgreSQL and may become ` +
           `leader, in addition to ${witnesses.length === 1 ? "the witness" : "the witnesses"}`,
       ),
     );
@@ -45,17 +45,17 @@ export function checkWitnesses({ source, file, nodes }: CheckInput): readonly Pr
 
 /** With remote_apply a commit waits for replay on a standby, so it blocks as long as only witnesses are available. */
 export function witnessWarnings({ source, nodes }: Pick<CheckInput, "source" | "nodes">): readonly Problem[] {
-  const isPatient = ({ postgres }: NodeConfig) =>
+  const usesRemoteApply = ({ postgres }: NodeConfig) =>
     Object.entries(postgres.settings).some(
       ([name, value]) => name.toLowerCase() === "synchronous_commit" && value.toLowerCase() === "remote_apply",
     );
-  if (!nodes.some(({ witness }) => witness) || !nodes.some(isPatient)) return [];
+  if (!nodes.some(({ witness }) => witness) || !nodes.some(usesRemoteApply)) return [];
   const message =
     "synchronous_commit is remote_apply, but a witness does not apply WAL, so commits block while no standby is " +
     "available; use `on`";
   return [source.problem(["postgres", "settings"], message)];
 }
 
-function ids(nodes: readonly NodeConfig[]): string {
+function joinIds(nodes: readonly NodeConfig[]): string {
   return nodes.map(({ id }) => id).join(" and ");
 }

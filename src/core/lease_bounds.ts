@@ -26,7 +26,7 @@ export const LEASE_DETECT_MIN_MS = 1000;
  * How long a leader's sidecar waits for grants of an extended lease before a planned restart. Running followers respond
  * within one round trip and one state file write, and the restart should not wait for the others.
  */
-export const LEAVE_WITHIN_MS = 1000;
+export const EXTENDED_LEASE_TIMEOUT_MS = 1000;
 
 export interface LeaseTimings {
   /**
@@ -48,7 +48,7 @@ export function holdMs(leaseMs: number): number {
 
 /**
  * Chooses the longest lease whose grants have all expired when the followers suspect an unresponsive leader, so that a
- * failover never waits for a lease. It tolerates one lost renewal followed by a delayed one (`lateMaxMs`).
+ * failover never waits for a lease. It tolerates one lost renewal followed by a delayed one (`maxGrantDelayMs`).
  */
 export function leaseTimings(detectMs: number): LeaseTimings {
   if (detectMs < LEASE_DETECT_MIN_MS) return NO_LEASES;
@@ -63,7 +63,7 @@ export function leaseTimings(detectMs: number): LeaseTimings {
  * A healthy leader keeps its lease if one of any two consecutive requests is granted within this time. The granted
  * request was sent at most two renewal intervals before the next grant is needed.
  */
-export function lateMaxMs({ leaseMs, leaseRenewMs, leaseFenceMs }: LeaseTimings): number {
+export function maxGrantDelayMs({ leaseMs, leaseRenewMs, leaseFenceMs }: LeaseTimings): number {
   return leaseMs - leaseFenceMs - 2 * leaseRenewMs;
 }
 

@@ -1,10 +1,10 @@
 /** Fixed limits, each with its rationale. */
 
 /** Maximum number of members. With more, the leader would spend most of its time on heartbeats. */
-export const COHORT_MAX = 25;
+export const MEMBERS_MAX = 25;
 
 /** Maximum number of members in the earliest versions. */
-export const COHORT_MAX_EARLIER = 9;
+export const MEMBERS_MAX_LEGACY = 9;
 
 /** Maximum number of `Recruit` calls of one attempt that wait for this node's position. Each retry adds one. */
 export const PENDING_CALLS_MAX = 16;
@@ -23,7 +23,7 @@ export const TERM_LEAP_MAX = 5000n;
 export const TERM_REAL_MAX = 1n << 30n;
 
 /** Maximum number of failed elections per hour. Each one may have stopped a healthy leader. */
-export const FRUITLESS_ELECTIONS_PER_HOUR_MAX = 60;
+export const FAILED_ELECTIONS_PER_HOUR_MAX = 60;
 
 /** Consecutive failed operations after which a leader steps down, since another node may succeed. */
 export const LEADER_FAILURES_MAX = 5;
@@ -59,7 +59,7 @@ export const CLONE_PAUSE_MAX_MS = 600_000;
 export const OBSERVERS_MAX = 5;
 
 /** How long a planned leader change waits for an unresponsive pooler. */
-export const POOLER_SILENT_MS = 2_000;
+export const POOLER_RESPONSE_TIMEOUT_MS = 2_000;
 
 /** How long a restart of the primary waits for the next leader. Equals the default timeout of `quorate switchover`. */
-export const RESTART_HANDOVER_MS = 10_000;
+export const RESTART_SWITCHOVER_TIMEOUT_MS = 10_000;

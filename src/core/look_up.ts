@@ -6,8 +6,8 @@ export function lookUp<T>(
   record: { readonly [name: string]: T } | null | undefined,
   name: string | number,
 ): T | undefined {
-  const found = record?.[name];
-  return found === undefined || Object.hasOwn(record as object, name) ? found : undefined;
+  const value = record?.[name];
+  return value === undefined || Object.hasOwn(record as object, name) ? value : undefined;
 }
 
 /**

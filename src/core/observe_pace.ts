@@ -1,16 +1,16 @@
-import { mayHaveLostOne, mayWaitForOne } from "./leader/counted.js";
+import { mayHaveLostSyncStandby, mayWaitForSingleStandby } from "./leader/counted.js";
 import { LSN_ZERO } from "./log/lsn.js";
 import { awaitsQuorum } from "./state/change.js";
 import type { StepContext } from "./state/step_context.js";
-import { isHandingOver } from "./view/office.js";
+import { isSwitchingOver } from "./view/office.js";
 
 /** Sets the role in which PostgreSQL is polled, and the polling interval. */
-export function observePace(ctx: StepContext): void {
+export function updatePolling(ctx: StepContext): void {
   const { leading, following, postgres } = ctx.volatile;
   const as =
     leading !== null && leading.stage !== "promoting" ? "leader" : postgres.process === "running" ? "follower" : "idle";
-  const closely = mayWaitForOne(ctx);
-  const everyMs = paceOf(ctx, closely);
+  const closely = mayWaitForSingleStandby(ctx);
+  const everyMs = pollIntervalMs(ctx, closely);
   const key = `${as}/${everyMs}/${closely}/${leading?.term ?? following?.term ?? 0}`;
   if (key === postgres.observing) return;
   ctx.setPostgres({ observing: key });
@@ -18,7 +18,7 @@ export function observePace(ctx: StepContext): void {
 }
 
 /** The polling interval in ms. The first matching case applies. */
-function paceOf(ctx: StepContext, closely: boolean): number {
+function pollIntervalMs(ctx: StepContext, closely: boolean): number {
   const { leading, following, postgres, progress } = ctx.volatile;
   const { observeFastMs, observeIdleMs, detectMs } = ctx.config.timings;
   const soonMs = observeFastMs * 10;
@@ -26,11 +26,11 @@ function paceOf(ctx: StepContext, closely: boolean): number {
   const timesPerDetect = (times: number) => Math.min(observeIdleMs, Math.max(soonMs * 2, Math.floor(detectMs / times)));
   if (awaitsWal(ctx)) return observeFastMs;
   if (following !== null && postgres.receiver !== null && !postgres.streaming) return soonMs;
-  if (mayHaveLostOne(ctx)) return soonMs;
+  if (mayHaveLostSyncStandby(ctx)) return soonMs;
   // Commits may depend on a single follower, so the leader must detect promptly that it has become unresponsive.
   if (closely) return timesPerDetect(20);
   // WAL is waiting for a quorum, and `watchProgress` must not mistake a late poll for a stall.
-  if (leading !== null && progress.demandedMs !== null) return timesPerDetect(4);
+  if (leading !== null && progress.walWaitingSinceMs !== null) return timesPerDetect(4);
   return observeIdleMs;
 }
 
@@ -38,12 +38,12 @@ function paceOf(ctx: StepContext, closely: boolean): number {
 function awaitsWal(ctx: StepContext): boolean {
   const { leading } = ctx.volatile;
   if (leading === null) return false;
-  const { stage, quorumLsn, firstRecord, mark, change } = leading;
+  const { stage, quorumLsn, firstRecord, decidedMarker, change } = leading;
   return (
     (stage === "establishing" && quorumLsn < (firstRecord ?? LSN_ZERO)) ||
-    mark === "writing" ||
-    typeof mark === "bigint" ||
+    decidedMarker === "writing" ||
+    typeof decidedMarker === "bigint" ||
     awaitsQuorum(change) ||
-    isHandingOver(ctx)
+    isSwitchingOver(ctx)
   );
 }

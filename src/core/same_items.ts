@@ -10,9 +10,9 @@ export function sameFields<T extends object>(whole: T, part: Partial<T>): boolea
 }
 
 /** Returns the previous record if the new one is shallowly equal to it, so that `===` detects changes. */
-export function entriesAsBefore<T>(
-  before: { readonly [name: string]: T },
-  now: { readonly [name: string]: T },
+export function reuseIfEqual<T>(
+  previous: { readonly [name: string]: T },
+  current: { readonly [name: string]: T },
 ): { readonly [name: string]: T } {
-  return sameItems(Object.keys(before), Object.keys(now)) && sameFields(before, now) ? before : now;
+  return sameItems(Object.keys(previous), Object.keys(current)) && sameFields(previous, current) ? previous : current;
 }

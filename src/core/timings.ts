@@ -18,22 +18,22 @@ export interface Timings extends LeaseTimings {
   /** If a state file write takes longer, the sidecar fences PostgreSQL, well before other nodes suspect it. */
   readonly persistDeadlineMs: number;
   /** A coordinator with too few replies retries in the same term after this time. */
-  readonly askAgainMs: number;
+  readonly resendIntervalMs: number;
   /**
    * How long a coordinator with sufficient replies waits for the other running nodes, so that the newest WAL wins and
    * no node has to be cloned.
    */
   readonly graceMs: number;
   /** Delay before recruiting a node whose PostgreSQL is down. Starting it takes CPU time from the other nodes. */
-  readonly askLateMs: number;
+  readonly recruitDelayMs: number;
   /** The same delay while a running node has replay lag, and therefore needs longer to reply. */
-  readonly askLateBehindMs: number;
+  readonly recruitDelayWithLagMs: number;
   /** Delay between coordinators of adjacent rank, so that they do not compete. */
   readonly rankDelayMs: number;
   /** An elected leader that is not established after this time is suspected. */
   readonly establishMs: number;
   /** The same timeout for a bootstrap node, which first runs initdb and then serves clones. */
-  readonly foundMs: number;
+  readonly bootstrapMs: number;
   /** A coordinator's initial backoff after a failed attempt. It doubles with each failure. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
@@ -49,23 +49,23 @@ export interface Timings extends LeaseTimings {
   /**
    * If the sidecar is dead or hung for this long, the fencing watchdog stops PostgreSQL. A sidecar restart takes less.
    */
-  readonly fuseMs: number;
+  readonly fencingWatchdogMs: number;
   /** The time after startup by which a sidecar has received a status from every running node. */
-  readonly heardAgainMs: number;
+  readonly peerDiscoveryMs: number;
   /** The interval at which a leader repeats `Follow` to a member that is not following. */
-  readonly followAgainMs: number;
+  readonly followIntervalMs: number;
   /**
    * The interval at which an idle leader writes a small WAL record to verify that a quorum flushes it. 0 disables
    * progress monitoring.
    */
-  readonly demandEveryMs: number;
+  readonly walHeartbeatIntervalMs: number;
   /**
    * A primary that does not respond, accepts no connection or flushes no WAL for this long is unhealthy. A stall of 2 s is
    * tolerated with any `detect`.
    */
   readonly stallMs: number;
   /** After stepping down because the quorum LSN stalled, a leader does not do so again within this time. */
-  readonly stallAgainMs: number;
+  readonly stallCooldownMs: number;
   /** Initial delay before retrying a failed PostgreSQL operation. It doubles up to 4 × `detect`. */
   readonly retryMs: number;
   /**
@@ -78,7 +78,7 @@ export interface Timings extends LeaseTimings {
   /** A ruleset change that is not durable after this time is rolled back, because it may be blocking commits. */
   readonly changeMs: number;
   /** An observer that is unreachable for this long loses its slot, which retains WAL. It is cloned if it returns. */
-  readonly forgetObserverMs: number;
+  readonly observerTimeoutMs: number;
   /** The polling interval for PostgreSQL when idle, and while a leader waits for its quorum. */
   readonly observeIdleMs: number;
   readonly observeFastMs: number;
@@ -88,42 +88,45 @@ export interface Timings extends LeaseTimings {
  * Features that are disabled by default. Leases must be enabled on all nodes of a cluster or on none. Progress
  * monitoring is local to each leader.
  */
-export interface Watches {
+export interface TimingOptions {
   readonly leases: boolean;
   readonly progress: boolean;
 }
 
-export function timingsFrom(detectMs: number, { leases = false, progress = false }: Partial<Watches> = {}): Timings {
+export function timingsFrom(
+  detectMs: number,
+  { leases = false, progress = false }: Partial<TimingOptions> = {},
+): Timings {
   return {
     ...(leases ? leaseTimings(detectMs) : NO_LEASES),
     detectMs,
     heartbeatMs: Math.max(50, Math.floor(detectMs / 3)),
     publishSoonMs: 50,
     persistDeadlineMs: Math.floor(detectMs / 4),
-    askAgainMs: Math.max(100, Math.floor(detectMs / 3)),
+    resendIntervalMs: Math.max(100, Math.floor(detectMs / 3)),
     graceMs: 60,
-    askLateMs: 300,
-    askLateBehindMs: Math.max(300, Math.floor(detectMs / 2)),
+    recruitDelayMs: 300,
+    recruitDelayWithLagMs: Math.max(300, Math.floor(detectMs / 2)),
     rankDelayMs: Math.max(60, Math.floor(detectMs / 10)),
     establishMs: detectMs * 3,
-    foundMs: Math.max(60_000, detectMs * 20),
+    bootstrapMs: Math.max(60_000, detectMs * 20),
     backoffMs: Math.max(100, Math.floor(detectMs / 5)),
     backoffMaxMs: detectMs * 8,
     checkpointAfterMs: 1000,
     unservedMs: Math.max(15_000, detectMs * 10),
     backWithinMs: detectMs * 6,
-    fuseMs: detectMs * 4,
-    heardAgainMs: detectMs * 2,
-    followAgainMs: Math.max(100, Math.floor(detectMs / 5)),
+    fencingWatchdogMs: detectMs * 4,
+    peerDiscoveryMs: detectMs * 2,
+    followIntervalMs: Math.max(100, Math.floor(detectMs / 5)),
     // A record is about 100 bytes, so at this rate a 16 MB archive segment lasts for days.
-    demandEveryMs: progress ? Math.max(60_000, detectMs * 20) : 0,
+    walHeartbeatIntervalMs: progress ? Math.max(60_000, detectMs * 20) : 0,
     stallMs: Math.max(1000, detectMs) + 2000,
-    stallAgainMs: Math.max(60_000, detectMs * 20),
+    stallCooldownMs: Math.max(60_000, detectMs * 20),
     retryMs: 200,
     restartDelayMs: 800,
     restartByMs: Math.max(800, detectMs),
     changeMs: detectMs * 2,
-    forgetObserverMs: 600_000,
+    observerTimeoutMs: 600_000,
     observeIdleMs: 1000,
     observeFastMs: 3,
   };

@@ -4,11 +4,11 @@ import { CommandFailed, EXIT } from "../admin/errors.js";
 import type { CliContext } from "../cli/context.js";
 import { writeJson } from "../cli/output/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import { endDemo } from "../local_cluster/ending.js";
+import { destroyLocalCluster } from "../local_cluster/ending.js";
 import { FAULTS } from "../local_cluster/fault.js";
-import { findHome } from "../local_cluster/home.js";
+import { findClusterDir } from "../local_cluster/home.js";
 import { hasZones, parsePolicy } from "../local_cluster/plan.js";
-import { DemoFailed } from "../local_cluster/waiting.js";
+import { LocalClusterError } from "../local_cluster/waiting.js";
 import { type DemoOptions, runDemo } from "./run_demo.js";
 
 const NODES_MIN = 3;
@@ -34,11 +34,11 @@ export function registerDemo(program: Command, context: CliContext): void {
     .command("demo")
     .description("demonstrate a failover under load on a local cluster, and check for data loss")
     .addHelpText("after", EXAMPLES)
-    .option("--nodes <number>", `number of nodes, ${NODES_MIN} to ${NODES_MAX}`, readNodes, NODES_MIN)
+    .option("--nodes <number>", `number of nodes, ${NODES_MIN} to ${NODES_MAX}`, parseNodeCount, NODES_MIN)
     .option(
       "--policy <policy>",
       "durability policy: majority, at_least:N, or zones:2 (two of three zones)",
-      readPolicy,
+      parsePolicyOption,
       "majority" as Policy,
     )
     .addOption(
@@ -48,32 +48,33 @@ export function registerDemo(program: Command, context: CliContext): void {
     )
     .option("--witness", "make the last node a witness, which stores only recent WAL", false)
     .option("--keep", "leave the cluster running at the end", false);
-  addPlaceAndOutput(demo, "empty or new directory for the cluster (default: a temporary directory)");
+  addDirAndOutputOptions(demo, "empty or new directory for the cluster (default: a temporary directory)");
   // Accept an argument only to reject it with a hint. commander would just report "too many arguments".
   demo
     .usage("[options] [command]")
     .argument("[nothing]")
     .action((word: string | undefined, _: unknown, self: Command) => {
-      if (word !== undefined) throw new CommandFailed(EXIT.usage, "unexpected_argument", strayWord(word));
+      if (word !== undefined)
+        throw new CommandFailed(EXIT.usage, "unexpected_argument", unknownSubcommandMessage(word));
       const options = self.opts<DemoOptions>();
       const zone = hasZones(options.policy) && self.getOptionValueSource("fault") === "default";
       return runDemo(zone ? { ...options, fault: "zone" } : options, context);
     });
 
   const stop = demo.command("stop").description("stop a demo started with --keep, and remove its directory");
-  addPlaceAndOutput(stop, "directory of the demo").action((_: unknown, self: Command) =>
+  addDirAndOutputOptions(stop, "directory of the demo").action((_: unknown, self: Command) =>
     // `demo` has the same two options, and commander assigns them to it even after `stop`.
     stopDemo(self.optsWithGlobals<{ readonly dir?: string; readonly output: "text" | "json" }>(), context),
   );
 }
 
-function addPlaceAndOutput(command: Command, dir: string): Command {
+function addDirAndOutputOptions(command: Command, dir: string): Command {
   return command
     .option("--dir <directory>", dir)
     .addOption(new Option("-o, --output <format>", "output format").choices(["text", "json"]).default("text"));
 }
 
-function strayWord(word: string): string {
+function unknownSubcommandMessage(word: string): string {
   return (
     `unknown command "quorate demo ${word}". Hint: start the demo with \`quorate demo\`, or stop one with ` +
     `\`quorate demo stop --dir DIRECTORY\` (quorate demo --help shows the options).`
@@ -90,13 +91,13 @@ async function stopDemo(
       "missing_argument",
       "missing --dir. Hint: specify the directory that `quorate demo --keep` printed.",
     );
-  const home = await findHome(options.dir).catch((error: unknown) => {
-    throw error instanceof DemoFailed ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
+  const demoDir = await findClusterDir(options.dir).catch((error: unknown) => {
+    throw error instanceof LocalClusterError ? new CommandFailed(EXIT.failed, error.code, error.message) : error;
   });
-  const left = await endDemo(home);
+  const left = await destroyLocalCluster(demoDir);
   if (options.output === "json")
-    writeJson(context.stdout, { schema: "quorate.demo-stop/1", dir: home.dir, left_behind: left });
-  else if (left.length === 0) writeLines(context.stdout, `stopped the demo and removed ${home.dir}`);
+    writeJson(context.stdout, { schema: "quorate.demo-stop/1", dir: demoDir.dir, left_behind: left });
+  else if (left.length === 0) writeLines(context.stdout, `stopped the demo and removed ${demoDir.dir}`);
   if (left.length > 0)
     throw new CommandFailed(
       EXIT.failed,
@@ -105,13 +106,13 @@ async function stopDemo(
     );
 }
 
-function readNodes(text: string): number {
+function parseNodeCount(text: string): number {
   const nodes = Number(text);
   if (Number.isInteger(nodes) && nodes >= NODES_MIN && nodes <= NODES_MAX) return nodes;
   throw new InvalidArgumentError(`Expected ${NODES_MIN} to ${NODES_MAX} nodes.`);
 }
 
-function readPolicy(text: string): Policy {
+function parsePolicyOption(text: string): Policy {
   const policy = parsePolicy(text);
   if (policy !== null) return policy;
   throw new InvalidArgumentError(

@@ -2,8 +2,8 @@ import picocolors from "picocolors";
 import type { Output } from "../admin/context.js";
 import { formatSeconds } from "../platform/format.js";
 
-const FIRST_MS = 2_000;
-const AGAIN_MS = 5_000;
+const FIRST_NOTICE_MS = 2_000;
+const NOTICE_INTERVAL_MS = 5_000;
 
 /** Prints the progress of the demo, with the elapsed time. */
 export class Progress {
@@ -25,11 +25,11 @@ export class Progress {
 
   /** Periodically reports what a long wait is for, so that it does not look like a hang. */
   async during<T>(wait: Promise<T>, waitsFor: () => string): Promise<T> {
-    const say = (): void => {
+    const printNotice = (): void => {
       this.step(`still waiting: ${waitsFor()}`);
-      timer = setTimeout(say, AGAIN_MS);
+      timer = setTimeout(printNotice, NOTICE_INTERVAL_MS);
     };
-    let timer = setTimeout(say, FIRST_MS);
+    let timer = setTimeout(printNotice, FIRST_NOTICE_MS);
     try {
       return await wait;
     } finally {
@@ -64,11 +64,11 @@ export class Progress {
   }
 }
 
-export function count(n: number): string {
+export function formatCount(n: number): string {
   return n.toLocaleString("en-US");
 }
 
 /** Formats whole milliseconds, or seconds from 10 s on. */
-export function shortMs(ms: number): string {
-  return ms < 10_000 ? `${count(Math.round(ms))} ms` : formatSeconds(ms);
+export function formatElapsed(ms: number): string {
+  return ms < 10_000 ? `${formatCount(Math.round(ms))} ms` : formatSeconds(ms);
 }

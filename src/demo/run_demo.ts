@@ -1,26 +1,26 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { ownCommand } from "../admin/context.js";
-import { CommandFailed, codeOf, EXIT } from "../admin/errors.js";
+import { invocationCommand } from "../admin/context.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../admin/errors.js";
 import type { CliContext } from "../cli/context.js";
 import { writeJson } from "../cli/output/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import { ConfigRefused } from "../local_cluster/cluster.js";
-import { endDemo } from "../local_cluster/ending.js";
+import { destroyLocalCluster } from "../local_cluster/ending.js";
 import type { AnyFault } from "../local_cluster/fault.js";
 import { freePorts } from "../local_cluster/free_ports.js";
-import { type DemoHome, makeHome } from "../local_cluster/home.js";
+import { type ClusterPaths, createClusterDir } from "../local_cluster/home.js";
 import {
   type ClusterPlan,
-  lastIsWitness,
+  LOW_MEMORY_SETTINGS,
   PASSWORD_FILE,
   planNodes,
   portsNeeded,
-  SMALL,
+  withLastAsWitness,
 } from "../local_cluster/plan.js";
-import { explain } from "../platform/errors.js";
-import { blankReport, type DemoReport, play, type Stage } from "./play.js";
-import { count, Progress, shortMs } from "./progress.js";
+import { errorMessage } from "../platform/errors.js";
+import { type DemoReport, emptyReport, runScenario, type ScenarioContext } from "./play.js";
+import { formatCount, formatElapsed, Progress } from "./progress.js";
 
 export interface DemoOptions {
   readonly nodes: number;
@@ -43,11 +43,11 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
     progress.line(first ? `\n${name}: stopping all demo processes` : "cleanup is still in progress");
   });
   try {
-    const home = await makeHome(options.dir);
-    await runIn(home, { options, context, progress, interruption });
+    const demoDir = await createClusterDir(options.dir);
+    await runIn(demoDir, { options, context, progress, interruption });
   } catch (error) {
     if (error instanceof CommandFailed || !(error instanceof Error)) throw error;
-    throw new CommandFailed(EXIT.failed, codeOf(error, "demo_failed"), `the demo failed: ${error.message}`);
+    throw new CommandFailed(EXIT.failed, errorCodeOf(error, "demo_failed"), `the demo failed: ${error.message}`);
   } finally {
     interruption.release();
   }
@@ -60,22 +60,28 @@ interface Run {
   readonly interruption: Interruption;
 }
 
-async function runIn(home: DemoHome, run: Run): Promise<void> {
+async function runIn(demoDir: ClusterPaths, run: Run): Promise<void> {
   const { options, context, progress, interruption } = run;
   const { signal } = interruption;
   let report: DemoReport | null = null;
   let failure: unknown = null;
   try {
-    const stage: Stage = { home, plan: await plan(home, options), fault: options.fault, progress, signal };
-    report = blankReport(stage);
-    progress.line(`Quorate demo: ${options.nodes} local nodes in ${home.dir}\n`);
-    await play(stage, report);
+    const scenario: ScenarioContext = {
+      home: demoDir,
+      plan: await plan(demoDir, options),
+      fault: options.fault,
+      progress,
+      signal,
+    };
+    report = emptyReport(scenario);
+    progress.line(`Quorate demo: ${options.nodes} local nodes in ${demoDir.dir}\n`);
+    await runScenario(scenario, report);
   } catch (error) {
     failure = error;
   }
   // With --keep, a failed demo is also kept for inspection. With an invalid configuration, nothing was started.
   const kept = options.keep && !signal.aborted && !(failure instanceof ConfigRefused);
-  const left = kept ? [] : await ended(home, progress);
+  const left = kept ? [] : await cleanUp(demoDir, progress);
   if (signal.aborted) return interrupted(context, left);
   if (failure instanceof ConfigRefused) throw new CommandFailed(EXIT.configuration, "invalid_config", failure.message);
   if (report === null) throw failure;
@@ -84,24 +90,32 @@ async function runIn(home: DemoHome, run: Run): Promise<void> {
     ok: report.ok && failure === null && left.length === 0,
     left_behind: [...left],
   };
-  conclude(final, progress);
-  if (kept) explainKept(final, progress);
+  printSummary(final, progress);
+  if (kept) printKeepInstructions(final, progress);
   if (options.output === "json") writeJson(context.stdout, final);
-  if (!final.ok) throw new CommandFailed(EXIT.failed, "demo_failed", reasonOf(final, failure, kept));
+  if (!final.ok) throw new CommandFailed(EXIT.failed, "demo_failed", failureMessage(final, failure, kept));
 }
 
-async function plan(home: DemoHome, options: DemoOptions): Promise<ClusterPlan> {
-  const planned = planNodes(home, options.nodes, await freePorts(portsNeeded(options.nodes)), options.policy);
-  const nodes = options.witness ? lastIsWitness(planned) : planned;
+async function plan(demoDir: ClusterPaths, options: DemoOptions): Promise<ClusterPlan> {
+  const planned = planNodes(demoDir, options.nodes, await freePorts(portsNeeded(options.nodes)), options.policy);
+  const nodes = options.witness ? withLastAsWitness(planned) : planned;
   const password = randomBytes(18).toString("base64url");
   // The clients in this process read the password from the environment, as libpq does.
   process.env.PGPASSWORD = password;
-  return { cluster: "demo", declaredNew: true, nodes, policy: options.policy, settings: SMALL, binDir: null, password };
+  return {
+    cluster: "demo",
+    declaredNew: true,
+    nodes,
+    policy: options.policy,
+    settings: LOW_MEMORY_SETTINGS,
+    binDir: null,
+    password,
+  };
 }
 
-async function ended(home: DemoHome, progress: Progress): Promise<readonly string[]> {
+async function cleanUp(demoDir: ClusterPaths, progress: Progress): Promise<readonly string[]> {
   progress.step("stopping all processes and removing the directory");
-  return endDemo(home);
+  return destroyLocalCluster(demoDir);
 }
 
 function interrupted(context: CliContext, left: readonly string[]): void {
@@ -109,39 +123,40 @@ function interrupted(context: CliContext, left: readonly string[]): void {
   if (left.length > 0) context.stderr.write(`could not clean up: ${left.join("; ")}\n`);
 }
 
-function conclude({ ok, writer, failover, verify }: DemoReport, progress: Progress): void {
+function printSummary({ ok, writer, failover, verify }: DemoReport, progress: Progress): void {
   if (verify === null || failover === null) return;
   const { lost, duplicated, phantom } = verify;
-  const more = duplicated + phantom === 0 ? "" : `, ${count(duplicated)} duplicated, ${count(phantom)} phantom`;
-  const verdict =
-    `${count(writer.acked)} rows acknowledged, ${count(lost)} lost${more}, write downtime ` +
-    `${shortMs(failover.outage_ms)}.`;
+  const more =
+    duplicated + phantom === 0 ? "" : `, ${formatCount(duplicated)} duplicated, ${formatCount(phantom)} phantom`;
+  const summary =
+    `${formatCount(writer.acked)} rows acknowledged, ${formatCount(lost)} lost${more}, write downtime ` +
+    `${formatElapsed(failover.outage_ms)}.`;
   progress.line();
-  progress.line(progress.strong(ok ? progress.good(verdict) : progress.bad(verdict)));
-  const rows = verify.nodes.map((node) => `${node.id} ${count(node.rows)}`).join(", ");
+  progress.line(progress.strong(ok ? progress.good(summary) : progress.bad(summary)));
+  const rows = verify.nodes.map((node) => `${node.id} ${formatCount(node.rows)}`).join(", ");
   progress.line(
-    `Rows found: ${rows}. Writes rejected: ${count(writer.refused)}, outcome unknown: ${count(writer.unknown)}.`,
+    `Rows found: ${rows}. Writes rejected: ${formatCount(writer.refused)}, outcome unknown: ${formatCount(writer.unknown)}.`,
   );
 }
 
-function explainKept({ uri, config, ledger, dir, nodes }: DemoReport, progress: Progress): void {
+function printKeepInstructions({ uri, config, ledger, dir, nodes }: DemoReport, progress: Progress): void {
   progress.line(`
 The cluster is still running:
   connect    PGPASSWORD=$(cat ${join(dir, PASSWORD_FILE)}) psql '${uri ?? "(no uri yet)"}'
-  status     ${ownCommand()} status -c ${config}
+  status     ${invocationCommand()} status -c ${config}
   ledger     ${ledger}, to compare with the table public.demo_ledger
 
 Things to try while you watch the status:
   kill -9 the leader's postmaster (\`status -o json\` shows its PID)
-  kill -9 a sidecar and its PostgreSQL server, then: ${ownCommand()} run -c ${config} --node ${nodes[0]?.id ?? "n1"}
+  kill -9 a sidecar and its PostgreSQL server, then: ${invocationCommand()} run -c ${config} --node ${nodes[0]?.id ?? "n1"}
 
 To stop the cluster:
-  ${ownCommand()} demo stop --dir ${dir}`);
+  ${invocationCommand()} demo stop --dir ${dir}`);
 }
 
-function reasonOf(report: DemoReport, failure: unknown, kept: boolean): string {
+function failureMessage(report: DemoReport, failure: unknown, kept: boolean): string {
   const hint = kept ? `; the cluster is kept in ${report.dir}` : "";
-  if (failure !== null) return `the demo failed: ${explain(failure)}${hint}`;
+  if (failure !== null) return `the demo failed: ${errorMessage(failure)}${hint}`;
   if (report.left_behind.length > 0)
     return `could not clean up: ${report.left_behind.join("; ")}. Hint: stop these processes manually.`;
   return (
@@ -165,19 +180,19 @@ export interface Interruption {
  */
 export function catchInterruption(announce: (name: string, first: boolean) => void): Interruption {
   const controller = new AbortController();
-  const heard = (name: NodeJS.Signals) => {
+  const onSignal = (name: NodeJS.Signals) => {
     const first = !controller.signal.aborted;
     controller.abort(new Error(`interrupted by ${name}`));
     announce(name, first);
   };
   // Every write fails once the terminal is closed, which must not interrupt the cleanup.
   const ignore = () => undefined;
-  for (const name of SIGNALS) process.on(name, heard);
+  for (const name of SIGNALS) process.on(name, onSignal);
   process.stderr.on("error", ignore);
   return {
     signal: controller.signal,
     release: () => {
-      for (const name of SIGNALS) process.off(name, heard);
+      for (const name of SIGNALS) process.off(name, onSignal);
       process.stderr.off("error", ignore);
     },
   };

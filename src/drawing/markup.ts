@@ -3,8 +3,8 @@
 import { formatDuration, formatSeconds } from "../platform/format.js";
 
 /** Escapes text for HTML and SVG. Reasons, names and labels come from other hosts and are untrusted. */
-export function text(value: string): string {
-  return value.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+export function escapeHtml(value: string): string {
+  return value.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 }
 
 /** A time range in Unix milliseconds. */
@@ -14,12 +14,12 @@ export interface Span {
 }
 
 /** Position on the time axis as a fraction of its width. Relative positions fit any screen without scaling the text. */
-export function placeOf(ms: number, { fromMs, toMs }: Span): number {
+export function axisFraction(ms: number, { fromMs, toMs }: Span): number {
   return toMs <= fromMs ? 0 : Math.min(1, Math.max(0, (ms - fromMs) / (toMs - fromMs)));
 }
 
-export function percent(part: number): string {
-  return `${Number((part * 100).toFixed(3))}%`;
+export function percent(fraction: number): string {
+  return `${Number((fraction * 100).toFixed(3))}%`;
 }
 
 const MINUTE_MS = 60_000;
@@ -33,31 +33,31 @@ export function ticks(span: Span, top: number, bottom: number): string {
   const step = STEPS_MS.find((ms) => length / ms <= TICKS_MAX) ?? Math.ceil(length / TICKS_MAX);
   const lines: string[] = [];
   for (let ms = Math.ceil(span.fromMs / step) * step; ms <= span.toMs; ms += step) {
-    const part = placeOf(ms, span);
-    const anchor = part < 0.05 ? "start" : part > 0.95 ? "end" : "middle";
-    const x = percent(part);
+    const fraction = axisFraction(ms, span);
+    const anchor = fraction < 0.05 ? "start" : fraction > 0.95 ? "end" : "middle";
+    const x = percent(fraction);
     lines.push(
       `<line class="tick" x1="${x}" x2="${x}" y1="${top}" y2="${bottom}"/>`,
-      `<text class="small" x="${x}" y="${bottom + 13}" text-anchor="${anchor}">${clock(ms, step < MINUTE_MS)}</text>`,
+      `<text class="small" x="${x}" y="${bottom + 13}" text-anchor="${anchor}">${formatClockTime(ms, step < MINUTE_MS)}</text>`,
     );
   }
   return lines.join("");
 }
 
 /** Formats the time of day in UTC, which Quorate uses for all times. */
-export function clock(ms: number, withSeconds = false): string {
+export function formatClockTime(ms: number, withSeconds = false): string {
   return new Date(ms).toISOString().slice(11, withSeconds ? 19 : 16);
 }
 
-export function moment(ms: number): string {
+export function formatTimestamp(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace("T", " ");
 }
 
-export function duration(ms: number): string {
+export function formatElapsed(ms: number): string {
   return ms < 10_000 ? formatSeconds(ms) : formatDuration(ms);
 }
 
-export function size(bytes: number): string {
+export function formatByteSize(bytes: number): string {
   const units = ["B", "kB", "MB", "GB", "TB"];
   const power = bytes < 1 ? 0 : Math.min(units.length - 1, Math.floor(Math.log(bytes) / Math.log(1024)));
   const value = bytes / 1024 ** power;
@@ -65,13 +65,13 @@ export function size(bytes: number): string {
 }
 
 /** Clips the text lines `right` pixels before the right edge. */
-export function cut(x: number, y: number, height: number, right: number, lines: string): string {
+export function clipText(x: number, y: number, height: number, right: number, lines: string): string {
   return `<svg x="${x}" y="${y}" height="${height}" width="50%" style="width:calc(100% - ${x + right}px)">${lines}</svg>`;
 }
 
 /** The root SVG element. Screen readers announce it as one image with the given description. */
-export function picture(height: number, says: string, body: string): string {
-  return `<svg class="drawing" width="100%" height="${height}" role="img" aria-label="${text(says)}">${body}</svg>`;
+export function svgImage(height: number, description: string, body: string): string {
+  return `<svg class="drawing" width="100%" height="${height}" role="img" aria-label="${escapeHtml(description)}">${body}</svg>`;
 }
 
 /**
@@ -94,7 +94,7 @@ const DRAWING_STYLE = `
 `;
 
 /** Hatch pattern definitions. Include them once per page. */
-export const HATCHINGS = `<svg width="0" height="0" aria-hidden="true" style="position:absolute"><defs class="drawing">
+export const HATCH_PATTERNS = `<svg width="0" height="0" aria-hidden="true" style="position:absolute"><defs class="drawing">
 <pattern id="out" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><line class="hatch" x1="2" x2="2" y1="0" y2="7"/></pattern>
 <pattern id="unheard" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><line class="grey" x1="1" x2="1" y1="0" y2="6"/></pattern>
 </defs></svg>`;

@@ -2,11 +2,11 @@
  * Reconstructs leaders and write outages over time from the leadership history and a sidecar's recent status samples.
  */
 import { operatorReason } from "../core/messages/operators.js";
-import type { Sight } from "../core/status/lately.js";
+import type { StatusSample } from "../core/status/lately.js";
 import type { Span } from "./markup.js";
 
 /** The subset of a term in `quorate history -o json` that the timeline needs. */
-export interface TermTold {
+export interface ReportedTerm {
   readonly term: number;
   readonly leader: string;
   readonly at: string;
@@ -24,70 +24,70 @@ export interface TermTold {
   readonly changes: readonly { readonly at: string; readonly state: string; readonly cause: string }[];
 }
 
-export interface Reign extends Span {
+export interface LeaderPeriod extends Span {
   readonly leader: string;
 }
 
 export interface Outage extends Span {
-  readonly why: "no_leader" | "commits_blocked";
+  readonly reason: "no_leader" | "commits_blocked";
 }
 
-export interface PastEvent {
+export interface TimelineEvent {
   readonly atMs: number;
   /** `order` is a leader change requested by an operator. */
   readonly kind: "founded" | "failover" | "order" | "rules";
-  readonly says: string;
+  readonly description: string;
 }
 
-export interface Past {
+export interface LeadershipTimeline {
   readonly span: Span;
   /** All three lists are sorted oldest first. */
-  readonly reigns: readonly Reign[];
+  readonly leaderPeriods: readonly LeaderPeriod[];
   readonly outages: readonly Outage[];
-  readonly events: readonly PastEvent[];
+  readonly events: readonly TimelineEvent[];
 }
 
-export interface Sources {
+export interface TimelineSources {
   readonly span: Span;
   /** Oldest first. */
-  readonly terms: readonly TermTold[];
+  readonly terms: readonly ReportedTerm[];
   /** Oldest first. Empty if no sidecar provided samples. */
-  readonly sights: readonly Sight[];
+  readonly samples: readonly StatusSample[];
 }
 
 /**
  * Minimum length of the time axis. The axis shrinks to the cluster's age, so that a new cluster is not drawn as a dot.
  */
-const SHORTEST_MS = 60_000;
+const MIN_SPAN_MS = 60_000;
 
 /** The last `longestMs`, or the time since `firstMs` if that is shorter. */
-export function lastPart(toMs: number, longestMs: number, firstMs: number | undefined): Span {
-  return { fromMs: Math.max(toMs - longestMs, Math.min(firstMs ?? toMs, toMs - SHORTEST_MS)), toMs };
+export function recentSpan(toMs: number, longestMs: number, firstMs: number | undefined): Span {
+  return { fromMs: Math.max(toMs - longestMs, Math.min(firstMs ?? toMs, toMs - MIN_SPAN_MS)), toMs };
 }
 
 /** The time of the oldest data, if any. A witness has no terms, and neither has a node that cannot query PostgreSQL yet. */
-export function earliestMs([term]: readonly TermTold[], [sight]: readonly Sight[]): number | undefined {
-  return term === undefined ? sight?.at_ms : Math.min(Date.parse(term.at), sight?.at_ms ?? Number.POSITIVE_INFINITY);
+export function earliestMs([term]: readonly ReportedTerm[], [sample]: readonly StatusSample[]): number | undefined {
+  return term === undefined ? sample?.at_ms : Math.min(Date.parse(term.at), sample?.at_ms ?? Number.POSITIVE_INFINITY);
 }
 
 /** A sample is valid until the next one, but at most this long, because the sidecar may have been down in between. */
-export const SIGHT_LASTS_MS = 25_000;
+export const SAMPLE_VALID_MS = 25_000;
 
-export function pastOf({ span, terms, sights }: Sources): Past {
-  const reigns = withSights(reignsOf(terms, span.toMs), sights, span.toMs);
-  const between = reigns.flatMap((reign, i): Outage[] => {
-    const next = reigns[i + 1];
-    return next === undefined || next.fromMs <= reign.toMs
+export function buildTimeline({ span, terms, samples }: TimelineSources): LeadershipTimeline {
+  const leaderPeriods = extendWithSamples(leaderPeriodsOf(terms, span.toMs), samples, span.toMs);
+  const between = leaderPeriods.flatMap((period, i): Outage[] => {
+    const next = leaderPeriods[i + 1];
+    return next === undefined || next.fromMs <= period.toMs
       ? []
-      : [{ fromMs: reign.toMs, toMs: next.fromMs, why: "no_leader" }];
+      : [{ fromMs: period.toMs, toMs: next.fromMs, reason: "no_leader" }];
   });
-  const last = reigns.at(-1);
+  const last = leaderPeriods.at(-1);
   const now = last === undefined || last.toMs >= span.toMs ? [] : [{ fromMs: last.toMs, toMs: span.toMs }];
-  const outages = [...between, ...now.map((out): Outage => ({ ...out, why: "no_leader" })), ...waits(sights, span)];
-  const inView = (one: Span) => one.toMs > span.fromMs && one.fromMs < span.toMs;
+  const outages = [...between, ...now.map((out): Outage => ({ ...out, reason: "no_leader" })), ...waits(samples, span)];
+  const inView = (range: Span) => range.toMs > span.fromMs && range.fromMs < span.toMs;
   return {
     span,
-    reigns: reigns.filter(inView),
+    leaderPeriods: leaderPeriods.filter(inView),
     outages: outages.filter(inView).sort((a, b) => a.fromMs - b.fromMs),
     events: terms
       .flatMap(eventsOf)
@@ -100,7 +100,7 @@ export function pastOf({ span, terms, sights }: Sources): Past {
  * The leader change that began a term: from the first suspicion until a quorum had flushed the new leader's first
  * record.
  */
-function changeTo({ at, started_unix_ms: startedMs, phases }: TermTold): Span {
+function leaderChangeSpan({ at, started_unix_ms: startedMs, phases }: ReportedTerm): Span {
   const begun = Date.parse(at);
   if (startedMs === null || phases === null) return { fromMs: begun, toMs: begun };
   const { detect_ms, recruit_ms, promote_ms, establish_ms } = phases;
@@ -110,8 +110,8 @@ function changeTo({ at, started_unix_ms: startedMs, phases }: TermTold): Span {
   };
 }
 
-function reignsOf(terms: readonly TermTold[], nowMs: number): Reign[] {
-  const changes = terms.map(changeTo);
+function leaderPeriodsOf(terms: readonly ReportedTerm[], nowMs: number): LeaderPeriod[] {
+  const changes = terms.map(leaderChangeSpan);
   return terms.map(({ leader }, i) => {
     const fromMs = changes[i]?.toMs ?? nowMs;
     return { leader, fromMs, toMs: Math.max(fromMs, changes[i + 1]?.fromMs ?? nowMs) };
@@ -122,53 +122,63 @@ function reignsOf(terms: readonly TermTold[], nowMs: number): Reign[] {
  * Extends the history with samples. The history does not record when the last leader stopped leading, and lacks any
  * newer leader whose record has not been read yet.
  */
-function withSights(reigns: readonly Reign[], sights: readonly Sight[], nowMs: number): readonly Reign[] {
-  const last = reigns.at(-1);
-  const newer = sights.filter(({ at_ms: atMs }) => last === undefined || atMs > last.fromMs);
+function extendWithSamples(
+  leaderPeriods: readonly LeaderPeriod[],
+  samples: readonly StatusSample[],
+  nowMs: number,
+): readonly LeaderPeriod[] {
+  const last = leaderPeriods.at(-1);
+  const newer = samples.filter(({ at_ms: atMs }) => last === undefined || atMs > last.fromMs);
   const changed = newer.findIndex(({ leader }) => leader !== last?.leader);
   const first = newer[changed];
-  if (first === undefined) return reigns;
-  const ended = last === undefined ? [] : [...reigns.slice(0, -1), { ...last, toMs: first.at_ms }];
-  const seen = newer.slice(changed).flatMap(({ leader, at_ms: fromMs }, i, all): Reign[] => {
+  if (first === undefined) return leaderPeriods;
+  const ended = last === undefined ? [] : [...leaderPeriods.slice(0, -1), { ...last, toMs: first.at_ms }];
+  const sampled = newer.slice(changed).flatMap(({ leader, at_ms: fromMs }, i, all): LeaderPeriod[] => {
     const toMs = all[i + 1]?.at_ms ?? nowMs;
     return leader === null ? [] : [{ leader, fromMs, toMs }];
   });
-  return [...ended, ...joined(seen)];
+  return [...ended, ...mergeAdjacent(sampled)];
 }
 
 /** Merges adjacent periods with the same leader. */
-function joined(reigns: readonly Reign[]): readonly Reign[] {
-  const whole: Reign[] = [];
-  for (const reign of reigns) {
-    const before = whole.at(-1);
-    if (before?.leader === reign.leader && before.toMs === reign.fromMs)
-      whole[whole.length - 1] = { ...before, toMs: reign.toMs };
-    else whole.push(reign);
+function mergeAdjacent(leaderPeriods: readonly LeaderPeriod[]): readonly LeaderPeriod[] {
+  const merged: LeaderPeriod[] = [];
+  for (const period of leaderPeriods) {
+    const before = merged.at(-1);
+    if (before?.leader === period.leader && before.toMs === period.fromMs)
+      merged[merged.length - 1] = { ...before, toMs: period.toMs };
+    else merged.push(period);
   }
-  return whole;
+  return merged;
 }
 
-function waits(sights: readonly Sight[], { toMs: nowMs }: Span): readonly Outage[] {
-  const whole: Outage[] = [];
-  sights.forEach(({ waits: isOut, leader, at_ms: fromMs }, i) => {
-    if (!isOut || leader === null) return;
-    const toMs = Math.min(sights[i + 1]?.at_ms ?? nowMs, fromMs + SIGHT_LASTS_MS);
-    const before = whole.at(-1);
-    if (before?.toMs === fromMs) whole[whole.length - 1] = { ...before, toMs };
-    else whole.push({ fromMs, toMs, why: "commits_blocked" });
+function waits(samples: readonly StatusSample[], { toMs: nowMs }: Span): readonly Outage[] {
+  const merged: Outage[] = [];
+  samples.forEach(({ waits: isBlocked, leader, at_ms: fromMs }, i) => {
+    if (!isBlocked || leader === null) return;
+    const toMs = Math.min(samples[i + 1]?.at_ms ?? nowMs, fromMs + SAMPLE_VALID_MS);
+    const before = merged.at(-1);
+    if (before?.toMs === fromMs) merged[merged.length - 1] = { ...before, toMs };
+    else merged.push({ fromMs, toMs, reason: "commits_blocked" });
   });
-  return whole;
+  return merged;
 }
 
-function eventsOf({ at, term, leader, cause, founding, changes }: TermTold): readonly PastEvent[] {
+function eventsOf({ at, term, leader, cause, founding, changes }: ReportedTerm): readonly TimelineEvent[] {
   const reason = operatorReason(cause);
   const kind = founding === true ? "founded" : reason === null ? "failover" : "order";
   // A bootstrap with an operator's reason is an adoption, which the core treats as a failover.
-  const why = founding === true && reason !== null ? `adopted: ${reason}` : cause;
-  const begun: PastEvent = { atMs: Date.parse(at), kind, says: `${leader} became leader in term ${term}: ${why}` };
+  const detail = founding === true && reason !== null ? `adopted: ${reason}` : cause;
+  const begun: TimelineEvent = {
+    atMs: Date.parse(at),
+    kind,
+    description: `${leader} became leader in term ${term}: ${detail}`,
+  };
   const decided = changes.filter(({ state }) => state === "decided");
   return [
     begun,
-    ...decided.map((change): PastEvent => ({ atMs: Date.parse(change.at), kind: "rules", says: change.cause })),
+    ...decided.map(
+      (change): TimelineEvent => ({ atMs: Date.parse(change.at), kind: "rules", description: change.cause }),
+    ),
   ];
 }

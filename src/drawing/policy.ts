@@ -3,10 +3,10 @@
  * writes.
  */
 import { hasPostgres } from "../core/status/cluster_state.js";
-import { cut, picture, text } from "./markup.js";
+import { clipText, escapeHtml, svgImage } from "./markup.js";
 
 /** The subset of `quorate status -o json` that the drawing needs. */
-export interface RulesSeen {
+export interface PolicyStatus {
   readonly leader: string | null;
   readonly ruleset: { readonly cohort: readonly string[] } | null;
   readonly survives: readonly (readonly string[])[];
@@ -28,7 +28,7 @@ const COLUMN = 24;
 const COLUMNS_MAX = 6;
 
 /** Returns an empty string if no ruleset is known. */
-export function drawPolicy(status: RulesSeen): string {
+export function drawPolicy(status: PolicyStatus): string {
   const { leader, ruleset, survives, nodes } = status;
   if (ruleset === null) return "";
   const losses = survives.slice(0, COLUMNS_MAX);
@@ -39,37 +39,40 @@ export function drawPolicy(status: RulesSeen): string {
       leader,
       nodes.find((node) => node.id === id),
     );
-    const words = `<text y="14">${text(id)}</text><text class="small" y="27">${text(state.says)}</text>`;
-    const marks = losses.map((lost, column) => {
+    const caption = `<text y="14">${escapeHtml(id)}</text><text class="small" y="27">${escapeHtml(state.description)}</text>`;
+    const markers = losses.map((lost, column) => {
       const x = (column - losses.length) * COLUMN + COLUMN / 2;
-      return `<g transform="translate(${x} ${y + 14})">${lost.includes(id) ? LOST : STAYS}</g>`;
+      return `<g transform="translate(${x} ${y + 14})">${lost.includes(id) ? FAILED_MARKER : SURVIVOR_MARKER}</g>`;
     });
     return [
       `<rect class="track" x="0" y="${y}" width="100%" height="${ROW - 6}" rx="4"/>`,
-      `<svg x="14" y="${y + 16}" overflow="visible">${SIGNS[state.sign]}</svg>`,
-      cut(30, y, ROW, losses.length * COLUMN, words),
-      `<svg x="100%" overflow="visible">${marks.join("")}</svg>`,
+      `<svg x="14" y="${y + 16}" overflow="visible">${ICONS[state.sign]}</svg>`,
+      clipText(30, y, ROW, losses.length * COLUMN, caption),
+      `<svg x="100%" overflow="visible">${markers.join("")}</svg>`,
     ].join("");
   });
   const columns =
     losses.length === 0
       ? ""
       : '<text class="small" x="100%" y="11" text-anchor="end">nodes crossed out in one column can fail together</text>';
-  return picture(HEAD + rows.length * ROW, mayFail(status), `${columns}${rows.join("")}`);
+  return svgImage(HEAD + rows.length * ROW, describeFaultTolerance(status), `${columns}${rows.join("")}`);
 }
 
-const LOST = '<path class="lost" d="M-5-3 5 7M5-3-5 7"/>';
-const STAYS = '<circle class="stays" cy="2" r="4"/>';
+const FAILED_MARKER = '<path class="lost" d="M-5-3 5 7M5-3-5 7"/>';
+const SURVIVOR_MARKER = '<circle class="stays" cy="2" r="4"/>';
 
-const SIGNS = {
+const ICONS = {
   leads: '<path class="led" d="M0-9 2.6-3 9-2.6 4 1.6 5.6 8 0 4.4-5.6 8-4 1.6-9-2.6-2.6-3Z"/>',
   copies: '<circle class="stays" r="6"/>',
   away: '<circle class="hollow" r="6" stroke-dasharray="3 2"/>',
 } as const;
 
-function stateOf(id: string, leader: string | null, node: RulesSeen["nodes"][number] | undefined) {
-  const places = Object.entries(node?.labels ?? {}).map(([key, value]) => `${key} ${value}`);
-  const state = (sign: keyof typeof SIGNS, says: string) => ({ sign, says: [says, ...places].join(", ") });
+function stateOf(id: string, leader: string | null, node: PolicyStatus["nodes"][number] | undefined) {
+  const labelTexts = Object.entries(node?.labels ?? {}).map(([key, value]) => `${key} ${value}`);
+  const state = (sign: keyof typeof ICONS, description: string) => ({
+    sign,
+    description: [description, ...labelTexts].join(", "),
+  });
   if (node?.reachable !== true) return state("away", "unreachable");
   if (id === leader) return state("leads", "leader");
   if (!node.voter) return state("away", "non-voter");
@@ -78,7 +81,7 @@ function stateOf(id: string, leader: string | null, node: RulesSeen["nodes"][num
 }
 
 /** Text equivalent of the columns. */
-export function mayFail({ leader, survives }: Pick<RulesSeen, "leader" | "survives">): string {
+export function describeFaultTolerance({ leader, survives }: Pick<PolicyStatus, "leader" | "survives">): string {
   if (survives.length === 0 && leader === null)
     return "Writes are already unavailable: no node failure can be tolerated.";
   if (survives.length === 0) return "No node failure can be tolerated: writes would block.";

@@ -6,14 +6,14 @@
  */
 import type { Client, Connection, Submittable } from "pg";
 import type { Lsn } from "../core/log/lsn.js";
-import { changesMissing } from "./failure.js";
+import { missingChangesError } from "./failure.js";
 import { Decoder, type Message } from "./pgoutput.js";
 
 /** The buffer limit. It can be exceeded by one socket read. */
-const WAITING_MAX_BYTES = 1 << 20;
-const REPORT_EVERY_MS = 2_000;
+const BUFFER_MAX_BYTES = 1 << 20;
+const STATUS_INTERVAL_MS = 2_000;
 /** Delay for batching acknowledgements into one status update. */
-const REPORT_SOON_MS = 50;
+const STATUS_DELAY_MS = 50;
 /** PostgreSQL's epoch, 2000-01-01, in microseconds since the Unix epoch. */
 const EPOCH_US = 946_684_800_000_000n;
 const WAL_HEADER_BYTES = 25;
@@ -22,7 +22,7 @@ const WAL_HEADER_BYTES = 25;
  * SQLSTATE of the warning that PostgreSQL 18 sends when it skips changes because a publication did not exist when they
  * were written. The message text is localized and cannot be matched.
  */
-const NOT_READY = "55000";
+const NOT_IN_PREREQUISITE_STATE = "55000";
 
 /** Since PostgreSQL 17, this function warns with the same code while decoding waits for a standby. No change is skipped. */
 const WAITS_FOR_STANDBY = "StandbySlotsHaveCaughtup";
@@ -30,14 +30,14 @@ const WAITS_FOR_STANDBY = "StandbySlotsHaveCaughtup";
 /** Methods that `pg` implements but omits from its type declarations. */
 type CopyBoth = Connection & { sendCopyFromChunk(chunk: Buffer): void; endCopyFrom(): void };
 
-interface Waiting {
+interface BufferedMessage {
   readonly message: Message;
   readonly bytes: number;
 }
 
 export interface StreamEvents {
   /** Called when a BEGIN message arrives, before it is consumed. */
-  readonly begins: (lsn: Lsn) => void;
+  readonly onBegin: (lsn: Lsn) => void;
 }
 
 export class ChangeStream implements Submittable {
@@ -46,20 +46,20 @@ export class ChangeStream implements Submittable {
   readonly #decoder = new Decoder();
   readonly #connection: CopyBoth;
   readonly #timer: NodeJS.Timeout;
-  #soon: NodeJS.Timeout | null = null;
-  #waiting: Waiting[] = [];
+  #statusTimer: NodeJS.Timeout | null = null;
+  #buffer: BufferedMessage[] = [];
   /** Index of the first unconsumed message in the buffer. */
   #next = 0;
   #bytes = 0;
   #paused = false;
-  #taker: { readonly take: (message: Message) => void; readonly fail: (error: unknown) => void } | null = null;
+  #reader: { readonly take: (message: Message) => void; readonly fail: (error: unknown) => void } | null = null;
   #failure: unknown = null;
   #ended: () => void = () => undefined;
   #confirmed: Lsn;
   /** True between the arrival of a BEGIN and that of its COMMIT. */
-  #within = false;
-  #quietUpTo: Lsn = 0n;
-  #heardMs = performance.now();
+  #inTransaction = false;
+  #keepaliveLsn: Lsn = 0n;
+  #lastContactMs = performance.now();
 
   /** @param from commits before this LSN are skipped. 0 starts at the slot's confirmed position. */
   constructor(
@@ -72,10 +72,10 @@ export class ChangeStream implements Submittable {
     this.#events = events;
     this.#confirmed = from;
     this.#connection = client.connection as CopyBoth;
-    this.#timer = setInterval(() => this.#report(), REPORT_EVERY_MS);
+    this.#timer = setInterval(() => this.#sendStatus(), STATUS_INTERVAL_MS);
     client.on("notice", ({ code, message, routine }) => {
-      if (code === NOT_READY && routine !== WAITS_FOR_STANDBY)
-        this.#fail(changesMissing(message ?? "PostgreSQL skipped changes"));
+      if (code === NOT_IN_PREREQUISITE_STATE && routine !== WAITS_FOR_STANDBY)
+        this.#fail(missingChangesError(message ?? "PostgreSQL skipped changes"));
     });
     client.query(this);
   }
@@ -87,32 +87,32 @@ export class ChangeStream implements Submittable {
 
   /** After a connection failure, returns the buffered messages first and then rejects. */
   next(): Message | Promise<Message> {
-    const waiting = this.#waiting[this.#next];
-    if (waiting === undefined) {
+    const buffered = this.#buffer[this.#next];
+    if (buffered === undefined) {
       if (this.#failure !== null) return Promise.reject(this.#failure);
       return new Promise((take, fail) => {
-        this.#taker = { take, fail };
+        this.#reader = { take, fail };
       });
     }
     this.#next += 1;
-    this.#bytes -= waiting.bytes;
-    if (this.#next === this.#waiting.length) {
-      this.#waiting = [];
+    this.#bytes -= buffered.bytes;
+    if (this.#next === this.#buffer.length) {
+      this.#buffer = [];
       this.#next = 0;
     }
-    if (this.#paused && this.#bytes < WAITING_MAX_BYTES / 2) {
+    if (this.#paused && this.#bytes < BUFFER_MAX_BYTES / 2) {
       this.#paused = false;
-      this.#heardMs = performance.now();
+      this.#lastContactMs = performance.now();
       this.#connection.stream.resume();
     }
-    return waiting.message;
+    return buffered.message;
   }
 
   /** Reports to PostgreSQL that commits before this LSN need not be sent again. */
   confirm(lsn: Lsn): void {
     if (lsn <= this.#confirmed) return;
     this.#confirmed = lsn;
-    this.#soon ??= setTimeout(() => this.#report(), REPORT_SOON_MS);
+    this.#statusTimer ??= setTimeout(() => this.#sendStatus(), STATUS_DELAY_MS);
   }
 
   get confirmed(): Lsn {
@@ -120,54 +120,54 @@ export class ChangeStream implements Submittable {
   }
 
   /** The LSN up to which every message for this consumer has been consumed, or 0 if unknown. */
-  get quietUpTo(): Lsn {
-    return this.#waiting.length > 0 || this.#within ? 0n : this.#quietUpTo;
+  get caughtUpLsn(): Lsn {
+    return this.#buffer.length > 0 || this.#inTransaction ? 0n : this.#keepaliveLsn;
   }
 
   /** Time since the last message from PostgreSQL. Every status update requests a reply. */
-  get silentMs(): number {
-    return this.#paused ? 0 : performance.now() - this.#heardMs;
+  get sinceLastContactMs(): number {
+    return this.#paused ? 0 : performance.now() - this.#lastContactMs;
   }
 
   /**
    * Ends the stream cleanly. When this resolves, PostgreSQL has received the last confirmation, unless the connection
    * was lost.
    */
-  async end(patienceMs: number): Promise<void> {
+  async end(timeoutMs: number): Promise<void> {
     if (this.#failure !== null) return;
-    const over = new Promise<void>((resolve) => {
+    const ended = new Promise<void>((resolve) => {
       this.#ended = resolve;
     });
-    this.#report();
+    this.#sendStatus();
     this.#connection.endCopyFrom();
     // The final response follows any remaining data, so keep reading and discard it.
     this.#connection.stream.resume();
-    const late = setTimeout(() => this.#ended(), patienceMs);
-    await over;
-    clearTimeout(late);
+    const timer = setTimeout(() => this.#ended(), timeoutMs);
+    await ended;
+    clearTimeout(timer);
   }
 
   /** Rejects a pending `next` without ending the stream. */
   interrupt(): void {
-    this.#taker?.fail(new Error("interrupted"));
-    this.#taker = null;
+    this.#reader?.fail(new Error("interrupted"));
+    this.#reader = null;
   }
 
   stop(error: unknown = new Error("the feed has ended")): void {
     clearInterval(this.#timer);
-    if (this.#soon !== null) clearTimeout(this.#soon);
+    if (this.#statusTimer !== null) clearTimeout(this.#statusTimer);
     this.#fail(error);
   }
 
   handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
-    this.#heardMs = performance.now();
+    this.#lastContactMs = performance.now();
     if (chunk[0] === 0x6b /* k: keepalive, whose last byte requests a reply */) {
-      if (!this.#within) this.#quietUpTo = chunk.readBigUInt64BE(1);
-      if (chunk.at(-1) === 1) this.#report();
-    } else if (chunk[0] === 0x77 /* w: XLogData */) this.#arrive(chunk.subarray(WAL_HEADER_BYTES));
+      if (!this.#inTransaction) this.#keepaliveLsn = chunk.readBigUInt64BE(1);
+      if (chunk.at(-1) === 1) this.#sendStatus();
+    } else if (chunk[0] === 0x77 /* w: XLogData */) this.#receive(chunk.subarray(WAL_HEADER_BYTES));
   }
 
-  #arrive(data: Buffer): void {
+  #receive(data: Buffer): void {
     if (this.#failure !== null) return;
     let message: Message | null;
     try {
@@ -178,25 +178,25 @@ export class ChangeStream implements Submittable {
     }
     if (message === null) return;
     if (message.kind === "begin") {
-      this.#within = true;
-      this.#events.begins(message.lsn);
-    } else if (message.kind === "commit") this.#within = false;
-    const taker = this.#taker;
-    if (taker !== null) {
-      this.#taker = null;
-      taker.take(message);
+      this.#inTransaction = true;
+      this.#events.onBegin(message.lsn);
+    } else if (message.kind === "commit") this.#inTransaction = false;
+    const reader = this.#reader;
+    if (reader !== null) {
+      this.#reader = null;
+      reader.take(message);
       return;
     }
-    this.#waiting.push({ message, bytes: data.length });
+    this.#buffer.push({ message, bytes: data.length });
     this.#bytes += data.length;
-    if (this.#paused || this.#bytes < WAITING_MAX_BYTES) return;
+    if (this.#paused || this.#bytes < BUFFER_MAX_BYTES) return;
     this.#paused = true;
     this.#connection.stream.pause();
   }
 
   /** Sends a standby status update: https://www.postgresql.org/docs/current/protocol-replication.html */
-  #report(): void {
-    this.#soon = null;
+  #sendStatus(): void {
+    this.#statusTimer = null;
     if (this.#failure !== null) return;
     const report = Buffer.alloc(34);
     report.write("r");
@@ -209,8 +209,8 @@ export class ChangeStream implements Submittable {
 
   #fail(error: unknown): void {
     this.#failure ??= error;
-    this.#taker?.fail(this.#failure);
-    this.#taker = null;
+    this.#reader?.fail(this.#failure);
+    this.#reader = null;
     this.#ended();
   }
 

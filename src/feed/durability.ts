@@ -11,7 +11,7 @@ import { FeedError } from "./feed_error.js";
 import { firstRow } from "./sessions.js";
 
 /** The probe modifies no table. Subscribers see it only if they request logical decoding messages. */
-const PROOF = `
+const PROBE_SQL = `
   select pg_catalog.pg_logical_emit_message(true, 'quorate/feed', '')::text as lsn,
          pg_catalog.current_setting('synchronous_standby_names') as names`;
 
@@ -19,13 +19,13 @@ const PROOF = `
  * The PostgreSQL function that warns about transaction ID wraparound in every transaction. Its warning is unrelated to
  * the commit.
  */
-const OF_THE_BEGINNING = "GetNewTransactionId";
+const XID_WARNING_ROUTINE = "GetNewTransactionId";
 /**
  * A user may cancel a wait, so probes are retried. Without a limit, a warning on every commit would stall the feed
  * silently.
  */
 const CANCELLED_MAX = 20;
-const AGAIN_MS = 50;
+const RETRY_DELAY_MS = 50;
 
 interface Waiter {
   readonly lsn: Lsn;
@@ -36,8 +36,8 @@ interface Waiter {
 export class Durability {
   readonly #client: Client;
   /** All records that end at or before this LSN are durable. */
-  #proven: Lsn = 0n;
-  #wanted: Lsn = 0n;
+  #durableLsn: Lsn = 0n;
+  #requestedLsn: Lsn = 0n;
   #running = false;
   /** The warning received during the last probe. */
   #warning: string | null = null;
@@ -45,56 +45,56 @@ export class Durability {
   #cancelled = 0;
   #failure: unknown = null;
   #waiters: Waiter[] = [];
-  #askedMs: number | null = null;
-  #last: Promise<unknown> = Promise.resolve();
+  #queryStartMs: number | null = null;
+  #lastQuery: Promise<unknown> = Promise.resolve();
 
   /** @param client a session on the leader, for the exclusive use of this object. */
   constructor(client: Client) {
     this.#client = client;
     // A cancelled wait for synchronous replication returns with a warning and does not confirm durability.
     client.on("notice", ({ message, routine }) => {
-      if (routine !== OF_THE_BEGINNING) this.#warning = message ?? "(no message text)";
+      if (routine !== XID_WARNING_ROUTINE) this.#warning = message ?? "(no message text)";
     });
   }
 
-  get proven(): Lsn {
-    return this.#proven;
+  get durableLsn(): Lsn {
+    return this.#durableLsn;
   }
 
   /** Serializes the statements on the session: probes and health checks. */
-  ask<Answer extends Record<string, string | null>>(sql: string): Promise<Answer | null> {
-    const ask = async () => {
-      this.#askedMs = performance.now();
-      const answer = await firstRow<Answer>(this.#client, sql);
-      this.#askedMs = null;
-      return answer;
+  query<Row extends Record<string, string | null>>(sql: string): Promise<Row | null> {
+    const query = async () => {
+      this.#queryStartMs = performance.now();
+      const row = await firstRow<Row>(this.#client, sql);
+      this.#queryStartMs = null;
+      return row;
     };
-    const answered = this.#last.then(ask, ask);
-    this.#last = answered.catch(() => undefined);
-    return answered;
+    const result = this.#lastQuery.then(query, query);
+    this.#lastQuery = result.catch(() => undefined);
+    return result;
   }
 
   /** How long the current statement has been running, or 0 if there is none. */
   get waitingMs(): number {
-    return this.#askedMs === null ? 0 : performance.now() - this.#askedMs;
+    return this.#queryStartMs === null ? 0 : performance.now() - this.#queryStartMs;
   }
 
   /** Starts a probe for this LSN without waiting for the result. */
-  want(lsn: Lsn): void {
-    if (lsn > this.#wanted) this.#wanted = lsn;
-    if (!this.#running && this.#failure === null && this.#wanted >= this.#proven) void this.#run();
+  requestProbe(lsn: Lsn): void {
+    if (lsn > this.#requestedLsn) this.#requestedLsn = lsn;
+    if (!this.#running && this.#failure === null && this.#requestedLsn >= this.#durableLsn) void this.#run();
   }
 
   /** Resolves when the record that begins at this LSN is durable. */
-  async of(lsn: Lsn): Promise<void> {
+  async waitFor(lsn: Lsn): Promise<void> {
     // The probe's LSN is a record boundary, so if it is past the start of another record, it covers that whole record.
-    if (lsn < this.#proven) return;
+    if (lsn < this.#durableLsn) return;
     if (this.#failure !== null) throw this.#failure;
-    const proven = new Promise<void>((done, fail) => {
+    const durableLsn = new Promise<void>((done, fail) => {
       this.#waiters.push({ lsn, done, fail });
     });
-    this.want(lsn);
-    await proven;
+    this.requestProbe(lsn);
+    await durableLsn;
   }
 
   /** Rejects all waiters. A running probe continues. */
@@ -107,7 +107,7 @@ export class Durability {
   async #run(): Promise<void> {
     this.#running = true;
     try {
-      while (this.#wanted >= this.#proven) await this.#prove();
+      while (this.#requestedLsn >= this.#durableLsn) await this.#probe();
     } catch (error) {
       this.#failure = error;
       this.interrupt(error);
@@ -115,28 +115,28 @@ export class Durability {
     this.#running = false;
   }
 
-  async #prove(): Promise<void> {
+  async #probe(): Promise<void> {
     this.#warning = null;
-    const answer = await this.ask<{ lsn: string; names: string }>(PROOF);
-    if (answer === null) return;
+    const row = await this.query<{ lsn: string; names: string }>(PROBE_SQL);
+    if (row === null) return;
     if (this.#warning !== null) {
       this.#cancelled += 1;
       if (this.#cancelled > CANCELLED_MAX)
         throw new Error(`could not confirm durability: every commit returns a warning: ${this.#warning}`);
-      await delay(AGAIN_MS);
+      await delay(RETRY_DELAY_MS);
       return;
     }
     this.#cancelled = 0;
-    if (answer.names === "")
+    if (row.names === "")
       throw new FeedError(
         "refused",
         "could not confirm durability: synchronous_standby_names is empty, so this server acknowledges commits " +
           "that no standby has. Hint: connect to a Quorate cluster.",
       );
-    this.#proven = parseLsn(answer.lsn);
-    const { proven } = this;
-    const ready = this.#waiters.filter(({ lsn }) => lsn < proven);
-    this.#waiters = this.#waiters.filter(({ lsn }) => lsn >= proven);
+    this.#durableLsn = parseLsn(row.lsn);
+    const { durableLsn } = this;
+    const ready = this.#waiters.filter(({ lsn }) => lsn < durableLsn);
+    this.#waiters = this.#waiters.filter(({ lsn }) => lsn >= durableLsn);
     for (const { done } of ready) done();
   }
 }

@@ -42,7 +42,7 @@ export class Decoder {
           return { kind: "delete", table, key: keyOf(table, readTuple(data, 6, table).row) };
         }
       default:
-        return this.#described(data);
+        return this.#decodeMetadata(data);
     }
   }
 
@@ -57,7 +57,7 @@ export class Decoder {
     return { kind: "update", table, row, key, unchanged: [] };
   }
 
-  #described(data: Buffer): Message | null {
+  #decodeMetadata(data: Buffer): Message | null {
     const message = this.#plugin.parse(data);
     switch (message.tag) {
       case "begin":
@@ -110,18 +110,18 @@ function readTuple(data: Buffer, start: number, { columns }: Table = UNKNOWN): T
   const row: Record<string, string | null> = Object.create(null);
   const unchanged: string[] = [];
   const count = data.readUInt16BE(start);
-  let at = start + 2;
+  let offset = start + 2;
   for (let i = 0; i < count; i += 1) {
     const name = columns[i]?.name ?? "";
-    const kind = data[at];
-    at += 1;
+    const kind = data[offset];
+    offset += 1;
     if (kind === 0x74 /* t */) {
-      const end = at + 4 + data.readInt32BE(at);
-      row[name] = data.toString("utf8", at + 4, end);
-      at = end;
+      const end = offset + 4 + data.readInt32BE(offset);
+      row[name] = data.toString("utf8", offset + 4, end);
+      offset = end;
     } else if (kind === 0x6e /* n */) row[name] = null;
     else if (kind === 0x75 /* u */) unchanged.push(name);
     else throw new Error(`unrecognized column value kind ${kind} in pgoutput message`);
   }
-  return { row, unchanged, end: at };
+  return { row, unchanged, end: offset };
 }

@@ -7,7 +7,7 @@ import type { Leader } from "./leader.js";
 import { firstRow } from "./sessions.js";
 
 /** The first major version that synchronizes logical slots to standbys. */
-const COPIES_SLOTS_FROM = 17;
+const SLOT_SYNC_MIN_MAJOR = 17;
 
 /** PostgreSQL 15 has neither `failover` nor `invalidation_reason`, so these columns are read through JSON. */
 type SlotRow = {
@@ -23,7 +23,7 @@ type SlotRow = {
 };
 
 export function survivesFailover({ major }: Leader): boolean {
-  return major >= COPIES_SLOTS_FROM;
+  return major >= SLOT_SYNC_MIN_MAJOR;
 }
 
 /** Checks the prerequisites, so that the feed fails early with a clear error. */
@@ -48,13 +48,13 @@ export async function checkLeader(
         `database that contains the publication, or run: create publication ${escapeIdentifier(missing[0] ?? "")} ` +
         "for table ...",
     );
-  const refused = await refusedUpdates(session, publications);
-  if (refused !== null) note(refused);
+  const warning = await replicaIdentityWarning(session, publications);
+  if (warning !== null) note(warning);
 }
 
 /** Recreates the slot at the current WAL position. */
-export async function createPlace(leader: Leader, slot: string): Promise<Lsn> {
-  await giveUp(leader, slot);
+export async function recreateSlot(leader: Leader, slot: string): Promise<Lsn> {
+  await dropSlotIfExists(leader, slot);
   const failover = survivesFailover(leader) ? ", FAILOVER" : "";
   const created = await firstRow<{ consistent_point: string }>(
     leader.walsender,
@@ -64,7 +64,7 @@ export async function createPlace(leader: Leader, slot: string): Promise<Lsn> {
 }
 
 /** Creates the permanent slot from the temporary slot of a snapshot. */
-export async function keepPlace(leader: Leader, temporary: string, slot: string): Promise<void> {
+export async function persistSlot(leader: Leader, temporary: string, slot: string): Promise<void> {
   await leader.session.query("select pg_catalog.pg_copy_logical_replication_slot($1, $2, false)", [temporary, slot]);
   if (survivesFailover(leader)) await markForFailover(leader, slot);
   await leader.walsender.query(`DROP_REPLICATION_SLOT ${escapeIdentifier(temporary)}`);
@@ -75,11 +75,11 @@ async function markForFailover({ walsender }: Leader, slot: string): Promise<voi
 }
 
 /** Drops the slot if it exists. */
-export async function giveUp({ session }: Leader, slot: string): Promise<void> {
-  const row = await look(session, slot);
+export async function dropSlotIfExists({ session }: Leader, slot: string): Promise<void> {
+  const row = await fetchSlot(session, slot);
   if (row === null) return;
-  requireOwn(row, slot);
-  if (row.active_pid !== null) throw new FeedError("refused", inUse(row, slot));
+  requireFeedSlot(row, slot);
+  if (row.active_pid !== null) throw new FeedError("refused", slotInUseMessage(row, slot));
   await session.query("select pg_catalog.pg_drop_replication_slot($1)", [slot]);
 }
 
@@ -87,27 +87,27 @@ export async function giveUp({ session }: Leader, slot: string): Promise<void> {
  * Verifies that streaming can resume from the slot without a gap.
  * @param confirmed the highest LSN that this feed has confirmed, or null if it has just started.
  */
-export async function requirePlace(leader: Leader, slot: string, confirmed: Lsn | null): Promise<void> {
-  const row = await look(leader.session, slot);
+export async function requireResumableSlot(leader: Leader, slot: string, confirmed: Lsn | null): Promise<void> {
+  const row = await fetchSlot(leader.session, slot);
   if (row === null)
-    throw lost(
+    throw slotLostError(
       slot,
       confirmed === null ? "the slot does not exist" : "the slot does not exist on the new leader",
       leader,
     );
-  requireOwn(row, slot);
+  requireFeedSlot(row, slot);
   if (row.wal_status === "lost" || row.invalid !== null || row.confirmed === null)
-    throw lost(slot, `PostgreSQL invalidated the slot (${row.invalid ?? "required WAL was removed"})`, leader);
+    throw slotLostError(slot, `PostgreSQL invalidated the slot (${row.invalid ?? "required WAL was removed"})`, leader);
   if (confirmed !== null && parseLsn(row.confirmed) > confirmed)
-    throw lost(slot, `the slot has advanced to ${row.confirmed}, past the position of this consumer`, leader);
-  if (!survivesFailover(leader) && parseLsn(row.restart_lsn ?? "0/0") < (await beginOfTimeline(leader)))
-    throw lost(slot, "the slot predates the last leader change", leader);
+    throw slotLostError(slot, `the slot has advanced to ${row.confirmed}, past the position of this consumer`, leader);
+  if (!survivesFailover(leader) && parseLsn(row.restart_lsn ?? "0/0") < (await timelineStartLsn(leader)))
+    throw slotLostError(slot, "the slot predates the last leader change", leader);
   // Retryable: the slot may be held by this consumer's previous connection.
-  if (row.active_pid !== null) throw new Error(inUse(row, slot));
+  if (row.active_pid !== null) throw new Error(slotInUseMessage(row, slot));
   if (survivesFailover(leader) && row.failover !== "true") await markForFailover(leader, slot);
 }
 
-async function look(session: Leader["session"], slot: string): Promise<SlotRow | null> {
+async function fetchSlot(session: Leader["session"], slot: string): Promise<SlotRow | null> {
   return firstRow<SlotRow>(
     session,
     `select plugin, database, active_pid::text, restart_lsn::text, confirmed_flush_lsn::text as confirmed, wal_status,
@@ -118,7 +118,7 @@ async function look(session: Leader["session"], slot: string): Promise<SlotRow |
 }
 
 /** Slot names are shared by all databases and applications. */
-function requireOwn({ plugin, database, here }: SlotRow, slot: string): void {
+function requireFeedSlot({ plugin, database, here }: SlotRow, slot: string): void {
   if (plugin === "pgoutput" && database === here) return;
   throw new FeedError(
     "refused",
@@ -127,7 +127,7 @@ function requireOwn({ plugin, database, here }: SlotRow, slot: string): void {
   );
 }
 
-function inUse({ active_pid }: SlotRow, slot: string): string {
+function slotInUseMessage({ active_pid }: SlotRow, slot: string): string {
   return (
     `replication slot ${slot} is in use by another connection (PostgreSQL PID ${active_pid}). Hint: stop the other ` +
     "consumer, or give each consumer its own slot."
@@ -138,7 +138,7 @@ function inUse({ active_pid }: SlotRow, slot: string): string {
  * The LSN at which the current timeline began. PostgreSQL 15 and 16 decode earlier WAL with a catalog that may be
  * missing rows.
  */
-async function beginOfTimeline({ walsender, timeline }: Leader): Promise<Lsn> {
+async function timelineStartLsn({ walsender, timeline }: Leader): Promise<Lsn> {
   if (timeline === 1) return 0n;
   const file = await firstRow<{ content: string }>(walsender, `TIMELINE_HISTORY ${timeline}`);
   const lines = [...(file?.content ?? "").matchAll(/^\s*\d+\s+([0-9A-Fa-f]+\/[0-9A-Fa-f]+)/gm)];
@@ -147,17 +147,20 @@ async function beginOfTimeline({ walsender, timeline }: Leader): Promise<Lsn> {
   return parseLsn(last);
 }
 
-function lost(slot: string, why: string, leader: Leader): FeedError {
+function slotLostError(slot: string, reason: string, leader: Leader): FeedError {
   const limit = survivesFailover(leader)
     ? ""
     : ` PostgreSQL ${leader.major} does not preserve logical slots across a leader change; version 17 and later do.`;
-  return new FeedError("place_lost", `could not resume from replication slot ${slot}: ${why}.${limit} ${RESTART_HINT}`);
+  return new FeedError(
+    "place_lost",
+    `could not resume from replication slot ${slot}: ${reason}.${limit} ${RESTART_HINT}`,
+  );
 }
 
-const SHOWN = 3;
+const MAX_LISTED_TABLES = 3;
 
 /** pg_publication_tables omits partitions that are published through their partitioned table. */
-function withoutIdentity(publications: readonly string[]): string {
+function missingIdentitySql(publications: readonly string[]): string {
   return `
   select distinct pg_catalog.format('%I.%I', t.schemaname, t.tablename) as name
     from pg_catalog.pg_publication p
@@ -171,14 +174,14 @@ function withoutIdentity(publications: readonly string[]): string {
 }
 
 /** Returns a warning about published tables that have no replica identity, or null if there are none. */
-export async function refusedUpdates(session: Client, publications: readonly string[]): Promise<string | null> {
-  const { rows } = await session.query<{ name: string }>(withoutIdentity(publications));
+export async function replicaIdentityWarning(session: Client, publications: readonly string[]): Promise<string | null> {
+  const { rows } = await session.query<{ name: string }>(missingIdentitySql(publications));
   const [first] = rows;
   if (first === undefined) return null;
-  const shown = rows.slice(0, SHOWN).map(({ name }) => name);
-  const more = rows.length > SHOWN ? ` and ${rows.length - SHOWN} more` : "";
+  const listed = rows.slice(0, MAX_LISTED_TABLES).map(({ name }) => name);
+  const more = rows.length > MAX_LISTED_TABLES ? ` and ${rows.length - MAX_LISTED_TABLES} more` : "";
   return (
-    `PostgreSQL rejects every UPDATE and DELETE on ${shown.join(", ")}${more}, because a published table needs a ` +
+    `PostgreSQL rejects every UPDATE and DELETE on ${listed.join(", ")}${more}, because a published table needs a ` +
     `primary key or another replica identity. Hint: alter table ${first.name} replica identity full`
   );
 }

@@ -1,17 +1,17 @@
 import { formatLsn, parseLsn } from "../core/log/lsn.js";
-import { messageOf } from "../platform/errors.js";
+import { connectionErrorMessage } from "../platform/errors.js";
 import type { Change, Feed, FeedOptions, Progress, Transaction } from "./api.js";
 import { FeedError } from "./feed_error.js";
 import type { Logins } from "./login.js";
 import type { Message } from "./pgoutput.js";
 import { addressesOf } from "./sessions.js";
 import { Source, type SourceOptions } from "./source.js";
-import { beginNow, beginWithCopy } from "./start.js";
+import { beginNow, beginWithSnapshot } from "./start.js";
 
 /** PostgreSQL's rule for slot names. */
-const SLOT = /^[a-z0-9_]{1,63}$/;
+const SLOT_NAME_PATTERN = /^[a-z0-9_]{1,63}$/;
 /** The sidecars drop unknown slots with this prefix. */
-const RESERVED = "quorate_";
+const RESERVED_PREFIX = "quorate_";
 
 export class RunningFeed implements Feed {
   readonly #options: SourceOptions;
@@ -27,18 +27,20 @@ export class RunningFeed implements Feed {
     { uri, slot, publication, after, signal, onNote, start = "resume" }: FeedOptions,
     logins: Logins | null = null,
   ) {
-    if (!SLOT.test(slot) || slot.startsWith(RESERVED))
+    if (!SLOT_NAME_PATTERN.test(slot) || slot.startsWith(RESERVED_PREFIX))
       throw new FeedError(
         "refused",
         `invalid slot name "${slot}". Hint: set slot (--slot) to at most 63 lower-case letters, digits and ` +
-          `underscores, not starting with ${RESERVED}.`,
+          `underscores, not starting with ${RESERVED_PREFIX}.`,
       );
     this.#start = start;
     this.#after =
-      after === undefined ? 0n : given(() => parseLsn(after), "specify the `lsn` of a transaction from this feed");
+      after === undefined
+        ? 0n
+        : parseOption(() => parseLsn(after), "specify the `lsn` of a transaction from this feed");
     this.#options = {
       slot,
-      addresses: given(() => addressesOf(uri)).map((address) => ({ uri: address, logins })),
+      addresses: parseOption(() => addressesOf(uri)).map((address) => ({ uri: address, logins })),
       publications: typeof publication === "string" ? [publication] : publication,
       signal: signal ?? new AbortController().signal,
       note: withoutRepeats(onNote),
@@ -60,7 +62,7 @@ export class RunningFeed implements Feed {
     this.#source = source;
     try {
       if (this.#start === "now") await beginNow(source, options);
-      if (this.#start === "snapshot") yield* beginWithCopy(source, options);
+      if (this.#start === "snapshot") yield* beginWithSnapshot(source, options);
       for (;;) {
         const message = await source.next();
         // Any other message is the unread remainder of the previous transaction.
@@ -75,19 +77,19 @@ export class RunningFeed implements Feed {
 }
 
 function withoutRepeats(onNote: FeedOptions["onNote"]): (text: string) => void {
-  let told = "";
+  let previous = "";
   return (text) => {
-    if (text !== told) onNote?.(text);
-    told = text;
+    if (text !== previous) onNote?.(text);
+    previous = text;
   };
 }
 
 /** Reports an invalid option as a `refused` error. */
-function given<Value>(read: () => Value, next?: string): Value {
+function parseOption<Value>(read: () => Value, hint?: string): Value {
   try {
     return read();
   } catch (error) {
-    throw new FeedError("refused", `${messageOf(error)}${next === undefined ? "" : `. Hint: ${next}.`}`);
+    throw new FeedError("refused", `${connectionErrorMessage(error)}${hint === undefined ? "" : `. Hint: ${hint}.`}`);
   }
 }
 

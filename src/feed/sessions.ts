@@ -1,14 +1,14 @@
 /** Opens a feed's connections to one node. */
 import { Client, type ClientConfig } from "pg";
-import { nameDatabase } from "../postgres/session/database_of_uri.js";
+import { setDatabaseFromUri } from "../postgres/session/database_of_uri.js";
 import { ScramClient } from "../postgres/session/scram_client.js";
 import type { Address, Login } from "./login.js";
 
-const CONNECT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 /** SQLSTATE invalid_password. */
 export const WRONG_PASSWORD = "28P01";
 /** No pg_hba.conf entry for the role; wrong password or unknown role; no CONNECT or REPLICATION privilege. */
-const NOT_LET_IN = ["28000", WRONG_PASSWORD, "42501"];
+const ACCESS_DENIED_CODES = ["28000", WRONG_PASSWORD, "42501"];
 
 /**
  * Sent in the startup packet, so they override ALTER ROLE and ALTER DATABASE. The first group selects the output format
@@ -34,7 +34,7 @@ const SETTINGS = [
  * An exported snapshot keeps a transaction open for the whole initial copy. This is not a startup setting because
  * versions before 17 do not have transaction_timeout and would reject the connection.
  */
-const NO_END_OF_TRANSACTIONS = `
+const DISABLE_TRANSACTION_TIMEOUT = `
   select pg_catalog.set_config(name, '0', false) from pg_catalog.pg_settings
    where name operator(pg_catalog.=) 'transaction_timeout'`;
 
@@ -50,40 +50,40 @@ export function addressesOf(uri: string, settings: readonly string[] = SETTINGS)
   const options = [parameters.get("options") ?? "", ...settings.map((setting) => `-c ${setting}`)];
   parameters.set("options", options.join(" ").trim());
   // `URLSearchParams` encodes a space as +, which is valid only in form data.
-  const more = parameters.toString().replaceAll("+", "%20");
-  return hosts.split(",").map((host) => `${scheme}${login}${host}${database}?${more}`);
+  const queryString = parameters.toString().replaceAll("+", "%20");
+  return hosts.split(",").map((host) => `${scheme}${login}${host}${database}?${queryString}`);
 }
 
 /** Replaces the database in a connection URI. */
-export function intoDatabase(uri: string, database: string): string {
+export function uriWithDatabase(uri: string, database: string): string {
   return uri.replace(URI, (_, scheme, login: string | undefined, hosts, __, query: string | undefined) => {
-    const more = query === undefined ? "" : `?${query}`;
-    return `${scheme}${login ?? ""}${hosts}/${encodeURIComponent(database)}${more}`;
+    const queryString = query === undefined ? "" : `?${query}`;
+    return `${scheme}${login ?? ""}${hosts}/${encodeURIComponent(database)}${queryString}`;
   });
 }
 
 /** The host and port of an address, for messages. */
-export function placeOf(address: string): string {
+export function hostPortOf(address: string): string {
   return URI.exec(address)?.[3] ?? "";
 }
 
 type Kind = "sql" | "walsender";
 
 /** The caller must close the client. If the connection fails later, its queries reject. */
-export async function connected({ uri, logins }: Address, slot: string, kind: Kind): Promise<Client> {
+export async function openSession({ uri, logins }: Address, slot: string, kind: Kind): Promise<Client> {
   const all = logins === null ? [] : await logins();
   for (const login of all) {
     try {
-      return await connect(as(uri, login), slot, kind, login.password === null ? Client : ScramClient);
+      return await connect(uriWithLogin(uri, login), slot, kind, login.password === null ? Client : ScramClient);
     } catch (error) {
-      const mayNot = error instanceof Error && "code" in error && NOT_LET_IN.includes(String(error.code));
-      if (!mayNot || login === all.at(-1)) throw error;
+      const denied = error instanceof Error && "code" in error && ACCESS_DENIED_CODES.includes(String(error.code));
+      if (!denied || login === all.at(-1)) throw error;
     }
   }
   return connect(uri, slot, kind, Client);
 }
 
-function as(uri: string, { user, password }: Login): string {
+function uriWithLogin(uri: string, { user, password }: Login): string {
   const secret = password === null ? "" : `:${encodeURIComponent(password)}`;
   return uri.replace(URI, (_, scheme, login: string | undefined, hosts, database, query) => {
     const name = user === null ? (login ?? "").replace(/(:.*)?@$/, "") : encodeURIComponent(user);
@@ -91,25 +91,25 @@ function as(uri: string, { user, password }: Login): string {
   });
 }
 
-async function connect(uri: string, slot: string, kind: Kind, Way: typeof Client): Promise<Client> {
+async function connect(uri: string, slot: string, kind: Kind, ClientClass: typeof Client): Promise<Client> {
   // `pg` puts `replication` into the startup packet, although its type declarations lack it.
   const config: ClientConfig & { replication?: string } = {
     connectionString: uri,
     application_name: slot,
-    connectionTimeoutMillis: CONNECT_MS,
+    connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
     keepAlive: true,
     types: { getTypeParser: () => asText },
     ...(kind === "walsender" ? { replication: "database" } : {}),
   };
-  const client = new Way(config);
-  nameDatabase(client, uri);
+  const client = new ClientClass(config);
+  setDatabaseFromUri(client, uri);
   client.on("error", () => undefined);
   try {
     await client.connect();
-    await client.query(NO_END_OF_TRANSACTIONS);
+    await client.query(DISABLE_TRANSACTION_TIMEOUT);
     return client;
   } catch (error) {
-    hangUp(client);
+    destroyClient(client);
     // The error from `pg` describes a SCRAM protocol step instead of the cause.
     if (error instanceof Error && /client password must be a/.test(error.message))
       throw Object.assign(new Error("PostgreSQL requires a password, but none was supplied"), { code: WRONG_PASSWORD });
@@ -122,7 +122,7 @@ function asText(value: string): string {
 }
 
 /** Closes the connection without waiting for the server, which may be frozen. */
-export function hangUp(client: Client): void {
+export function destroyClient(client: Client): void {
   client.end().catch(() => undefined);
   client.connection.stream.destroy();
 }

@@ -7,14 +7,14 @@
  */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import type { Insert } from "./api.js";
-import { BROKE_OFF, failure } from "./failure.js";
+import { SNAPSHOT_FAILED, startupError } from "./failure.js";
 import { FeedError } from "./feed_error.js";
 import type { Leader } from "./leader.js";
 import { type Part, type PublishedTable, publishedTables, type RowFilter } from "./published_tables.js";
 import { TableCopy, type Values } from "./table_copy.js";
 
 /** pg_dump has done the same since CVE-2024-7348. Older versions do not have the setting and return no row. */
-const TABLES_ALONE = `
+const RESTRICT_TO_TABLES = `
   select pg_catalog.set_config(name, 'view, foreign-table', true) as restricted from pg_catalog.pg_settings
    where name = 'restrict_nonsystem_relation_kind'`;
 
@@ -22,7 +22,7 @@ const TABLES_ALONE = `
  * Errors are converted here because they are thrown directly into the consumer's loop.
  * @param snapshot exported by the slot. The session is outside a transaction before and after the call.
  */
-export async function* rowsOf(
+export async function* readSnapshot(
   leader: Pick<Leader, "session" | "walsender" | "major">,
   snapshot: string,
   publications: readonly string[],
@@ -34,14 +34,14 @@ export async function* rowsOf(
     await session.query(`set transaction snapshot ${escapeLiteral(snapshot)}`);
     // The WAL contains all rows, so the snapshot must not omit rows that row security hides from this role.
     await session.query("set local row_security = off");
-    const { rows } = await session.query(TABLES_ALONE);
+    const { rows } = await session.query(RESTRICT_TO_TABLES);
     for (const published of await publishedTables(session, publications, major)) {
-      if (published.generated && rows.length === 0) throw tooOld(published);
+      if (published.generated && rows.length === 0) throw unsupportedVersionError(published);
       for (const part of published.parts) yield* rowsOfPart(leader, published, part, signal);
     }
   } catch (error) {
     signal.throwIfAborted();
-    throw failure(BROKE_OFF, error);
+    throw startupError(SNAPSHOT_FAILED, error);
   } finally {
     // If the connection is lost, the transaction has already ended.
     await session.query("rollback").catch(() => undefined);
@@ -54,8 +54,8 @@ async function* rowsOfPart(
   { schema, name }: Part,
   signal: AbortSignal,
 ): AsyncGenerator<Insert, void, undefined> {
-  const shown = table.columns.map((column) => column.name);
-  const names = [...new Set([...shown, ...(filter?.columns ?? []).map((column) => column.name)])];
+  const publishedColumns = table.columns.map((column) => column.name);
+  const names = [...new Set([...publishedColumns, ...(filter?.columns ?? []).map((column) => column.name)])];
   const list = names.map((column) => escapeIdentifier(column)).join(", ");
   const from = `${escapeIdentifier(schema)}.${escapeIdentifier(name)}`;
   const where = filter === null ? "" : ` where ${filter.expression}`;
@@ -65,11 +65,11 @@ async function* rowsOfPart(
   try {
     for (let rows = await copy.next(); rows !== null; rows = await copy.next()) {
       signal.throwIfAborted();
-      const kept = filter === null || generated ? rows : await filtered(rows, names, filter, walsender);
-      for (const values of kept) yield { kind: "insert", table, row: rowOf(shown, values) };
+      const kept = filter === null || generated ? rows : await applyRowFilter(rows, names, filter, walsender);
+      for (const values of kept) yield { kind: "insert", table, row: rowOf(publishedColumns, values) };
     }
   } finally {
-    if (!copy.over) await breakOff(copy, session, walsender);
+    if (!copy.done) await cancelCopy(copy, session, walsender);
   }
 }
 
@@ -80,13 +80,13 @@ function rowOf(names: readonly string[], values: Values): Insert["row"] {
 }
 
 /** Cancels a COPY that the consumer did not read to the end, keeping the session usable. */
-async function breakOff(copy: TableCopy, session: Client, walsender: Client): Promise<void> {
+async function cancelCopy(copy: TableCopy, session: Client, walsender: Client): Promise<void> {
   const pid = (session as { processID?: number }).processID ?? 0;
   await walsender.query(`select pg_catalog.pg_cancel_backend(${pid})`).catch(() => undefined);
   await copy.drop();
 }
 
-function tooOld({ table }: PublishedTable): FeedError {
+function unsupportedVersionError({ table }: PublishedTable): FeedError {
   return new FeedError(
     "refused",
     `could not copy ${table.schema}.${table.name} safely: its row filter uses a generated column. Hint: update ` +
@@ -100,21 +100,21 @@ function tooOld({ table }: PublishedTable): FeedError {
  * @param names the column names of the rows.
  * @param client a session that is not used concurrently.
  */
-export async function filtered(
+export async function applyRowFilter(
   rows: readonly Values[],
   names: readonly string[],
   { expression, columns }: RowFilter,
   client: Client,
 ): Promise<readonly Values[]> {
   const needed = columns.map(({ name }) => ({ name, at: names.indexOf(name) }));
-  const given = rows.map((row) => Object.fromEntries(needed.map(({ name, at }) => [name, row[at] ?? null])));
+  const records = rows.map((row) => Object.fromEntries(needed.map(({ name, at }) => [name, row[at] ?? null])));
   const texts = columns.map(({ name }) => `${escapeIdentifier(name)} text`);
   const values = columns.map(({ name, value }) => `${value} as ${escapeIdentifier(name)}`);
   // A constant filter has no columns, but a record needs at least one.
   const record = texts.length === 0 ? "nothing text" : texts.join(", ");
-  const { rows: judged } = await client.query<{ kept: string }>(
+  const { rows: results } = await client.query<{ kept: string }>(
     `select coalesce((${expression}), false)::text as kept
-       from (select ${values.join(", ")} from pg_catalog.json_to_recordset(${escapeLiteral(JSON.stringify(given))}) as given(${record})) rows`,
+       from (select ${values.join(", ")} from pg_catalog.json_to_recordset(${escapeLiteral(JSON.stringify(records))}) as given(${record})) rows`,
   );
-  return rows.filter((_, i) => judged[i]?.kept === "true");
+  return rows.filter((_, i) => results[i]?.kept === "true");
 }

@@ -2,7 +2,7 @@
 import type { Client, Connection, Submittable } from "pg";
 
 /** The buffer limit, in characters. It can be exceeded by one socket read. */
-const WAITING_MAX = 1 << 20;
+const BUFFER_MAX_CHARS = 1 << 20;
 
 /** One row, in the order of its columns. */
 export type Values = readonly (string | null)[];
@@ -14,10 +14,10 @@ export class TableCopy implements Submittable {
   readonly #command: string;
   #connection: Connection | null = null;
   #lines: string[] = [];
-  #waiting = 0;
+  #bufferedChars = 0;
   #paused = false;
   #dropped = false;
-  #over = false;
+  #done = false;
   #failure: unknown = null;
   #wake: () => void = () => undefined;
 
@@ -34,17 +34,17 @@ export class TableCopy implements Submittable {
 
   /** Returns the buffered rows (at least one), or null at the end. */
   async next(): Promise<readonly Values[] | null> {
-    while (this.#lines.length === 0 && !this.#over) await this.#change();
+    while (this.#lines.length === 0 && !this.#done) await this.#waitForEvent();
     if (this.#failure !== null) throw this.#failure;
     const lines = this.#lines;
     this.#lines = [];
-    this.#waiting = 0;
+    this.#bufferedChars = 0;
     this.#resume();
-    return lines.length === 0 ? null : lines.map(valuesOf);
+    return lines.length === 0 ? null : lines.map(parseCopyLine);
   }
 
-  get over(): boolean {
-    return this.#over;
+  get done(): boolean {
+    return this.#done;
   }
 
   /** Discards the remaining rows. Resolves when PostgreSQL has ended the command. */
@@ -52,10 +52,10 @@ export class TableCopy implements Submittable {
     this.#dropped = true;
     this.#lines = [];
     this.#resume();
-    while (!this.#over) await this.#change();
+    while (!this.#done) await this.#waitForEvent();
   }
 
-  #change(): Promise<void> {
+  #waitForEvent(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;
     });
@@ -71,8 +71,8 @@ export class TableCopy implements Submittable {
     // Each message is one row, ending in a newline. Copy it now, because `pg` reuses the buffer.
     const line = chunk.toString("utf8", 0, chunk.length - 1);
     this.#lines.push(line);
-    this.#waiting += line.length;
-    if (this.#waiting >= WAITING_MAX && !this.#paused) {
+    this.#bufferedChars += line.length;
+    if (this.#bufferedChars >= BUFFER_MAX_CHARS && !this.#paused) {
       this.#paused = true;
       this.#connection?.stream.pause();
     }
@@ -85,7 +85,7 @@ export class TableCopy implements Submittable {
   }
 
   handleReadyForQuery(): void {
-    this.#over = true;
+    this.#done = true;
     this.#wake();
   }
 
@@ -96,7 +96,7 @@ export class TableCopy implements Submittable {
   handlePortalSuspended(): void {}
 }
 
-export function valuesOf(line: string): Values {
+export function parseCopyLine(line: string): Values {
   const fields = line.split("\t");
   if (!line.includes("\\")) return fields;
   return fields.map((field) =>

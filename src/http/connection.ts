@@ -19,7 +19,7 @@ export interface Request {
   readonly accept?: string;
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly type: string;
   readonly body: string;
@@ -30,7 +30,7 @@ export interface ConnectionLimits {
   /** Time allowed for the next complete request to arrive. */
   readonly requestMs: number;
   /** Time allowed for the client to read a complete response. */
-  readonly answerMs: number;
+  readonly responseMs: number;
   readonly requestsPerConnection: number;
 }
 
@@ -38,9 +38,9 @@ export interface ConnectionOptions {
   readonly socket: Socket;
   readonly limits: ConnectionLimits;
   /** Never rejects. */
-  readonly answer: (request: Request) => Promise<Answer>;
+  readonly answer: (request: Request) => Promise<HttpResponse>;
   /** Called after each response has been sent. */
-  readonly answered: () => void;
+  readonly onResponseSent: () => void;
 }
 
 /** Limit for the request line and headers together. A health check needs about 200 bytes. */
@@ -79,7 +79,7 @@ export class Connection extends Duplex {
   /** Resolves when all requests parsed so far have been responded to. */
   private responses: Promise<void> = Promise.resolve();
   private refused = false;
-  private late: NodeJS.Timeout | undefined;
+  private deadlineTimer: NodeJS.Timeout | undefined;
 
   constructor(options: ConnectionOptions) {
     super();
@@ -96,7 +96,7 @@ export class Connection extends Duplex {
   /** A response is computed only after the previous one was sent, so that it cannot become stale in a queue. */
   respond(request: IncomingMessage, response: ServerResponse): void {
     if (request.httpVersionMajor !== 1) this.refuse(400);
-    if (!this.refused) this.enqueue(() => this.answerTo(request, response));
+    if (!this.refused) this.enqueue(() => this.sendResponse(request, response));
   }
 
   /** Rejects the request and closes the connection, because the start of the next request cannot be determined. */
@@ -128,15 +128,15 @@ export class Connection extends Duplex {
   }
 
   override _destroy(_error: Error | null, done: () => void): void {
-    clearTimeout(this.late);
+    clearTimeout(this.deadlineTimer);
     this.options.socket.destroy();
     done();
   }
 
   /** Replaces the previous deadline. Client activity does not extend it. */
   private closeAfter(ms: number): void {
-    clearTimeout(this.late);
-    if (!this.destroyed) this.late = setTimeout(() => this.destroy(), ms);
+    clearTimeout(this.deadlineTimer);
+    if (!this.destroyed) this.deadlineTimer = setTimeout(() => this.destroy(), ms);
   }
 
   private enqueue(send: () => Promise<void> | void): void {
@@ -162,27 +162,27 @@ export class Connection extends Duplex {
     if (!this.refused) this.push(null);
   }
 
-  private async answerTo(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { limits, answer, answered } = this.options;
+  private async sendResponse(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { limits, answer, onResponseSent } = this.options;
     const { method = "", url = "", headers } = request;
-    clearTimeout(this.late);
-    const found = await answer({ method, url, accept: headers.accept ?? "" });
+    clearTimeout(this.deadlineTimer);
+    const result = await answer({ method, url, accept: headers.accept ?? "" });
     if (this.destroyed) return;
     this.requestsLeft -= 1;
     // No route reads a body, which may have any length: close the connection instead of reading it.
     const hasBody = headers["transfer-encoding"] !== undefined || (headers["content-length"] ?? "0") !== "0";
     const persistent = request.httpVersion === "1.1" && response.shouldKeepAlive;
-    const last = !persistent || hasBody || this.requestsLeft <= 0 || found.status === 405;
-    const body = method === "HEAD" || method === "OPTIONS" ? "" : found.body;
-    response.setHeader("content-type", found.type);
+    const last = !persistent || hasBody || this.requestsLeft <= 0 || result.status === 405;
+    const body = method === "HEAD" || method === "OPTIONS" ? "" : result.body;
+    response.setHeader("content-type", result.type);
     response.setHeader("content-length", Buffer.byteLength(body));
     response.setHeader("cache-control", "no-store");
     response.setHeader("connection", last ? "close" : "keep-alive");
     if (!last) response.setHeader("keep-alive", `timeout=${Math.floor(limits.requestMs / 1000)}`);
-    if (found.status === 405) response.setHeader("allow", ALLOWED_METHODS);
-    this.closeAfter(limits.answerMs);
-    await new Promise((resolve) => response.once("close", resolve).writeHead(found.status, found.headers).end(body));
+    if (result.status === 405) response.setHeader("allow", ALLOWED_METHODS);
+    this.closeAfter(limits.responseMs);
+    await new Promise((resolve) => response.once("close", resolve).writeHead(result.status, result.headers).end(body));
     this.closeAfter(limits.requestMs);
-    answered();
+    onResponseSent();
   }
 }

@@ -1,12 +1,12 @@
 /** Prometheus gauges, computed on each scrape from the same view as the health checks. */
 import { Counter, Gauge, Registry } from "prom-client";
 import { satisfiedAll } from "../core/quorum/policy.js";
-import { lossesLeft } from "../core/quorum/survival.js";
-import { inForce } from "../core/ruleset/in_force.js";
+import { toleratedFailures } from "../core/quorum/survival.js";
+import { effectiveRulesetsOf } from "../core/ruleset/in_force.js";
 import { isOnlyWarning } from "../core/status/cluster_state.js";
-import { rulesShown } from "../core/status/outlook.js";
+import { rulesetFromStatus } from "../core/status/outlook.js";
 import { servesReads, servesWrites } from "./health.js";
-import type { Look, View } from "./view.js";
+import type { View, ViewResult } from "./view.js";
 
 export interface GaugeOptions {
   readonly cluster: string;
@@ -16,7 +16,7 @@ export interface GaugeOptions {
 }
 
 /** Resource usage of the sidecar process, read on each scrape. */
-export interface ProcessFigures {
+export interface ProcessStats {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
   readonly startedUnixSeconds: number;
@@ -26,11 +26,15 @@ type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [name: string, help: string, value: number | null, labels?: Labels];
 
 /** Omits gauges whose value is unknown, because 0 would be misleading. */
-export async function gaugesText(look: Look, figures: ProcessFigures, options: GaugeOptions): Promise<string> {
+export async function renderGauges(
+  viewResult: ViewResult,
+  stats: ProcessStats,
+  options: GaugeOptions,
+): Promise<string> {
   const { cluster, node, version, nodeVersion } = options;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster, node });
-  const fresh = look.kind === "seen";
+  const fresh = viewResult.kind === "seen";
   const samples: readonly Sample[] = [
     [
       "quorate_build_info",
@@ -43,19 +47,19 @@ export async function gaugesText(look: Look, figures: ProcessFigures, options: G
       "1 if the sidecar's main loop is responsive; when 0, the node and cluster gauges are omitted",
       flag(fresh),
     ],
-    ["process_resident_memory_bytes", "Resident memory size of the sidecar in bytes", figures.residentBytes],
+    ["process_resident_memory_bytes", "Resident memory size of the sidecar in bytes", stats.residentBytes],
     [
       "process_start_time_seconds",
       "Start time of the sidecar in seconds since the Unix epoch",
-      figures.startedUnixSeconds,
+      stats.startedUnixSeconds,
     ],
-    ...(look.kind === "seen"
-      ? [...ownSamples(look.view), ...rejoinSamples(look.view), ...clusterSamples(look.view)]
+    ...(viewResult.kind === "seen"
+      ? [...localNodeSamples(viewResult.view), ...rejoinSamples(viewResult.view), ...clusterSamples(viewResult.view)]
       : []),
   ];
   const name = "process_cpu_seconds_total";
   const help = "Total user and system CPU time of the sidecar in seconds";
-  new Counter({ name, help, registers: [registry] }).inc(figures.cpuSeconds);
+  new Counter({ name, help, registers: [registry] }).inc(stats.cpuSeconds);
   const gauges = new Map<string, Gauge<string>>();
   for (const [gaugeName, text, value, labels = {}] of samples) {
     if (value === null) continue;
@@ -69,19 +73,19 @@ export async function gaugesText(look: Look, figures: ProcessFigures, options: G
   return registry.metrics();
 }
 
-function ownSamples({ own }: View): readonly Sample[] {
-  const { status } = own;
+function localNodeSamples({ local }: View): readonly Sample[] {
+  const { status } = local;
   return [
     [
       "quorate_postgres_up",
       "1 if the local PostgreSQL server is running and responsive; absent on a witness",
-      status.witness === undefined ? flag(own.alive) : null,
+      status.witness === undefined ? flag(local.alive) : null,
     ],
-    ["quorate_primary", "1 if this node accepts writes (/primary returns 200)", flag(servesWrites(own))],
+    ["quorate_primary", "1 if this node accepts writes (/primary returns 200)", flag(servesWrites(local))],
     [
       "quorate_replica",
       "1 if this node is a standby that accepts read-only queries (/replica returns 200)",
-      flag(servesReads(own)),
+      flag(servesReads(local)),
     ],
     [
       "quorate_postgres_pending_restart",
@@ -121,13 +125,13 @@ function ownSamples({ own }: View): readonly Sample[] {
     [
       "quorate_lease_seconds",
       "Remaining lease time in seconds (leader only)",
-      own.leaseLeftMs === null ? null : own.leaseLeftMs / 1000,
+      local.leaseLeftMs === null ? null : local.leaseLeftMs / 1000,
     ],
   ];
 }
 
 /** Progress of this node's clone or rewind. Empty if none is running. */
-function rejoinSamples({ own: { status } }: View): readonly Sample[] {
+function rejoinSamples({ local: { status } }: View): readonly Sample[] {
   const { rejoin } = status.facts;
   if (rejoin?.work == null || rejoin.percent === null) return [];
   const { method, work, percent } = rejoin;
@@ -166,52 +170,52 @@ function rejoinSamples({ own: { status } }: View): readonly Sample[] {
  * The number of arbitrary node failures that the cluster tolerates. This can be smaller than the largest set in
  * `survives`: a cluster may survive the loss of a whole zone but not of two nodes in different zones.
  */
-function mayFail(seen: ReturnType<View["cluster"]>): number {
-  const rules = rulesShown(seen);
-  const there = seen.nodes.filter(({ reachable, voter, role, streaming, lacks_room }) => {
+function failuresTolerated(snapshot: ReturnType<View["cluster"]>): number {
+  const rules = rulesetFromStatus(snapshot);
+  const available = snapshot.nodes.filter(({ reachable, voter, role, streaming, lacks_room }) => {
     return reachable && voter && (role === "leader" || streaming) && lacks_room !== true;
   });
-  const any =
+  const arbitraryLosses =
     rules === null
       ? 0
-      : lossesLeft(
+      : toleratedFailures(
           rules,
-          there.map(({ id }) => id),
+          available.map(({ id }) => id),
         );
-  return Math.min(seen.survives[0]?.length ?? 0, any);
+  return Math.min(snapshot.survives[0]?.length ?? 0, arbitraryLosses);
 }
 
 function clusterSamples(view: View): readonly Sample[] {
-  const seen = view.cluster();
-  const { ruleset, blocked } = seen;
-  const leads = view.own.leads;
-  const own = seen.nodes.find(({ id }) => id === view.own.id);
+  const snapshot = view.cluster();
+  const { ruleset, blocked } = snapshot;
+  const leads = view.local.leads;
+  const local = snapshot.nodes.find(({ id }) => id === view.local.id);
   return [
     [
       "quorate_replay_lag_bytes",
       "Bytes of WAL that this standby has flushed but not replayed",
-      own?.replay_lag_bytes ?? null,
+      local?.replay_lag_bytes ?? null,
     ],
     [
       "quorate_replay_lag_seconds",
       "Estimated time in seconds for this standby to replay its flushed WAL",
-      seconds(own?.replay_lag_ms ?? null),
+      seconds(local?.replay_lag_ms ?? null),
     ],
     [
       "quorate_replay_bytes_per_second",
       "WAL replay rate of this node in bytes per second, measured when it last had a backlog",
-      own?.replay_bytes_per_s ?? null,
+      local?.replay_bytes_per_s ?? null,
     ],
     [
       "quorate_expected_failover_seconds",
       "Estimated failover time in seconds: failure detection timeout plus the likely candidate's replay time " +
         "(leader only)",
-      leads ? seconds(seen.failover_estimate?.total_ms ?? null) : null,
+      leads ? seconds(snapshot.failover_estimate?.total_ms ?? null) : null,
     ],
     [
       "quorate_leader_known",
       "1 if this node knows of an established leader",
-      flag(seen.leader !== null && seen.established),
+      flag(snapshot.leader !== null && snapshot.established),
     ],
     [
       "quorate_ruleset_term",
@@ -227,21 +231,21 @@ function clusterSamples(view: View): readonly Sample[] {
     [
       "quorate_policy_satisfied",
       "1 if the leader and its streaming followers satisfy the durability policy (leader only)",
-      leads ? quorumStreams(view) : null,
+      leads ? streamingQuorumFlag(view) : null,
     ],
     [
       "quorate_failures_tolerated",
       "Number of arbitrary node failures that the cluster can currently tolerate without intervention (leader " +
         "only)",
-      leads ? mayFail(seen) : null,
+      leads ? failuresTolerated(snapshot) : null,
     ],
     [
       "quorate_blocked",
       "1 if writes, an election or another operation is blocked; quorate explain shows the reason",
       flag(blocked !== null),
     ],
-    ...seen.nodes
-      .filter(({ id }) => id !== view.own.id)
+    ...snapshot.nodes
+      .filter(({ id }) => id !== view.local.id)
       .flatMap((node): Sample[] => {
         const labels = { member: node.id };
         return [
@@ -277,17 +281,17 @@ function clusterSamples(view: View): readonly Sample[] {
 }
 
 /** 1 if the leader and its streaming followers form a quorum under every ruleset in effect. */
-function quorumStreams({ own, cluster }: View): number {
-  const rules = inForce(own.status.rulesets);
-  if (rules === undefined) return 0;
+function streamingQuorumFlag({ local, cluster }: View): number {
+  const rulesets = effectiveRulesetsOf(local.status.rulesets);
+  if (rulesets === undefined) return 0;
   const streaming = cluster()
-    .nodes.filter((node) => node.reachable && node.streaming && node.voter && node.term === Number(own.status.term))
+    .nodes.filter((node) => node.reachable && node.streaming && node.voter && node.term === Number(local.status.term))
     .map(({ id }) => id);
-  return flag(satisfiedAll(rules.rulesInForce, own.id, new Set([own.id, ...streaming])));
+  return flag(satisfiedAll(rulesets.effectiveRulesets, local.id, new Set([local.id, ...streaming])));
 }
 
-function flag(yes: boolean): number {
-  return yes ? 1 : 0;
+function flag(condition: boolean): number {
+  return condition ? 1 : 0;
 }
 
 function seconds(ms: number | null): number | null {

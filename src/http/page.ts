@@ -1,14 +1,14 @@
 /** The read-only status page `/ui`. It shows this node's view of the cluster and refreshes every second. */
 import { createHash } from "node:crypto";
-import { HATCHINGS, PAGE_STYLE, text } from "../drawing/markup.js";
-import { bodyOf, type Lately } from "./page_body.js";
-import type { Look } from "./view.js";
+import { escapeHtml, HATCH_PATTERNS, PAGE_STYLE } from "../drawing/markup.js";
+import { type RecentActivity, renderPageBody } from "./page_body.js";
+import type { ViewResult } from "./view.js";
 
-export interface Page {
+export interface PageOptions {
   readonly self: string;
   readonly cluster: string;
   readonly version: string;
-  readonly lately: () => Lately;
+  readonly recentActivity: () => RecentActivity;
 }
 
 /**
@@ -69,22 +69,22 @@ export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   "referrer-policy": "no-referrer",
 };
 
-export function pageOf(look: Look, page: Page): string {
+export function renderPage(viewResult: ViewResult, page: PageOptions): string {
   return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<title>${text(page.cluster)} · Quorate</title>
+<title>${escapeHtml(page.cluster)} · Quorate</title>
 <noscript><meta http-equiv="refresh" content="2"></noscript>
 <style>${PAGE_STYLE}</style>
 </head>
 <body>
-${HATCHINGS}
-<h1>${text(page.cluster)} <small>as reported by ${text(page.self)}</small></h1>
+${HATCH_PATTERNS}
+<h1>${escapeHtml(page.cluster)} <small>as reported by ${escapeHtml(page.self)}</small></h1>
 <aside role="status"></aside>
-<main>${bodyOf(look, page.lately())}</main>
-<footer>Quorate ${text(page.version)} · <a href="/cluster">cluster</a> · <a href="/history">history</a> · <a href="/metrics">metrics</a></footer>
+<main>${renderPageBody(viewResult, page.recentActivity())}</main>
+<footer>Quorate ${escapeHtml(page.version)} · <a href="/cluster">cluster</a> · <a href="/history">history</a> · <a href="/metrics">metrics</a></footer>
 <script>${SCRIPT}</script>
 </body>
 </html>

@@ -2,45 +2,47 @@
 
 import type { Snapshot } from "../api/status_snapshot.js";
 import { clusterState, hasPostgres, headline } from "../core/status/cluster_state.js";
-import { SIGHTS_KEPT_MS, type Sight } from "../core/status/lately.js";
+import { SAMPLE_RETENTION_MS, type StatusSample } from "../core/status/lately.js";
 import { drawLag } from "../drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../drawing/leaders.js";
-import { size, text } from "../drawing/markup.js";
-import { earliestMs, lastPart, pastOf, type TermTold } from "../drawing/past.js";
+import { escapeHtml, formatByteSize } from "../drawing/markup.js";
+import { buildTimeline, earliestMs, type ReportedTerm, recentSpan } from "../drawing/past.js";
 import { drawPolicy } from "../drawing/policy.js";
-import type { Look } from "./view.js";
+import type { ViewResult } from "./view.js";
 
 /** Recent history that this sidecar holds in memory. */
-export interface Lately {
+export interface RecentActivity {
   /** Unix time. */
   readonly nowMs: number;
   /** Oldest first. */
-  readonly sights: readonly Sight[];
+  readonly samples: readonly StatusSample[];
   /** The terms of the last day, oldest first. Empty until they have been read from PostgreSQL. */
-  readonly terms: readonly TermTold[];
+  readonly terms: readonly ReportedTerm[];
 }
 
 const DAY_MS = 86_400_000;
 /** The time axis advances in steps of this size, because constantly moving charts are hard to read. */
-const MOVES_MS = 10_000;
+const AXIS_STEP_MS = 10_000;
 
-export function bodyOf(look: Look, lately: Lately): string {
-  return look.kind === "stuck" ? stuck(look.reason) : clusterBody(look.view.cluster(), lately);
+export function renderPageBody(viewResult: ViewResult, recent: RecentActivity): string {
+  return viewResult.kind === "stuck"
+    ? renderUnresponsive(viewResult.reason)
+    : clusterBody(viewResult.view.cluster(), recent);
 }
 
-function stuck(reason: string): string {
+function renderUnresponsive(reason: string): string {
   return (
-    `<section id="now"><p><span class="state stuck">sidecar unresponsive</span></p><p>${text(reason)}; this node ` +
+    `<section id="now"><p><span class="state stuck">sidecar unresponsive</span></p><p>${escapeHtml(reason)}; this node ` +
     "cannot report the cluster state. Hint: open this page on another node.</p></section>"
   );
 }
 
-function clusterBody(status: Snapshot, lately: Lately): string {
+function clusterBody(status: Snapshot, recent: RecentActivity): string {
   const state = clusterState(status);
-  const leads =
+  const leaderText =
     status.leader === null ? "none" : `${status.leader}${status.established ? "" : ", not yet established"}`;
   const facts: readonly (readonly [string, string])[] = [
-    ["leader", leads],
+    ["leader", leaderText],
     ["term", String(status.term ?? "none yet")],
     ["policy", status.ruleset === null ? "none yet" : policyText(status.ruleset)],
     ["quorum LSN", status.quorum_lsn ?? "unknown on this node"],
@@ -48,29 +50,29 @@ function clusterBody(status: Snapshot, lately: Lately): string {
     ["connection URI", status.uri ?? "not available yet"],
   ];
   return `
-<section id="now" role="status"><p><span class="state ${state}">${text(headline(status))}</span></p>
+<section id="now" role="status"><p><span class="state ${state}">${escapeHtml(headline(status))}</span></p>
 ${adviceText(status)}</section>
-<section id="facts"><dl class="facts">${facts.map(([name, value]) => `<dt>${name}</dt><dd>${text(value)}</dd>`).join("")}</dl></section>
+<section id="facts"><dl class="facts">${facts.map(([name, value]) => `<dt>${name}</dt><dd>${escapeHtml(value)}</dd>`).join("")}</dl></section>
 <section id="nodes"><div class="wide" id="wide" tabindex="0" role="region" aria-label="Nodes"><table>
 <thead><tr><th>node</th><th>role</th><th>PostgreSQL</th><th>flush LSN</th><th>lag</th><th>free disk</th><th>last contact</th></tr></thead>
-<tbody>${status.nodes.map(rowOf).join("")}</tbody>
+<tbody>${status.nodes.map(renderNodeRow).join("")}</tbody>
 </table></div></section>
-${drawings(status, lately)}`;
+${drawings(status, recent)}`;
 }
 
-function drawings(status: Snapshot, { nowMs, sights, terms }: Lately): string {
-  const toMs = Math.max(Math.floor(nowMs / MOVES_MS) * MOVES_MS, sights.at(-1)?.at_ms ?? 0);
-  const hour = lastPart(toMs, SIGHTS_KEPT_MS, sights[0]?.at_ms);
+function drawings(status: Snapshot, { nowMs, samples, terms }: RecentActivity): string {
+  const toMs = Math.max(Math.floor(nowMs / AXIS_STEP_MS) * AXIS_STEP_MS, samples.at(-1)?.at_ms ?? 0);
+  const hour = recentSpan(toMs, SAMPLE_RETENTION_MS, samples[0]?.at_ms);
   const ids = status.nodes.map(({ id }) => id);
-  const past = pastOf({ span: lastPart(toMs, DAY_MS, earliestMs(terms, sights)), terms, sights });
+  const timeline = buildTimeline({ span: recentSpan(toMs, DAY_MS, earliestMs(terms, samples)), terms, samples });
   const policy = drawPolicy(status);
-  const rules = `<h2>Fault tolerance</h2>${policy}`;
+  const policySection = `<h2>Fault tolerance</h2>${policy}`;
   return `<div class="side" id="drawings">
-<section id="policy">${policy === "" ? "" : rules}</section>
-<section id="lag"><h2>Replication lag, last hour</h2>${drawLag(sights, ids, hour)}</section>
+<section id="policy">${policy === "" ? "" : policySection}</section>
+<section id="lag"><h2>Replication lag, last hour</h2>${drawLag(samples, ids, hour)}</section>
 </div>
-<section id="leaders"><h2>Leader history, last 24 hours</h2>${drawLeaders(past, ids)}${leadersLegend()}
-<details id="events"><summary id="events-open">Event table</summary><div class="wide">${eventsTable(past)}</div></details></section>`;
+<section id="leaders"><h2>Leader history, last 24 hours</h2>${drawLeaders(timeline, ids)}${leadersLegend()}
+<details id="events"><summary id="events-open">Event table</summary><div class="wide">${eventsTable(timeline)}</div></details></section>`;
 }
 
 function policyText({ policy, cohort, decided }: NonNullable<Snapshot["ruleset"]>): string {
@@ -88,7 +90,7 @@ function adviceText({ blocked, paused, orders, nodes }: Snapshot): string {
     reason: "automatic failover is paused: a failed leader will not be replaced",
     next: "quorate resume",
   };
-  const told = [
+  const notices = [
     ...(blocked === null ? [] : [{ reason: blocked.reason, next: blocked.next_step }]),
     ...(paused ? [resume] : []),
     ...orders.map(({ order, waits_for, cancellable }) => ({
@@ -99,25 +101,26 @@ function adviceText({ blocked, paused, orders, nodes }: Snapshot): string {
       (troubles ?? []).map((trouble) => ({ reason: `${id}: ${trouble.text}`, next: trouble.next })),
     ),
   ];
-  return told
-    .map(({ reason, next }) => `<div class="next"><p>${text(reason)}</p><p>Hint: ${text(next)}</p></div>`)
+  return notices
+    .map(({ reason, next }) => `<div class="next"><p>${escapeHtml(reason)}</p><p>Hint: ${escapeHtml(next)}</p></div>`)
     .join("");
 }
 
-function rowOf(node: Snapshot["nodes"][number]): string {
-  const behind = node.lag_bytes === null ? "" : `${node.lag_bytes} B`;
-  const free = node.free_bytes === null ? "" : size(node.free_bytes);
-  const heard = node.seen_age_ms === null ? "never" : node.seen_age_ms === 0 ? "" : `${node.seen_age_ms} ms ago`;
+function renderNodeRow(node: Snapshot["nodes"][number]): string {
+  const lag = node.lag_bytes === null ? "" : `${node.lag_bytes} B`;
+  const free = node.free_bytes === null ? "" : formatByteSize(node.free_bytes);
+  const lastContact = node.seen_age_ms === null ? "never" : node.seen_age_ms === 0 ? "" : `${node.seen_age_ms} ms ago`;
   const streams = node.role === "follower" && node.streaming ? ", streaming" : "";
   const percent = node.rejoin?.percent;
   const work = node.rejoin?.work;
   const from =
     work == null || typeof percent !== "number" ? "" : ` from ${work.source}, ${work.phase.replaceAll("_", " ")}`;
-  const does = hasPostgres(node) || node.postgres !== "running" ? (node.postgres ?? "unknown") : "none";
-  const postgres = `${does}${typeof percent === "number" ? `, ${percent} %${from}` : ""}`;
-  const cells = [node.id, `${node.role}${streams}`, postgres, node.flush_lsn ?? "", behind, free, heard];
-  const row = `<tr${node.role === "leader" ? ' class="leads"' : ""}>${cells.map((cell) => `<td class="n">${text(cell)}</td>`).join("")}</tr>`;
+  const processState = hasPostgres(node) || node.postgres !== "running" ? (node.postgres ?? "unknown") : "none";
+  const postgres = `${processState}${typeof percent === "number" ? `, ${percent} %${from}` : ""}`;
+  const cells = [node.id, `${node.role}${streams}`, postgres, node.flush_lsn ?? "", lag, free, lastContact];
+  const row = `<tr${node.role === "leader" ? ' class="leads"' : ""}>${cells.map((cell) => `<td class="n">${escapeHtml(cell)}</td>`).join("")}</tr>`;
   // The reason gets its own row, so that it is readable without scrolling on a narrow screen.
-  const why = node.why_not === null ? "" : `<tr class="why"><td colspan="7"><p>${text(node.why_not)}</p></td></tr>`;
-  return row + why;
+  const reasonRow =
+    node.why_not === null ? "" : `<tr class="why"><td colspan="7"><p>${escapeHtml(node.why_not)}</p></td></tr>`;
+  return row + reasonRow;
 }

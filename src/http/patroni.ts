@@ -13,8 +13,8 @@ import type { PendingSetting } from "../core/messages/postgres_facts.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { hasPostgres } from "../core/status/cluster_state.js";
 import type { Leadership } from "../core/status/leaderships.js";
-import { isListed, servesReads, servesWrites } from "./health.js";
-import type { Own, View } from "./view.js";
+import { isQuorumStandby, servesReads, servesWrites } from "./health.js";
+import type { LocalNodeView, View } from "./view.js";
 
 /**
  * The Patroni version whose REST API is emulated. Monitoring tools use `patroni.version` to interpret other fields: a
@@ -32,11 +32,11 @@ export interface PatroniOptions {
   /** The URL of a node's HTTP endpoint, or null if it has none. */
   readonly apiUrlOf: (id: NodeId) => string | null;
   /** The part of this node's `postgres.settings` that unauthenticated clients may read. */
-  readonly shownSettings: () => Readonly<Record<string, string>>;
+  readonly publicSettings: () => Readonly<Record<string, string>>;
 }
 
 /** The start of a term, from the table `quorate.leadership_history`. */
-export type TermBegun = Pick<Leadership, "term" | "leader" | "cause" | "at">;
+export type TermStart = Pick<Leadership, "term" | "leader" | "cause" | "at">;
 
 type Row = Snapshot["nodes"][number];
 
@@ -51,46 +51,46 @@ const STATES = {
 
 /** The body of `/patroni` and of every GET health check. */
 export function memberBody(view: View, { cluster, version, startedUnixSeconds }: PatroniOptions): object {
-  const { own } = view;
-  const { status } = own;
-  const seen = view.cluster();
+  const { local } = view;
+  const { status } = local;
+  const snapshot = view.cluster();
   const started = startedUnixSeconds();
-  const runs = own.alive && status.witness === undefined;
+  const isRunning = local.alive && status.witness === undefined;
   return {
-    state: runs ? "running" : status.postgres === "running" ? "unknown" : STATES[status.postgres],
-    ...(started === null ? {} : { postmaster_start_time: timeText(started) }),
-    role: servesWrites(own) ? "primary" : own.standby ? "replica" : "uninitialized",
+    state: isRunning ? "running" : status.postgres === "running" ? "unknown" : STATES[status.postgres],
+    ...(started === null ? {} : { postmaster_start_time: formatPatroniTime(started) }),
+    role: servesWrites(local) ? "primary" : local.standby ? "replica" : "uninitialized",
     server_version: versionNumber(status.facts.postgresVersion),
-    xlog: xlogOf(own),
+    xlog: xlogOf(local),
     timeline: Number(status.position.timeline),
     ...(status.streaming ? { replication_state: "streaming" } : {}),
     // Patroni omits these two keys when false, and clients test only for their presence.
-    ...(own.standby && isListed(view) ? { quorum_standby: true } : {}),
-    ...(seen.paused ? { pause: true } : {}),
-    replication: servesWrites(own) ? replicationOf(seen) : [],
-    cluster_unlocked: seen.leader === null || !seen.established,
+    ...(local.standby && isQuorumStandby(view) ? { quorum_standby: true } : {}),
+    ...(snapshot.paused ? { pause: true } : {}),
+    replication: servesWrites(local) ? replicationOf(snapshot) : [],
+    cluster_unlocked: snapshot.leader === null || !snapshot.established,
     ...(Object.keys(status.facts.labels).length === 0 ? {} : { tags: status.facts.labels }),
     database_system_identifier: status.systemIdentifier,
     ...pendingRestart(status.settings?.pending ?? []),
-    patroni: { version: PATRONI_VERSION, scope: cluster, name: own.id },
+    patroni: { version: PATRONI_VERSION, scope: cluster, name: local.id },
     quorate: {
       version,
       role: status.role,
       term: Number(status.term),
       promise: Number(status.promise),
       established: status.established,
-      serves_writes: servesWrites(own),
-      serves_reads: servesReads(own),
+      serves_writes: servesWrites(local),
+      serves_reads: servesReads(local),
       voter: status.voter,
       why_not: status.whyNot,
-      quorum_lsn: seen.quorum_lsn,
-      blocked: seen.blocked,
+      quorum_lsn: snapshot.quorum_lsn,
+      blocked: snapshot.blocked,
     },
   };
 }
 
 /** Patroni's timestamp format: `2024-01-01 10:00:00.000000+00:00`. */
-function timeText(unixSeconds: number): string {
+function formatPatroniTime(unixSeconds: number): string {
   const micros = Math.round(unixSeconds * 1e6);
   const seconds = new Date(Math.floor(micros / 1e6) * 1000).toISOString().slice(0, 19).replace("T", " ");
   return `${seconds}.${String(micros % 1e6).padStart(6, "0")}+00:00`;
@@ -103,7 +103,7 @@ function pendingRestart(pending: readonly PendingSetting[]): object {
   return { pending_restart: true, pending_restart_reason: Object.fromEntries(reasons) };
 }
 
-function xlogOf({ status, leads }: Own): object {
+function xlogOf({ status, leads }: LocalNodeView): object {
   if (leads) return { location: bytes(status.flushLsn) };
   // Replay is paused only during recruitment, for a few milliseconds.
   return {
@@ -130,14 +130,14 @@ function replicationOf({ nodes }: Snapshot): object[] {
  * entry.
  */
 export function clusterBody(view: View, { cluster, apiUrlOf }: PatroniOptions): object {
-  const seen = view.cluster();
-  const end = seen.nodes.find(({ id }) => id === seen.leader)?.flush_lsn ?? null;
+  const snapshot = view.cluster();
+  const end = snapshot.nodes.find(({ id }) => id === snapshot.leader)?.flush_lsn ?? null;
   return {
-    members: seen.nodes.filter(hasPostgres).map((node) => {
+    members: snapshot.nodes.filter(hasPostgres).map((node) => {
       const url = apiUrlOf(node.id);
       return {
         name: node.id,
-        role: roleOf(node, seen),
+        role: roleOf(node, snapshot),
         state: stateOf(node, view),
         ...(url === null ? {} : { api_url: url }),
         host: node.host,
@@ -146,11 +146,11 @@ export function clusterBody(view: View, { cluster, apiUrlOf }: PatroniOptions): 
         timeline: node.timeline ?? 0,
         ...(Object.keys(node.labels).length === 0 ? {} : { tags: node.labels }),
         ...pendingRestart(node.pending_restart ?? []),
-        ...(node.id === seen.leader ? {} : lagOf(node, end)),
+        ...(node.id === snapshot.leader ? {} : lagOf(node, end)),
       };
     }),
     scope: cluster,
-    ...(seen.paused ? { pause: true } : {}),
+    ...(snapshot.paused ? { pause: true } : {}),
   };
 }
 
@@ -160,9 +160,9 @@ function roleOf(node: Row, { leader, established, ruleset }: Snapshot): string {
   return listed && leader !== null ? "quorum_standby" : "replica";
 }
 
-function stateOf(node: Row, { own }: View): string {
+function stateOf(node: Row, { local }: View): string {
   if (node.postgres === null) return "unknown";
-  if (node.id === own.id && node.postgres === "running" && !own.alive) return "unknown";
+  if (node.id === local.id && node.postgres === "running" && !local.alive) return "unknown";
   return node.postgres === "running" && node.streaming ? "streaming" : STATES[node.postgres];
 }
 
@@ -183,20 +183,20 @@ function lagOf(node: Row, end: string | null): object {
  * `/config`, or null if no ruleset is known. Monitoring tools compare a hash of the body, so it contains nothing that
  * an election changes, and keys are sorted.
  */
-export function configBody(view: View, { shownSettings }: PatroniOptions): object | null {
+export function configBody(view: View, { publicSettings }: PatroniOptions): object | null {
   const { ruleset, paused } = view.cluster();
   if (ruleset === null) return null;
-  const members = ruleset.members.map((member) => ({ ...member, labels: byName(member.labels) }));
+  const members = ruleset.members.map((member) => ({ ...member, labels: sortByKey(member.labels) }));
   return {
     synchronous_mode: "quorum",
     synchronous_mode_strict: true,
     ...(paused ? { pause: true } : {}),
-    postgresql: { parameters: byName(shownSettings()) },
+    postgresql: { parameters: sortByKey(publicSettings()) },
     quorate: { policy: ruleset.policy, members: members.sort((a, b) => (a.id < b.id ? -1 : 1)) },
   };
 }
 
-function byName(values: Readonly<Record<string, string>>): Record<string, string> {
+function sortByKey(values: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
@@ -204,10 +204,13 @@ function byName(values: Readonly<Record<string, string>>): Record<string, string
  * `/history` has one entry per leader change: the timeline that ended, its end LSN in bytes, the reason, the time and
  * the new leader.
  */
-export function historyBody(history: History | null, begun: readonly TermBegun[]): readonly (readonly unknown[])[] {
+export function historyBody(
+  history: History | null,
+  termStarts: readonly TermStart[],
+): readonly (readonly unknown[])[] {
   if (history === null) return [];
   const next = (index: number) => history.ancestors[index + 1]?.timeline ?? history.timeline;
-  const leaderships = new Map(begun.map((entry) => [entry.term, entry]));
+  const leaderships = new Map(termStarts.map((entry) => [entry.term, entry]));
   return history.ancestors.map(({ timeline, end }: Ancestor, index) => {
     const term = Number(next(index));
     const known = leaderships.get(term);

@@ -1,11 +1,11 @@
 /** Limits the share of the event loop that HTTP clients can use. */
-import type { Answer } from "./connection.js";
+import type { HttpResponse } from "./connection.js";
 
 /**
  * Runs at most one HTTP task per event loop iteration. Protocol work runs between tasks, so a burst of a thousand
  * requests delays a lease or promise only by the cost of one request.
  */
-export class Turns {
+export class RequestScheduler {
   private readonly waiting: (() => void)[] = [];
 
   /**
@@ -15,61 +15,61 @@ export class Turns {
   next(): Promise<void> {
     return new Promise((resolve) => {
       this.waiting.push(resolve);
-      if (this.waiting.length === 1) setImmediate(() => this.give());
+      if (this.waiting.length === 1) setImmediate(() => this.resumeNext());
     });
   }
 
-  private give(): void {
+  private resumeNext(): void {
     this.waiting.shift()?.();
-    if (this.waiting.length > 0) setImmediate(() => this.give());
+    if (this.waiting.length > 0) setImmediate(() => this.resumeNext());
   }
 }
 
 /** Roughly the interval at which sidecars exchange their status. */
-const FRESH_MS = 250;
+const CACHE_TTL_MS = 250;
 
-export interface KeptAnswersOptions {
-  readonly turns: Turns;
+export interface ResponseCacheOptions {
+  readonly scheduler: RequestScheduler;
   readonly nowMs: () => number;
 }
 
-interface Kept {
-  readonly askedMs: number;
-  readonly answer: Promise<Answer>;
+interface CacheEntry {
+  readonly startedMs: number;
+  readonly response: Promise<HttpResponse>;
   done: boolean;
 }
 
 /** Caches responses briefly, so that the rendering cost does not grow with the number of clients. */
-export class KeptAnswers {
-  private readonly options: KeptAnswersOptions;
-  private readonly kept = new Map<string, Kept>();
+export class ResponseCache {
+  private readonly options: ResponseCacheOptions;
+  private readonly entries = new Map<string, CacheEntry>();
 
-  constructor(options: KeptAnswersOptions) {
+  constructor(options: ResponseCacheOptions) {
     this.options = options;
   }
 
   /**
-   * At most one rendering per name runs at a time, and renderings start at least `FRESH_MS` apart.
+   * At most one rendering per name runs at a time, and renderings start at least `CACHE_TTL_MS` apart.
    * @param name a key from a fixed set, never client input.
    */
-  async get(name: string, render: () => Promise<Answer>): Promise<Answer> {
-    const { turns, nowMs } = this.options;
-    const known = this.kept.get(name);
-    if (known !== undefined && (!known.done || nowMs() - known.askedMs < FRESH_MS)) {
-      const answer = await known.answer;
+  async get(name: string, render: () => Promise<HttpResponse>): Promise<HttpResponse> {
+    const { scheduler, nowMs } = this.options;
+    const cached = this.entries.get(name);
+    if (cached !== undefined && (!cached.done || nowMs() - cached.startedMs < CACHE_TTL_MS)) {
+      const response = await cached.response;
       // All callers that waited for this rendering resume at once, so spread them out again.
-      await turns.next();
-      return answer;
+      await scheduler.next();
+      return response;
     }
-    const kept: Kept = { askedMs: nowMs(), answer: render(), done: false };
-    this.kept.set(name, kept);
+    const entries: CacheEntry = { startedMs: nowMs(), response: render(), done: false };
+    this.entries.set(name, entries);
     try {
-      return await kept.answer;
+      return await entries.response;
     } catch (error) {
-      this.kept.delete(name);
+      this.entries.delete(name);
       throw error;
     } finally {
-      kept.done = true;
+      entries.done = true;
     }
   }
 }

@@ -3,17 +3,17 @@
  * clients are disconnected. At the connection limit, a new client replaces the least recently served one.
  */
 import { createServer, type Server, type Socket } from "node:net";
-import type { Answer, Request } from "./connection.js";
+import type { HttpResponse, Request } from "./connection.js";
 import { Connection, type ConnectionLimits, createProtocolServer } from "./connection.js";
-import type { Turns } from "./scheduling.js";
+import type { RequestScheduler } from "./scheduling.js";
 
 export interface HttpServerOptions {
   readonly host: string;
   readonly port: number;
   /** An already listening server whose socket is taken over, for example one opened as root. */
   readonly open?: Server | null;
-  readonly turns: Turns;
-  readonly answer: (request: Request) => Promise<Answer>;
+  readonly scheduler: RequestScheduler;
+  readonly handleRequest: (request: Request) => Promise<HttpResponse>;
   readonly log: { readonly warn: (text: string) => void; readonly info: (text: string) => void };
   readonly limits?: Partial<HttpLimits>;
 }
@@ -21,16 +21,16 @@ export interface HttpServerOptions {
 export interface HttpLimits extends ConnectionLimits {
   readonly connectionsMax: number;
   /** Delay before retrying if the port is in use. */
-  readonly listenAgainMs: number;
+  readonly listenRetryMs: number;
 }
 
 /** About ten proxies and two Prometheus servers need a few dozen connections. */
 export const HTTP_LIMITS: HttpLimits = {
   connectionsMax: 128,
   requestMs: 5000,
-  answerMs: 10_000,
+  responseMs: 10_000,
   requestsPerConnection: 100,
-  listenAgainMs: 5000,
+  listenRetryMs: 5000,
 };
 
 export class HttpServer {
@@ -41,8 +41,8 @@ export class HttpServer {
   /** Least recently served first. A new client counts as just served. */
   private readonly clients = new Set<Socket>();
   /** Requests in progress, including those of disconnected clients. */
-  private underWay = 0;
-  private again: NodeJS.Timeout | null = null;
+  private inFlight = 0;
+  private retryTimer: NodeJS.Timeout | null = null;
   private closed = false;
 
   constructor(options: HttpServerOptions) {
@@ -69,23 +69,23 @@ export class HttpServer {
   async start(): Promise<void> {
     if (this.closed) return;
     const { host, port, log } = this.options;
-    const fault = await this.listen();
-    if (fault === null) {
-      if (this.again !== null) log.info(`listening for HTTP on ${host} port ${this.port}`);
-      this.again = null;
+    const listenError = await this.listen();
+    if (listenError === null) {
+      if (this.retryTimer !== null) log.info(`listening for HTTP on ${host} port ${this.port}`);
+      this.retryTimer = null;
       return;
     }
-    if (this.again === null)
+    if (this.retryTimer === null)
       log.warn(
-        `could not listen for HTTP on ${host} port ${port}: ${fault}; retrying every ` +
-          `${this.limits.listenAgainMs / 1000} s. Hint: free the port or set http.port.`,
+        `could not listen for HTTP on ${host} port ${port}: ${listenError}; retrying every ` +
+          `${this.limits.listenRetryMs / 1000} s. Hint: free the port or set http.port.`,
       );
-    this.again = setTimeout(() => void this.start(), this.limits.listenAgainMs).unref();
+    this.retryTimer = setTimeout(() => void this.start(), this.limits.listenRetryMs).unref();
   }
 
   async close(): Promise<void> {
     this.closed = true;
-    if (this.again !== null) clearTimeout(this.again);
+    if (this.retryTimer !== null) clearTimeout(this.retryTimer);
     await new Promise<void>((resolve) => {
       this.server.close(() => resolve());
       for (const socket of this.clients) socket.destroy();
@@ -94,14 +94,14 @@ export class HttpServer {
 
   private listen(): Promise<string | null> {
     return new Promise((resolve) => {
-      const refused = (error: Error) => {
+      const onError = (error: Error) => {
         // A failed `listen` does not remove this listener, so retries would accumulate them.
         this.server.off("listening", listening);
         resolve(error.message);
       };
-      this.server.once("error", refused);
+      this.server.once("error", onError);
       const listening = () => {
-        this.server.off("error", refused);
+        this.server.off("error", onError);
         resolve(null);
       };
       const { host, port, open } = this.options;
@@ -113,36 +113,41 @@ export class HttpServer {
 
   private accept(socket: Socket): void {
     const { clients, limits } = this;
-    if (this.underWay >= 2 * limits.connectionsMax) {
+    if (this.inFlight >= 2 * limits.connectionsMax) {
       socket.destroy();
       return;
     }
-    const [longestAgo] = clients;
-    if (clients.size >= limits.connectionsMax && longestAgo !== undefined) {
-      clients.delete(longestAgo);
-      longestAgo.destroy();
+    const [leastRecent] = clients;
+    if (clients.size >= limits.connectionsMax && leastRecent !== undefined) {
+      clients.delete(leastRecent);
+      leastRecent.destroy();
     }
     clients.add(socket);
     socket.once("close", () => clients.delete(socket));
-    const answered = () => {
+    const onResponseSent = () => {
       // Move the socket to the end of the set, unless it has been closed.
       if (clients.delete(socket)) clients.add(socket);
     };
-    const connection = new Connection({ socket, limits, answered, answer: (request) => this.answer(request) });
+    const connection = new Connection({
+      socket,
+      limits,
+      onResponseSent,
+      answer: (request) => this.handleRequest(request),
+    });
     this.protocol.emit("connection", connection);
   }
 
-  private async answer(request: Request): Promise<Answer> {
-    this.underWay += 1;
+  private async handleRequest(request: Request): Promise<HttpResponse> {
+    this.inFlight += 1;
     try {
-      await this.options.turns.next();
-      return await this.options.answer(request);
+      await this.options.scheduler.next();
+      return await this.options.handleRequest(request);
     } catch (error) {
       this.options.log.warn(`could not process HTTP request ${request.method} ${request.url}: ${String(error)}`);
       const body = "internal error; see the sidecar log\n";
       return { status: 500, type: "text/plain; charset=utf-8", body };
     } finally {
-      this.underWay -= 1;
+      this.inFlight -= 1;
     }
   }
 }

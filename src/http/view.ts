@@ -12,17 +12,17 @@ import { statusOf } from "../core/status/status.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
 import { refusesConnections } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
-import { isHandingOver } from "../core/view/office.js";
+import { isSwitchingOver } from "../core/view/office.js";
 
 /** The local node, including details that are not part of its status message. */
-export interface Own {
+export interface LocalNodeView {
   readonly id: NodeId;
   /** This node is the established leader of its highest known term, holds its lease and is not stopping. */
   readonly leads: boolean;
   /** PostgreSQL is running, has responded recently and passes its health probes. */
   readonly alive: boolean;
   /** PostgreSQL accepts client connections. */
-  readonly doorOpen: boolean;
+  readonly clientAccessOpen: boolean;
   /** PostgreSQL is known to be in recovery: it follows a leader, or its final position has been read. */
   readonly standby: boolean;
   /** The status that this node sends to its peers. */
@@ -34,16 +34,18 @@ export interface Own {
 }
 
 export interface View {
-  readonly own: Own;
+  readonly local: LocalNodeView;
   /** The cluster as `quorate status` shows it, computed on demand. */
   readonly cluster: () => Snapshot;
 }
 
 /** `stuck` means that the main loop is unresponsive, so its last state may be stale. */
-export type Look = { readonly kind: "seen"; readonly view: View } | { readonly kind: "stuck"; readonly reason: string };
+export type ViewResult =
+  | { readonly kind: "seen"; readonly view: View }
+  | { readonly kind: "stuck"; readonly reason: string };
 
 export interface StatusSource {
-  look(): Promise<Look>;
+  readView(): Promise<ViewResult>;
 }
 
 /** How long PostgreSQL counts as alive after its last response. */
@@ -52,7 +54,7 @@ export function observedMaxMs(state: State): number {
   return observeIdleMs + 2 * detectMs;
 }
 
-export interface Moment {
+export interface ViewTime {
   /**
    * The current time on the clock of `state`. The state's own time may be older, because a lease expires without an
    * event.
@@ -62,17 +64,17 @@ export interface Moment {
   readonly observedAgoMs: number;
 }
 
-export function viewOf(state: State, { nowMs, observedAgoMs }: Moment, cluster: () => Snapshot): View {
-  const { leading, following, postgres, stopping, notInCohort } = state.volatile;
+export function buildView(state: State, { nowMs, observedAgoMs }: ViewTime, cluster: () => Snapshot): View {
+  const { leading, following, postgres, stopping, notMember } = state.volatile;
   // A removed node receives no more WAL and must not serve stale data indefinitely.
-  const leftOut = notInCohort && !postgres.streaming;
+  const removed = notMember && !postgres.streaming;
   const hasPostgres = state.config.witness !== true;
   const leaseMs = mustFenceWithinMs(state, nowMs);
   const leaseLeftMs = leading?.stage === "established" && Number.isFinite(leaseMs) ? leaseMs : null;
   const known = knownLeader(state);
   const { self } = state.config;
   return {
-    own: {
+    local: {
       id: self,
       leads:
         leading?.stage === "established" &&
@@ -81,9 +83,9 @@ export function viewOf(state: State, { nowMs, observedAgoMs }: Moment, cluster: 
         (leaseLeftMs === null || leaseLeftMs > 0),
       alive: postgres.process === "running" && observedAgoMs <= observedMaxMs(state) && !refusesConnections(state),
       // During a switchover, report client access as closed before PostgreSQL confirms it.
-      doorOpen: postgres.door === "open" && !isHandingOver(state),
+      clientAccessOpen: postgres.clientAccess === "open" && !isSwitchingOver(state),
       standby:
-        hasPostgres && leading === null && !leftOut && (postgres.receiver !== null || postgres.finalPosition !== null),
+        hasPostgres && leading === null && !removed && (postgres.receiver !== null || postgres.finalPosition !== null),
       status: statusOf(state),
       leaseLeftMs,
       history: leading?.history ?? following?.ready?.history ?? null,

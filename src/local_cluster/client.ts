@@ -10,7 +10,7 @@ export interface Login {
   readonly database?: string;
 }
 
-export interface Place extends Login {
+export interface ConnectTarget extends Login {
   readonly host: string;
   readonly port: number;
 }
@@ -21,24 +21,24 @@ export interface Place extends Login {
  */
 const CONNECT_MS = 500;
 /** Connection timeout when a specific node is required. A busy host can be slow without having failed. */
-export const CONNECT_PATIENTLY_MS = 15_000;
+export const LONG_CONNECT_TIMEOUT_MS = 15_000;
 /** A commit waits indefinitely for its quorum. The client times out instead and treats the outcome as unknown. */
-const ANSWER_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 
 export const USER = "postgres";
 export const DATABASE = "postgres";
 
 /** Opens a client connection. Losing the connection does not throw by itself. */
-export async function connect(place: Place, withinMs: number = CONNECT_MS): Promise<pg.Client> {
-  const { host, port, user = USER, password, database = DATABASE } = place;
+export async function connect(target: ConnectTarget, timeoutMs: number = CONNECT_MS): Promise<pg.Client> {
+  const { host, port, user = USER, password, database = DATABASE } = target;
   const client = new pg.Client({
     host,
     port,
     user,
     ...(password === undefined ? {} : { password }),
     database,
-    connectionTimeoutMillis: withinMs,
-    query_timeout: ANSWER_MS,
+    connectionTimeoutMillis: timeoutMs,
+    query_timeout: QUERY_TIMEOUT_MS,
     application_name: "quorate_demo",
   });
   // The next query reports the lost connection.
@@ -47,22 +47,22 @@ export async function connect(place: Place, withinMs: number = CONNECT_MS): Prom
     await client.connect();
     return client;
   } catch (error) {
-    hangUp(client);
+    disconnect(client);
     throw error;
   }
 }
 
-export function hangUp(client: pg.Client): void {
+export function disconnect(client: pg.Client): void {
   client.end().catch(() => undefined);
 }
 
 /** If the read-only check takes longer, the caller reconnects. */
-const QUESTION_MS = 500;
+const CHECK_TIMEOUT_MS = 500;
 
 /** The same test as libpq's target_session_attrs=read-write. */
-export async function takesWrites(client: pg.Client): Promise<boolean> {
-  const question = { text: "show transaction_read_only", query_timeout: QUESTION_MS };
-  const { rows } = await client.query<{ transaction_read_only: string }>(question);
+export async function acceptsWrites(client: pg.Client): Promise<boolean> {
+  const query = { text: "show transaction_read_only", query_timeout: CHECK_TIMEOUT_MS };
+  const { rows } = await client.query<{ transaction_read_only: string }>(query);
   return rows[0]?.transaction_read_only === "off";
 }
 

@@ -2,11 +2,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadConfig } from "../config/load.js";
 import { formatProblem } from "../config/problems.js";
-import { askCluster, type DemoStatus, isHealthy, trouble } from "./cluster_status.js";
-import type { DemoHome } from "./home.js";
+import { describeProblem, fetchClusterStatus, isHealthy, type LocalStatus } from "./cluster_status.js";
+import type { ClusterPaths } from "./home.js";
 import { type ClusterPlan, configText, PASSWORD_FILE } from "./plan.js";
 import { logTail, type Sidecar, startSidecar } from "./sidecars.js";
-import { DemoFailed, until } from "./waiting.js";
+import { LocalClusterError, until } from "./waiting.js";
 
 /** The configuration is invalid (exit code 78). */
 export class ConfigRefused extends Error {
@@ -16,34 +16,34 @@ export class ConfigRefused extends Error {
 const LOG_LINES = 8;
 const STATUS_EVERY_MS = 50;
 
-/** A cluster of real sidecars on loopback. `endDemo` stops them, and also works from another process. */
+/** A cluster of real sidecars on loopback. `destroyLocalCluster` stops them, and also works from another process. */
 export class LocalCluster {
-  readonly home: DemoHome;
+  readonly paths: ClusterPaths;
   readonly plan: ClusterPlan;
   readonly #signal: AbortSignal;
   readonly #program: string | undefined;
-  #last: DemoStatus | null = null;
+  #last: LocalStatus | null = null;
   readonly #sidecars = new Map<string, Sidecar>();
 
   /** @param program the built `main.js` of another Quorate version. Defaults to this version. */
-  constructor(home: DemoHome, plan: ClusterPlan, signal: AbortSignal, program?: string) {
-    this.home = home;
+  constructor(paths: ClusterPaths, plan: ClusterPlan, signal: AbortSignal, entryPoint?: string) {
+    this.paths = paths;
     this.plan = plan;
     this.#signal = signal;
-    this.#program = program;
+    this.#program = entryPoint;
   }
 
   async writeConfig(): Promise<void> {
     const { password } = this.plan;
-    if (password !== null) await writeFile(join(this.home.dir, PASSWORD_FILE), `${password}\n`, { mode: 0o600 });
-    await writeFile(this.home.config, configText(this.plan));
-    const loaded = await loadConfig({ file: this.home.config, env: {}, secrets: "skip" });
+    if (password !== null) await writeFile(join(this.paths.dir, PASSWORD_FILE), `${password}\n`, { mode: 0o600 });
+    await writeFile(this.paths.config, configText(this.plan));
+    const loaded = await loadConfig({ file: this.paths.config, env: {}, secrets: "skip" });
     if (loaded.kind === "refused") throw new ConfigRefused(loaded.problems.map(formatProblem).join("\n"));
   }
 
   start(id: string): void {
     this.#signal.throwIfAborted();
-    this.#sidecars.set(id, startSidecar(this.home, id, [], this.#program));
+    this.#sidecars.set(id, startSidecar(this.paths, id, [], this.#program));
   }
 
   startAll(): void {
@@ -60,31 +60,35 @@ export class LocalCluster {
   }
 
   /** Why the cluster was unhealthy at the last poll. */
-  get trouble(): string {
-    return trouble(this.#last);
+  get problem(): string {
+    return describeProblem(this.#last);
   }
 
   /** Polls until the status satisfies the predicate. Rejects immediately if a sidecar exits unexpectedly. */
-  async untilStatus(what: string, deadlineMs: number, wanted: (status: DemoStatus) => boolean): Promise<DemoStatus> {
+  async untilStatus(
+    what: string,
+    deadlineMs: number,
+    predicate: (status: LocalStatus) => boolean,
+  ): Promise<LocalStatus> {
     this.#last = null;
     return until(
       async () => {
         this.#requireSidecars();
-        this.#last = await askCluster(this.plan);
-        return this.#last !== null && wanted(this.#last) ? this.#last : null;
+        this.#last = await fetchClusterStatus(this.plan);
+        return this.#last !== null && predicate(this.#last) ? this.#last : null;
       },
-      { what: () => `${what}: ${this.trouble}`, deadlineMs, everyMs: STATUS_EVERY_MS, signal: this.#signal },
+      { what: () => `${what}: ${this.problem}`, deadlineMs, everyMs: STATUS_EVERY_MS, signal: this.#signal },
     );
   }
 
-  untilHealthy(what: string, deadlineMs: number): Promise<DemoStatus> {
+  untilHealthy(what: string, deadlineMs: number): Promise<LocalStatus> {
     return this.untilStatus(what, deadlineMs, isHealthy);
   }
 
   /** The last lines of each log, for error messages. The directory is removed after a failure. */
   async logTails(): Promise<string> {
     const tails = await Promise.all(
-      this.plan.nodes.map(async ({ id }) => `${id}:\n${await logTail(this.home, id, LOG_LINES)}`),
+      this.plan.nodes.map(async ({ id }) => `${id}:\n${await logTail(this.paths, id, LOG_LINES)}`),
     );
     return tails.join("\n");
   }
@@ -92,7 +96,7 @@ export class LocalCluster {
   #requireSidecars(): void {
     for (const sidecar of this.#sidecars.values()) {
       const exit = sidecar.exit();
-      if (exit !== null) throw new DemoFailed(`sidecar of ${sidecar.id} exited unexpectedly (${exit})`);
+      if (exit !== null) throw new LocalClusterError(`sidecar of ${sidecar.id} exited unexpectedly (${exit})`);
     }
   }
 }

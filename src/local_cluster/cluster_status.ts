@@ -20,7 +20,7 @@ const rejoin = z.looseObject({
 });
 
 /** The published status schema, extended with the fields that local clusters need. */
-const demoStatusShape = statusShape.extend({
+const localStatusShape = statusShape.extend({
   nodes: z.array(
     statusShape.shape.nodes.element.extend({
       streaming: z.boolean(),
@@ -30,8 +30,8 @@ const demoStatusShape = statusShape.extend({
   ),
 });
 
-export type DemoStatus = z.output<typeof demoStatusShape>;
-export type DemoStatusNode = DemoStatus["nodes"][number];
+export type LocalStatus = z.output<typeof localStatusShape>;
+export type LocalStatusNode = LocalStatus["nodes"][number];
 export type NodePhases = z.output<typeof phases>;
 
 const DEADLINE_MS = 1000;
@@ -43,30 +43,30 @@ interface SidecarAddress {
   readonly port: number;
 }
 
-interface Asked {
+interface ClusterAddresses {
   readonly cluster: string;
   readonly nodes: readonly SidecarAddress[];
 }
 
 /** Returns the most up-to-date status among all sidecars, or null if none responds. */
-export async function askCluster(plan: Asked): Promise<DemoStatus | null> {
-  const answers = await Promise.all(plan.nodes.map((node) => askNode(plan.cluster, node)));
-  const given = answers.flatMap((answer) => answer ?? []);
+export async function fetchClusterStatus(plan: ClusterAddresses): Promise<LocalStatus | null> {
+  const responses = await Promise.all(plan.nodes.map((node) => fetchNodeStatus(plan.cluster, node)));
+  const received = responses.flatMap((response) => response ?? []);
   // Prefer the highest term, then the leader, whose status is the most complete.
-  given.sort((a, b) => rank(b) - rank(a));
-  return given[0]?.status ?? null;
+  received.sort((a, b) => rank(b) - rank(a));
+  return received[0]?.status ?? null;
 }
 
-interface Answer {
+interface NodeResponse {
   readonly id: string;
-  readonly status: DemoStatus;
+  readonly status: LocalStatus;
 }
 
-function rank({ id, status }: Answer): number {
+function rank({ id, status }: NodeResponse): number {
   return (status.term ?? 0) * 4 + (status.leader === id ? 2 : 0) + (status.established ? 1 : 0);
 }
 
-async function askNode(cluster: string, node: SidecarAddress): Promise<Answer | null> {
+async function fetchNodeStatus(cluster: string, node: SidecarAddress): Promise<NodeResponse | null> {
   const reply = await fetchStatus({
     node: node.id,
     host: node.host ?? HOST,
@@ -76,33 +76,35 @@ async function askNode(cluster: string, node: SidecarAddress): Promise<Answer | 
     tls: null,
   });
   if (!reply.ok) return null;
-  const parsed = demoStatusShape.safeParse(JSON.parse(reply.json));
+  const parsed = localStatusShape.safeParse(JSON.parse(reply.json));
   return parsed.success ? { id: node.id, status: parsed.data } : null;
 }
 
 /** Uses the same criteria as `quorate status`. */
-export function isHealthy(status: DemoStatus): boolean {
+export function isHealthy(status: LocalStatus): boolean {
   return (
-    status.leader !== null && status.established && cohort(status).every((node) => nodeTrouble(status, node) === null)
+    status.leader !== null &&
+    status.established &&
+    members(status).every((node) => describeNodeProblem(status, node) === null)
   );
 }
 
 /** One line that describes why the cluster is not healthy, for timeout messages. */
-export function trouble(status: DemoStatus | null): string {
+export function describeProblem(status: LocalStatus | null): string {
   if (status === null) return "no sidecar is responding";
   if (status.blocked !== null) return `blocked: ${status.blocked.reason}. Hint: ${status.blocked.next_step}`;
   if (status.leader === null) return "no leader";
   if (!status.established) return `${status.leader} is leader of term ${status.term} but not yet established`;
-  const found = cohort(status).flatMap((node) => nodeTrouble(status, node) ?? []);
-  return found.length === 0 ? "no problems found" : found.join("; ");
+  const problems = members(status).flatMap((node) => describeNodeProblem(status, node) ?? []);
+  return problems.length === 0 ? "no problems found" : problems.join("; ");
 }
 
 /** Only members matter: a cluster is healthy even if other nodes are down. */
-function cohort({ ruleset, nodes }: DemoStatus): readonly DemoStatusNode[] {
+function members({ ruleset, nodes }: LocalStatus): readonly LocalStatusNode[] {
   return nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
 }
 
-function nodeTrouble(status: DemoStatus, node: DemoStatusNode): string | null {
+function describeNodeProblem(status: LocalStatus, node: LocalStatusNode): string | null {
   if (!node.reachable) return `${node.id} is unreachable`;
   if (node.why_not !== null || !node.voter) return `${node.id}: ${node.why_not ?? "not a voter"}`;
   if (node.postgres !== "running") return `PostgreSQL state on ${node.id} is ${node.postgres ?? "unknown"}`;

@@ -1,7 +1,7 @@
 import type { LocalCluster } from "./cluster.js";
-import { type DemoStatus, type DemoStatusNode, isHealthy, type NodePhases } from "./cluster_status.js";
-import { type AnyFault, strike } from "./fault.js";
-import { DemoFailed } from "./waiting.js";
+import { isHealthy, type LocalStatus, type LocalStatusNode, type NodePhases } from "./cluster_status.js";
+import { type AnyFault, injectFault } from "./fault.js";
+import { LocalClusterError } from "./waiting.js";
 import type { Writer } from "./writer.js";
 
 export interface Failover {
@@ -26,7 +26,7 @@ export interface Rejoin {
 
 const OUTAGE_MAX_MS = 60_000;
 const PHASES_MAX_MS = 5_000;
-const HEAL_MAX_MS = 90_000;
+const RECOVERY_MAX_MS = 90_000;
 
 export interface FailoverOptions {
   readonly cluster: LocalCluster;
@@ -34,22 +34,22 @@ export interface FailoverOptions {
   readonly fault: AnyFault;
   readonly signal: AbortSignal;
   /** Called immediately after the kill. */
-  readonly onStruck?: (nodes: readonly DemoStatusNode[], killed: readonly number[]) => void;
+  readonly onKilled?: (nodes: readonly LocalStatusNode[], killed: readonly number[]) => void;
 }
 
 /** Kills the leader under load and waits until the new leader acknowledges a write. */
 export async function failOver(options: FailoverOptions): Promise<Failover> {
   const { cluster, fault, signal } = options;
-  const before = await cluster.untilHealthy("a healthy cluster before the fault", HEAL_MAX_MS);
+  const before = await cluster.untilHealthy("a healthy cluster before the fault", RECOVERY_MAX_MS);
   const victim = leaderOf(before);
-  const beside = before.nodes.filter(({ id, labels }) => id !== victim.id && labels.zone === victim.labels.zone);
-  const victims = fault === "zone" ? [victim, ...beside] : [victim];
+  const sameZone = before.nodes.filter(({ id, labels }) => id !== victim.id && labels.zone === victim.labels.zone);
+  const victims = fault === "zone" ? [victim, ...sameZone] : [victim];
   if (fault !== "postmaster") for (const { id } of victims) cluster.expectDeath(id);
-  const strikes = await Promise.all(victims.map((node) => strike(fault, cluster.home, node, signal)));
-  const atMs = Math.min(...strikes.map((each) => each.atMs));
-  options.onStruck?.(
+  const kills = await Promise.all(victims.map((node) => injectFault(fault, cluster.paths, node, signal)));
+  const atMs = Math.min(...kills.map((each) => each.atMs));
+  options.onKilled?.(
     victims,
-    strikes.flatMap(({ killed }) => killed),
+    kills.flatMap(({ killed }) => killed),
   );
   const outage_ms = rounded((await firstAck(options, atMs)) - atMs);
   const term = before.term ?? 0;
@@ -59,7 +59,7 @@ export async function failOver(options: FailoverOptions): Promise<Failover> {
   const leader = leaderOf(after);
   const phases = mergePhases(after, after.term ?? 0);
   if (phases === null || after.term === null || leader.timeline === null)
-    throw new DemoFailed(`cluster status contains no election timings for term ${after.term}`);
+    throw new LocalClusterError(`cluster status contains no election timings for term ${after.term}`);
   return {
     fault,
     struck: victims.map(({ id }) => id),
@@ -68,7 +68,7 @@ export async function failOver(options: FailoverOptions): Promise<Failover> {
     term: after.term,
     timeline: leader.timeline,
     outage_ms,
-    phases: cutOutage(atMs, outage_ms, phases),
+    phases: splitOutage(atMs, outage_ms, phases),
   };
 }
 
@@ -85,11 +85,11 @@ async function firstAck({ cluster, writer, signal }: FailoverOptions, atMs: numb
 }
 
 /** Restarts the killed sidecars and waits until the old leader has rejoined and the cluster is healthy. */
-export async function healAfter(cluster: LocalCluster, failover: Failover): Promise<Rejoin> {
+export async function recoverAfter(cluster: LocalCluster, failover: Failover): Promise<Rejoin> {
   const node = failover.old_leader;
   const startedAt = performance.now();
   if (failover.fault !== "postmaster") for (const id of failover.struck) cluster.start(id);
-  const status = await cluster.untilStatus(`${node} to rejoin`, HEAL_MAX_MS, (now) => {
+  const status = await cluster.untilStatus(`${node} to rejoin`, RECOVERY_MAX_MS, (now) => {
     return isHealthy(now) && (now.leader === node || rejoinOf(now, failover) !== null);
   });
   const rejoin = rejoinOf(status, failover);
@@ -97,14 +97,15 @@ export async function healAfter(cluster: LocalCluster, failover: Failover): Prom
   return { node, method: "stream", ms: rounded(performance.now() - startedAt), led_again: true };
 }
 
-function rejoinOf(status: DemoStatus, { old_leader, term }: Failover): DemoStatusNode["rejoin"] {
+function rejoinOf(status: LocalStatus, { old_leader, term }: Failover): LocalStatusNode["rejoin"] {
   const rejoin = status.nodes.find(({ id }) => id === old_leader)?.rejoin ?? null;
   return rejoin !== null && rejoin.percent === null && rejoin.term >= term ? rejoin : null;
 }
 
-export function leaderOf(status: DemoStatus): DemoStatusNode {
+export function leaderOf(status: LocalStatus): LocalStatusNode {
   const leader = status.nodes.find(({ id }) => id === status.leader);
-  if (leader === undefined) throw new DemoFailed("cluster status shows no leader. Hint: check the sidecar logs.");
+  if (leader === undefined)
+    throw new LocalClusterError("cluster status shows no leader. Hint: check the sidecar logs.");
   return leader;
 }
 
@@ -120,12 +121,12 @@ export interface OutagePhases {
  * Combines the timings of one term, which the coordinator and the new leader each measure in part. Null until both have
  * reported.
  */
-export function mergePhases(status: DemoStatus, term: number): NodePhases | null {
-  const told = status.nodes.flatMap(({ phases }) => (phases?.term === term ? [phases] : []));
-  const coordinator = told.find((phases) => phases.started_unix_ms > 0 && phases.recruit_ms > 0);
-  const promote_ms = Math.max(0, ...told.map((phases) => phases.promote_ms));
+export function mergePhases(status: LocalStatus, term: number): NodePhases | null {
+  const reported = status.nodes.flatMap(({ phases }) => (phases?.term === term ? [phases] : []));
+  const coordinator = reported.find((phases) => phases.started_unix_ms > 0 && phases.recruit_ms > 0);
+  const promote_ms = Math.max(0, ...reported.map((phases) => phases.promote_ms));
   if (coordinator === undefined || promote_ms === 0) return null;
-  const establish_ms = Math.max(0, ...told.map((phases) => phases.establish_ms));
+  const establish_ms = Math.max(0, ...reported.map((phases) => phases.establish_ms));
   return { ...coordinator, promote_ms, establish_ms };
 }
 
@@ -134,21 +135,21 @@ export function mergePhases(status: DemoStatus, term: number): NodePhases | null
  * client access and the client's next attempt. Clocks of different processes can differ by a millisecond, so phases are
  * clamped: none is negative, and they add up to the outage.
  */
-export function cutOutage(
-  struckAtMs: number,
+export function splitOutage(
+  killedAtMs: number,
   outageMs: number,
   phases: Pick<NodePhases, "started_unix_ms" | "recruit_ms" | "promote_ms">,
 ): OutagePhases {
-  let left = outageMs;
+  let remainingMs = outageMs;
   const take = (ms: number) => {
-    const part = rounded(Math.min(left, Math.max(0, ms)));
-    left -= part;
+    const part = rounded(Math.min(remainingMs, Math.max(0, ms)));
+    remainingMs -= part;
     return part;
   };
-  const detect_ms = take(phases.started_unix_ms - struckAtMs);
+  const detect_ms = take(phases.started_unix_ms - killedAtMs);
   const recruit_ms = take(phases.recruit_ms);
   const promote_ms = take(phases.promote_ms);
-  return { detect_ms, recruit_ms, promote_ms, establish_ms: rounded(Math.max(0, left)) };
+  return { detect_ms, recruit_ms, promote_ms, establish_ms: rounded(Math.max(0, remainingMs)) };
 }
 
 export function rounded(ms: number): number {

@@ -1,8 +1,8 @@
-import type { DemoStatusNode } from "./cluster_status.js";
-import type { DemoHome } from "./home.js";
-import { type ProcEntry, readEntry, sendSignal, stillRuns } from "./proc_files.js";
+import type { LocalStatusNode } from "./cluster_status.js";
+import type { ClusterPaths } from "./home.js";
+import { isStillRunning, type ProcEntry, readEntry, sendSignal } from "./proc_files.js";
 import { isSidecar, listPostgres } from "./processes.js";
-import { DemoFailed, until, wallMs } from "./waiting.js";
+import { LocalClusterError, until, wallMs } from "./waiting.js";
 
 /** `postmaster` kills PostgreSQL but not its sidecar. `node` kills both at once, like a host crash. */
 export type Fault = "postmaster" | "node";
@@ -12,24 +12,24 @@ export type AnyFault = Fault | "zone";
 
 export const FAULTS: readonly Fault[] = ["postmaster", "node"];
 
-export interface Strike {
+export interface KillResult {
   /** Wall-clock time just before the first kill. */
   readonly atMs: number;
   readonly killed: readonly number[];
 }
 
-const GONE_MS = 5_000;
-const EVERY_MS = 5;
+const EXIT_TIMEOUT_MS = 5_000;
+const POLL_INTERVAL_MS = 5;
 
 /** Kills a node's processes after verifying that the PIDs in its status belong to this cluster. */
-export async function strike(
+export async function injectFault(
   fault: AnyFault,
-  home: DemoHome,
-  node: DemoStatusNode,
+  paths: ClusterPaths,
+  node: LocalStatusNode,
   signal: AbortSignal,
-): Promise<Strike> {
+): Promise<KillResult> {
   const postmaster = requirePostmaster(node);
-  const sidecar = requireSidecar(home, node);
+  const sidecar = requireSidecar(paths, node);
   return kill(fault, { manager: sidecar, postmaster, dir: node.data_dir }, signal);
 }
 
@@ -47,7 +47,7 @@ export async function kill(
   fault: AnyFault,
   { manager, postmaster, dir }: Victim,
   signal: AbortSignal,
-): Promise<Strike> {
+): Promise<KillResult> {
   // Kill the manager first, so that it cannot report the crash of PostgreSQL. The loop below catches children that the
   // postmaster forks after this list was made.
   const victims = fault === "postmaster" ? [postmaster] : [manager, postmaster, ...listPostgres(dir)];
@@ -56,30 +56,30 @@ export async function kill(
   await until(
     () => {
       const left = fault === "postmaster" ? victims : [...victims, ...listPostgres(dir)];
-      const running = left.filter(stillRuns);
+      const running = left.filter(isStillRunning);
       for (const victim of running) sendSignal(victim, "SIGKILL");
       return running.length === 0 ? true : null;
     },
-    { what: `the killed processes in ${dir} to exit`, deadlineMs: GONE_MS, everyMs: EVERY_MS, signal },
+    { what: `the killed processes in ${dir} to exit`, deadlineMs: EXIT_TIMEOUT_MS, everyMs: POLL_INTERVAL_MS, signal },
   );
   return { atMs, killed: [...new Set(victims.map(({ pid }) => pid))] };
 }
 
-function requirePostmaster(node: DemoStatusNode): ProcEntry {
+function requirePostmaster(node: LocalStatusNode): ProcEntry {
   const postmasters = listPostgres(node.data_dir).filter(({ pid }) => pid === node.postmaster_pid);
   const [postmaster] = postmasters;
   if (postmaster !== undefined) return postmaster;
-  throw new DemoFailed(
+  throw new LocalClusterError(
     `could not kill the postmaster of ${node.id}: reported PID ${node.postmaster_pid ?? "unknown"} is not a ` +
       `PostgreSQL process in ${node.data_dir}; no process was killed`,
   );
 }
 
-function requireSidecar(home: DemoHome, node: DemoStatusNode): ProcEntry {
+function requireSidecar(paths: ClusterPaths, node: LocalStatusNode): ProcEntry {
   const entry = node.sidecar_pid === null ? null : readEntry(node.sidecar_pid);
-  if (entry !== null && isSidecar(entry, home)) return entry;
-  throw new DemoFailed(
+  if (entry !== null && isSidecar(entry, paths)) return entry;
+  throw new LocalClusterError(
     `could not kill the sidecar of ${node.id}: reported PID ${node.sidecar_pid ?? "unknown"} is not a sidecar ` +
-      `that uses ${home.config}; no process was killed`,
+      `that uses ${paths.config}; no process was killed`,
   );
 }

@@ -1,10 +1,10 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { DemoFailed } from "./waiting.js";
+import { LocalClusterError } from "./waiting.js";
 
 /** The files of a local cluster. Paths have symbolic links resolved, so that they match those in /proc. */
-export interface DemoHome {
+export interface ClusterPaths {
   readonly dir: string;
   readonly config: string;
   readonly ledger: string;
@@ -14,9 +14,9 @@ export interface DemoHome {
 
 const MARKER = "quorate-demo.json";
 const MARKER_SCHEMA = "quorate.demo-home/1";
-const ENTER_FOR_ALL = 0o001;
+const OTHERS_EXECUTE = 0o001;
 
-export function homeAt(dir: string): DemoHome {
+export function clusterPathsAt(dir: string): ClusterPaths {
   return {
     dir,
     config: join(dir, "quorate.yaml"),
@@ -27,32 +27,32 @@ export function homeAt(dir: string): DemoHome {
 }
 
 /** Creates the cluster directory: `wanted`, which must be empty or not exist, or else a temporary one. */
-export async function makeHome(wanted: string | undefined): Promise<DemoHome> {
-  const dir = await realpath(wanted === undefined ? await temporary() : await asWanted(wanted));
-  const home = homeAt(dir);
+export async function createClusterDir(requestedDir: string | undefined): Promise<ClusterPaths> {
+  const dir = await realpath(requestedDir === undefined ? await createTempDir() : await createEmptyDir(requestedDir));
+  const paths = clusterPathsAt(dir);
   try {
     // Under root, PostgreSQL runs as another user, who needs search permission on the directory.
     await chmod(dir, 0o711);
-    await requirePassable(dir);
+    await requireSearchable(dir);
     // Write the marker first, because `demo stop` deletes only directories that have one.
-    await writeFile(home.marker, `${JSON.stringify({ schema: MARKER_SCHEMA, made_at: new Date().toISOString() })}\n`);
-    await mkdir(home.logs);
-    return home;
+    await writeFile(paths.marker, `${JSON.stringify({ schema: MARKER_SCHEMA, made_at: new Date().toISOString() })}\n`);
+    await mkdir(paths.logs);
+    return paths;
   } catch (error) {
     await rm(dir, { recursive: true, force: true });
     throw error;
   }
 }
 
-function temporary(): Promise<string> {
+function createTempDir(): Promise<string> {
   return mkdtemp(join(tmpdir(), "quorate-demo-"));
 }
 
-async function asWanted(wanted: string): Promise<string> {
-  const dir = resolve(wanted);
+async function createEmptyDir(requestedDir: string): Promise<string> {
+  const dir = resolve(requestedDir);
   await mkdir(dir, { recursive: true });
   if ((await readdir(dir)).length > 0)
-    throw new DemoFailed(
+    throw new LocalClusterError(
       `directory ${dir} is not empty. Hint: choose another directory with --dir, or, if it holds a demo started ` +
         `with --keep, run \`quorate demo stop --dir ${dir}\`.`,
       "directory_not_empty",
@@ -61,11 +61,11 @@ async function asWanted(wanted: string): Promise<string> {
 }
 
 /** Under root, PostgreSQL runs as another user, who may not have access to root's directories. */
-async function requirePassable(dir: string): Promise<void> {
+async function requireSearchable(dir: string): Promise<void> {
   if (process.geteuid?.() !== 0) return;
   for (let path = dir; ; path = dirname(path)) {
-    if (((await stat(path)).mode & ENTER_FOR_ALL) === 0)
-      throw new DemoFailed(
+    if (((await stat(path)).mode & OTHERS_EXECUTE) === 0)
+      throw new LocalClusterError(
         `directory ${path} is not accessible to the unprivileged user that PostgreSQL must run as. Hint: choose ` +
           "another directory with --dir, or set TMPDIR.",
         "directory_not_accessible",
@@ -75,25 +75,25 @@ async function requirePassable(dir: string): Promise<void> {
 }
 
 /** Opens the directory of a demo started with --keep. Rejects any other directory. */
-export async function findHome(dir: string): Promise<DemoHome> {
+export async function findClusterDir(dir: string): Promise<ClusterPaths> {
   const path = await realpath(resolve(dir)).catch(() => null);
   if (path === null)
-    throw new DemoFailed(
+    throw new LocalClusterError(
       `demo directory ${resolve(dir)} does not exist. Hint: specify the directory that \`quorate demo --keep\` ` +
         "printed; without --keep, the directory is removed.",
       "directory_not_found",
     );
-  const home = homeAt(path);
-  const text = await readFile(home.marker, "utf8").catch(() => "");
+  const paths = clusterPathsAt(path);
+  const text = await readFile(paths.marker, "utf8").catch(() => "");
   if (!text.includes(MARKER_SCHEMA))
-    throw new DemoFailed(
+    throw new LocalClusterError(
       `${path} is not a demo directory: ${MARKER} is missing; nothing was changed. Hint: specify the directory ` +
         `that \`quorate demo --keep\` printed.`,
       "not_a_demo_directory",
     );
-  return home;
+  return paths;
 }
 
-export async function removeHome(home: DemoHome): Promise<void> {
-  await rm(home.dir, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
+export async function removeClusterDir(paths: ClusterPaths): Promise<void> {
+  await rm(paths.dir, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
 }

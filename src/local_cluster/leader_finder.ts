@@ -1,18 +1,18 @@
 import { Agent, request as ask } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { connect, hangUp, type Place, takesWrites } from "./client.js";
+import { acceptsWrites, type ConnectTarget, connect, disconnect } from "./client.js";
 
 /**
  * @property healthPort the sidecar's HTTP port. Without it PostgreSQL is queried directly, which forks a backend for
  * each attempt.
  */
-export interface KnownPlace extends Place {
+export interface NodeTarget extends ConnectTarget {
   readonly healthPort?: number;
 }
 
 export interface FinderOptions {
-  readonly places: readonly KnownPlace[];
+  readonly targets: readonly NodeTarget[];
   readonly retryMs: number;
 }
 
@@ -23,8 +23,8 @@ export interface FinderOptions {
  */
 export class LeaderFinder {
   readonly #options: FinderOptions;
-  #leader: Place | null = null;
-  readonly #searched = new Set<KnownPlace>();
+  #leader: ConnectTarget | null = null;
+  readonly #searched = new Set<NodeTarget>();
   #closed = false;
   readonly #waiting = new Set<() => void>();
   /** The connection that found the leader. The next caller receives it. */
@@ -38,35 +38,35 @@ export class LeaderFinder {
   async attempt(): Promise<pg.Client | null> {
     if (this.#leader === null) {
       this.#search();
-      await this.#foundOrTired();
+      await this.#waitForLeader();
     }
-    const place = this.#leader;
-    if (place === null || this.#closed) return null;
-    const handed = this.#found;
+    const target = this.#leader;
+    if (target === null || this.#closed) return null;
+    const existing = this.#found;
     this.#found = null;
-    if (handed !== null) return handed;
+    if (existing !== null) return existing;
     try {
-      const client = await connect(place);
-      if (await takesWrites(client)) return client;
-      hangUp(client);
+      const client = await connect(target);
+      if (await acceptsWrites(client)) return client;
+      disconnect(client);
     } catch {
       // The leader became unavailable after it was found.
     }
-    this.missed(place);
+    this.invalidate(target);
     return null;
   }
 
   /** Called when a client's connection to the leader is lost or no longer accepts writes. */
-  missed(place: Place | null = this.#leader): void {
-    if (place !== this.#leader) return;
+  invalidate(target: ConnectTarget | null = this.#leader): void {
+    if (target !== this.#leader) return;
     this.#leader = null;
-    if (this.#found !== null) hangUp(this.#found);
+    if (this.#found !== null) disconnect(this.#found);
     this.#found = null;
   }
 
   close(): void {
     this.#closed = true;
-    this.missed();
+    this.invalidate();
     this.#wake();
   }
 
@@ -75,39 +75,39 @@ export class LeaderFinder {
    * unresponsive node.
    */
   #search(): void {
-    for (const place of this.#options.places) {
-      if (this.#searched.has(place) || this.#closed) continue;
-      this.#searched.add(place);
-      void this.#scout(place).then(() => this.#searched.delete(place));
+    for (const target of this.#options.targets) {
+      if (this.#searched.has(target) || this.#closed) continue;
+      this.#searched.add(target);
+      void this.#poll(target).then(() => this.#searched.delete(target));
     }
   }
 
-  async #scout(place: KnownPlace): Promise<void> {
+  async #poll(target: NodeTarget): Promise<void> {
     let client: pg.Client | null = null;
-    const health = place.healthPort === undefined ? null : new HealthQuestion(place.host, place.healthPort);
+    const health = target.healthPort === undefined ? null : new PrimaryCheck(target.host, target.healthPort);
     while (this.#leader === null && !this.#closed) {
-      const asked = performance.now();
+      const startedMs = performance.now();
       try {
-        if (health !== null && !(await health.leads())) throw new Error("node is not the leader");
-        client ??= await connect(place);
-        if ((await takesWrites(client)) && this.#leader === null && !this.#closed) {
-          this.#leader = place;
+        if (health !== null && !(await health.isPrimary())) throw new Error("node is not the leader");
+        client ??= await connect(target);
+        if ((await acceptsWrites(client)) && this.#leader === null && !this.#closed) {
+          this.#leader = target;
           this.#found = client;
           client = null;
           this.#wake();
           break;
         }
       } catch {
-        if (client !== null) hangUp(client);
+        if (client !== null) disconnect(client);
         client = null;
       }
-      await delay(Math.max(1, this.#options.retryMs - (performance.now() - asked)));
+      await delay(Math.max(1, this.#options.retryMs - (performance.now() - startedMs)));
     }
-    if (client !== null) hangUp(client);
+    if (client !== null) disconnect(client);
     health?.close();
   }
 
-  #foundOrTired(): Promise<void> {
+  #waitForLeader(): Promise<void> {
     return new Promise((resolve) => {
       const done = () => {
         clearTimeout(timer);
@@ -125,10 +125,10 @@ export class LeaderFinder {
 }
 
 /** Timeout of one health check, after which it is retried. */
-const ANSWER_MS = 500;
+const CHECK_TIMEOUT_MS = 500;
 
 /** Checks `/primary` on one sidecar over a persistent connection, as a proxy does. */
-export class HealthQuestion {
+export class PrimaryCheck {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   readonly #host: string;
   readonly #port: number;
@@ -138,9 +138,15 @@ export class HealthQuestion {
     this.#port = port;
   }
 
-  leads(): Promise<boolean> {
+  isPrimary(): Promise<boolean> {
     return new Promise((resolve) => {
-      const where = { host: this.#host, port: this.#port, path: "/primary", agent: this.#agent, timeout: ANSWER_MS };
+      const where = {
+        host: this.#host,
+        port: this.#port,
+        path: "/primary",
+        agent: this.#agent,
+        timeout: CHECK_TIMEOUT_MS,
+      };
       // Like a proxy, request no body.
       const request = ask({ ...where, method: "HEAD" }, (response) => {
         response.resume();

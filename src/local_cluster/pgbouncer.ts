@@ -7,38 +7,38 @@ import { delimiter, join } from "node:path";
 import { HOST } from "./plan.js";
 import { quorateCommand } from "./sidecars.js";
 
-export interface BouncerPlace {
-  readonly program: string;
+export interface BouncerOptions {
+  readonly binary: string;
   /** Directory for PgBouncer's files and socket. Created if missing. */
-  readonly folder: string;
+  readonly directory: string;
   readonly port: number;
   /** PgBouncer refuses to run as root. */
   readonly user: { readonly drop: boolean; readonly uid: number; readonly gid: number };
 }
 
 /** The included file that lists the database hosts. */
-export const hostsFile = ({ folder }: Pick<BouncerPlace, "folder">): string => join(folder, "quorate.ini");
+export const hostsFile = ({ directory: dir }: Pick<BouncerOptions, "directory">): string => join(dir, "quorate.ini");
 
 /** Finds a binary in PATH or the sbin directories, which are often only in root's PATH. Null if it is not installed. */
-export function programNamed(name: string): string | null {
-  const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/sbin", "/usr/local/sbin"];
-  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path)) ?? null;
+export function findBinary(name: string): string | null {
+  const dirs = [...(process.env.PATH ?? "").split(delimiter), "/usr/sbin", "/usr/local/sbin"];
+  return dirs.map((dir) => join(dir, name)).find((path) => existsSync(path)) ?? null;
 }
 
 /** A configuration that passes `quorate pooler --check`. Only roles in the `users` file can connect. */
 export function bouncerConfig(
-  { folder, port }: Pick<BouncerPlace, "folder" | "port">,
+  { directory: dir, port }: Pick<BouncerOptions, "directory" | "port">,
   authentication: "trust" | "scram-sha-256",
 ): string {
   return `[databases]
-%include ${hostsFile({ folder })}
+%include ${hostsFile({ directory: dir })}
 [pgbouncer]
 listen_addr = ${HOST}
 listen_port = ${port}
-unix_socket_dir = ${folder}
-logfile = ${join(folder, "log")}
+unix_socket_dir = ${dir}
+logfile = ${join(dir, "log")}
 auth_type = ${authentication}
-auth_file = ${join(folder, "users")}
+auth_file = ${join(dir, "users")}
 pool_mode = transaction
 max_client_conn = 500
 server_check_delay = 0
@@ -53,41 +53,48 @@ server_tls_sslmode = disable
  * Writes PgBouncer's files. As on the nodes, the user `postgres` needs no password.
  * @param settings additional lines that override the defaults.
  */
-export async function prepareBouncer(place: BouncerPlace, settings = ""): Promise<void> {
-  const { folder, user } = place;
-  await mkdir(folder, { recursive: true });
-  const config = bouncerConfig(place, "trust") + settings;
+export async function prepareBouncer(options: BouncerOptions, settings = ""): Promise<void> {
+  const { directory: dir, user } = options;
+  await mkdir(dir, { recursive: true });
+  const config = bouncerConfig(options, "trust") + settings;
   const files = [
-    [join(folder, "pgbouncer.ini"), config],
-    [join(folder, "users"), '"postgres" ""\n'],
-    [hostsFile(place), `* = host=${HOST} port=1\n`],
+    [join(dir, "pgbouncer.ini"), config],
+    [join(dir, "users"), '"postgres" ""\n'],
+    [hostsFile(options), `* = host=${HOST} port=1\n`],
   ] as const;
   for (const [path, text] of files) await writeFile(path, text);
   if (!user.drop) return;
-  for (const path of [folder, ...files.map(([path]) => path)]) {
-    const made = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW);
-    await made.chown(user.uid, user.gid).finally(() => made.close());
+  for (const path of [dir, ...files.map(([path]) => path)]) {
+    const handle = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW);
+    await handle.chown(user.uid, user.gid).finally(() => handle.close());
   }
 }
 
-export function runBouncer(place: BouncerPlace): ChildProcess {
-  return runAs(place.user, place.program, [join(place.folder, "pgbouncer.ini")]);
+export function runBouncer(options: BouncerOptions): ChildProcess {
+  return runAs(options.user, options.binary, [join(options.directory, "pgbouncer.ini")]);
 }
 
 /** @param config the cluster's quorate.yaml. */
-export function runPooler(place: BouncerPlace, config: string, more: readonly string[] = []): ChildProcess {
-  const where = ["--console", place.folder, "--port", `${place.port}`, "--file", hostsFile(place)];
-  return runAs(place.user, process.execPath, [quorateCommand(), "pooler", ...where, "-c", config, ...more]);
+export function runPooler(options: BouncerOptions, config: string, extraArgs: readonly string[] = []): ChildProcess {
+  const locationArgs = ["--console", options.directory, "--port", `${options.port}`, "--file", hostsFile(options)];
+  return runAs(options.user, process.execPath, [
+    quorateCommand(),
+    "pooler",
+    ...locationArgs,
+    "-c",
+    config,
+    ...extraArgs,
+  ]);
 }
 
-function runAs({ drop, uid, gid }: BouncerPlace["user"], program: string, args: readonly string[]): ChildProcess {
-  const child = spawn(program, args, { ...(drop ? { uid, gid } : {}), cwd: "/", stdio: ["ignore", "ignore", "pipe"] });
+function runAs({ drop, uid, gid }: BouncerOptions["user"], binary: string, args: readonly string[]): ChildProcess {
+  const child = spawn(binary, args, { ...(drop ? { uid, gid } : {}), cwd: "/", stdio: ["ignore", "ignore", "pipe"] });
   // Drain stderr, or the process would block when the pipe fills.
   child.stderr?.resume();
   return child;
 }
 
-export async function endChild(child: ChildProcess | null): Promise<void> {
+export async function killChild(child: ChildProcess | null): Promise<void> {
   if (child === null || child.exitCode !== null || child.signalCode !== null) return;
   const ended = once(child, "exit");
   child.kill("SIGKILL");

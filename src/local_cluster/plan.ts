@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { Document } from "yaml";
-import { copiesAlone, type Policy, policyText } from "../core/ruleset/policy.js";
+import { type Policy, plainCopyCount, policyText } from "../core/ruleset/policy.js";
 import { readPolicy } from "../core/ruleset/read_policy.js";
-import type { DemoHome } from "./home.js";
+import type { ClusterPaths } from "./home.js";
 
 /** With such a policy the nodes are spread over three zones, and the demo kills one zone. */
 export function hasZones(policy: Policy): boolean {
@@ -21,17 +21,17 @@ export interface NodePlan {
 }
 
 /** The nodes that run PostgreSQL. */
-export function withData(nodes: readonly NodePlan[]): readonly NodePlan[] {
+export function dataNodes(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.filter(({ witness }) => witness !== true);
 }
 
 /** Turns the last node into a witness. */
-export function lastIsWitness(nodes: readonly NodePlan[]): readonly NodePlan[] {
+export function withLastAsWitness(nodes: readonly NodePlan[]): readonly NodePlan[] {
   return nodes.map((node, index) => (index === nodes.length - 1 ? { ...node, witness: true } : node));
 }
 
 export function startingText(nodes: readonly NodePlan[]): string {
-  const ids = withData(nodes).map(({ id, pgPort }) => `${id} on port ${pgPort}`);
+  const ids = dataNodes(nodes).map(({ id, pgPort }) => `${id} on port ${pgPort}`);
   const witness = nodes.find((node) => node.witness === true);
   if (witness === undefined)
     return `starting ${nodes.length} sidecars, each with its own PostgreSQL server: ${ids.join(", ")}`;
@@ -72,7 +72,7 @@ const PORTS_PER_NODE = 3;
  * Reduces memory use without affecting durability. Dynamic shared memory uses files, which are removed with the
  * directory.
  */
-export const SMALL: Readonly<Record<string, string | number>> = {
+export const LOW_MEMORY_SETTINGS: Readonly<Record<string, string | number>> = {
   shared_buffers: "32MB",
   max_wal_size: "256MB",
   jit: "off",
@@ -85,7 +85,7 @@ export function portsNeeded(nodes: number): number {
 }
 
 export function planNodes(
-  home: DemoHome,
+  paths: ClusterPaths,
   count: number,
   ports: readonly number[],
   policy: Policy = "majority",
@@ -96,7 +96,7 @@ export function planNodes(
       throw new Error(`not enough ports for ${count} nodes: got ${ports.length}, need ${portsNeeded(count)}`);
     const id = `n${index + 1}`;
     const zone = hasZones(policy) ? { zone: "abc".charAt(index % 3) } : {};
-    return { id, pgPort, port, httpPort, dataDir: join(home.dir, id), ...zone };
+    return { id, pgPort, port, httpPort, dataDir: join(paths.dir, id), ...zone };
   });
 }
 
@@ -142,5 +142,5 @@ export function parsePolicy(text: string): Policy | null {
   const read = readPolicy(text);
   if (!read.ok) return null;
   const { policy } = read;
-  return policy === "majority" || copiesAlone(policy) !== null || policyText(policy) === ZONES ? policy : null;
+  return policy === "majority" || plainCopyCount(policy) !== null || policyText(policy) === ZONES ? policy : null;
 }

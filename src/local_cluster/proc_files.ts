@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import type { Owner } from "../platform/look_as.js";
-import { type Inside, seenAs } from "./seen_as.js";
+import { inspectAsOwner, type ProcessDetails } from "./seen_as.js";
 
 /** A running process, read from /proc. Systems without /proc, such as macOS, yield none. */
 export interface ProcEntry {
@@ -10,7 +10,7 @@ export interface ProcEntry {
   /** Start time in clock ticks since boot. PIDs are reused, but the PID and start time together are unique. */
   readonly startTicks: string;
   /** Name of the executable. Truncated to 15 characters if this user cannot read the `exe` link. */
-  readonly program: string;
+  readonly executable: string;
   /** Working directory. Empty if this user cannot read it. */
   readonly cwd: string;
   readonly args: readonly string[];
@@ -32,11 +32,11 @@ export function listProc(): readonly ProcEntry[] {
   } catch {
     return [];
   }
-  return withHidden(names.flatMap((name) => (/^\d+$/.test(name) ? (readEntry(Number(name)) ?? []) : [])));
+  return withRestrictedDetails(names.flatMap((name) => (/^\d+$/.test(name) ? (readEntry(Number(name)) ?? []) : [])));
 }
 
 /** Fills in the details of other users' processes that root cannot read in a container without CAP_SYS_PTRACE. */
-function withHidden(entries: readonly ProcEntry[]): readonly ProcEntry[] {
+function withRestrictedDetails(entries: readonly ProcEntry[]): readonly ProcEntry[] {
   if (process.geteuid?.() !== 0) return entries;
   const owners = new Map<string, Owner & { readonly pids: number[] }>();
   for (const { pid } of entries.filter(({ cwd, args }) => cwd === "" && args.length > 0)) {
@@ -47,8 +47,10 @@ function withHidden(entries: readonly ProcEntry[]): readonly ProcEntry[] {
     group.pids.push(pid);
     owners.set(key, group);
   }
-  const seen = new Map<number, Inside>([...owners.values()].flatMap((group) => [...seenAs(group, group.pids)]));
-  return seen.size === 0 ? entries : entries.map((entry) => ({ ...entry, ...seen.get(entry.pid) }));
+  const details = new Map<number, ProcessDetails>(
+    [...owners.values()].flatMap((group) => [...inspectAsOwner(group, group.pids)]),
+  );
+  return details.size === 0 ? entries : entries.map((entry) => ({ ...entry, ...details.get(entry.pid) }));
 }
 
 export function readEntry(pid: number): ProcEntry | null {
@@ -64,7 +66,7 @@ export function readEntry(pid: number): ProcEntry | null {
     pid,
     parent: Number(parent),
     startTicks,
-    program: basename(readLink(pid, "exe")) || name,
+    executable: basename(readLink(pid, "exe")) || name,
     cwd: readLink(pid, "cwd"),
     args: readText(pid, "cmdline").split("\0").filter(Boolean),
     variables: null,
@@ -76,13 +78,13 @@ export function hasVariable({ pid, variables }: ProcEntry, name: string, value: 
   return (variables ?? readText(pid, "environ").split("\0")).includes(`${name}=${value}`);
 }
 
-export function stillRuns({ pid, startTicks }: Pick<ProcEntry, "pid" | "startTicks">): boolean {
+export function isStillRunning({ pid, startTicks }: Pick<ProcEntry, "pid" | "startTicks">): boolean {
   return readEntry(pid)?.startTicks === startTicks;
 }
 
 /** Signals the process only if its PID has not been reused. */
 export function sendSignal(process_: Pick<ProcEntry, "pid" | "startTicks">, name: NodeJS.Signals): void {
-  if (!stillRuns(process_)) return;
+  if (!isStillRunning(process_)) return;
   try {
     process.kill(process_.pid, name);
   } catch (error) {

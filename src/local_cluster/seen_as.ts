@@ -1,14 +1,14 @@
 import { type Owner, runScriptAs } from "../platform/look_as.js";
 
 /** Process details that /proc exposes to the process owner, but to root only with CAP_SYS_PTRACE. */
-export interface Inside {
+export interface ProcessDetails {
   readonly cwd: string;
   /** Only the `QUORATE_*` environment variables, excluding passwords. */
   readonly variables: readonly string[];
 }
 
 /** Prints the PID, working directory and variables of each process, separated by control characters. */
-const LOOK = `
+const INSPECT_SCRIPT = `
 for pid; do
   mapfile -d '' -t variables 2>/dev/null < "/proc/$pid/environ" || continue
   (
@@ -28,8 +28,8 @@ exit 0
  * kill other users' processes but not inspect them (ptrace(2)). Processes that have exited or cannot be inspected are
  * missing from the result.
  */
-export function seenAs(owner: Owner, pids: readonly number[]): ReadonlyMap<number, Inside> {
-  const entries = runScriptAs(owner, LOOK, pids.map(String)).stdout.split("\x02").slice(0, -1);
+export function inspectAsOwner(owner: Owner, pids: readonly number[]): ReadonlyMap<number, ProcessDetails> {
+  const entries = runScriptAs(owner, INSPECT_SCRIPT, pids.map(String)).stdout.split("\x02").slice(0, -1);
   return new Map(
     entries.map((entry) => {
       const [pid, cwd = "", ...variables] = entry.split("\x01");

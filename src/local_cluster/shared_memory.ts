@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { DemoHome } from "./home.js";
+import type { ClusterPaths } from "./home.js";
 
 const run = promisify(execFile);
 
@@ -19,7 +19,7 @@ export interface Segment {
 }
 
 /** Distinguishes this cluster's segments from those of other PostgreSQL servers on the host. */
-export interface SegmentMarks {
+export interface SegmentFilter {
   /** PIDs of all postmasters of the cluster, including dead ones. */
   readonly creators: ReadonlySet<number>;
   /** PostgreSQL uses the inode of its data directory as the key. */
@@ -29,37 +29,39 @@ export interface SegmentMarks {
 }
 
 /** Must be called while the directories still exist. */
-export async function readMarks(home: DemoHome): Promise<SegmentMarks> {
+export async function readSegmentFilter(paths: ClusterPaths): Promise<SegmentFilter> {
   const creators = new Set<number>();
   const keys = new Set<number>();
   const uids = new Set<number>();
-  for (const node of await children(home.dir)) {
+  for (const node of await subdirectories(paths.dir)) {
     for (const text of await postgresLogs(node))
       for (const match of text.matchAll(/\[(\d+)\].*starting PostgreSQL/g)) creators.add(Number(match[1]));
-    for (const dir of await children(node)) {
+    for (const dir of await subdirectories(node)) {
       if ((await stat(join(dir, "PG_VERSION")).catch(() => null)) === null) continue;
       const { ino, uid } = await stat(dir);
       keys.add(Number(BigInt.asIntN(32, BigInt(ino))));
       uids.add(uid);
-      const named = Number((await readFile(join(dir, "postmaster.pid"), "latin1").catch(() => "")).split("\n")[0]);
-      if (named > 0) creators.add(named);
+      const postmasterPid = Number(
+        (await readFile(join(dir, "postmaster.pid"), "latin1").catch(() => "")).split("\n")[0],
+      );
+      if (postmasterPid > 0) creators.add(postmasterPid);
     }
   }
   return { creators, keys, uids };
 }
 
 /** The cluster's remaining segments. Empty on systems without /proc/sysvipc, such as macOS. */
-export async function listSegments(marks: SegmentMarks): Promise<readonly Segment[]> {
+export async function listSegments(filter: SegmentFilter): Promise<readonly Segment[]> {
   return parseSegments(await readFile("/proc/sysvipc/shm", "latin1").catch(() => "")).filter(
-    ({ key, creator, uid }) => marks.uids.has(uid) && (marks.creators.has(creator) || marks.keys.has(key)),
+    ({ key, creator, uid }) => filter.uids.has(uid) && (filter.creators.has(creator) || filter.keys.has(key)),
   );
 }
 
 /** Removes the segments that no process is attached to. */
-export async function freeSegments(marks: SegmentMarks): Promise<void> {
+export async function freeSegments(filter: SegmentFilter): Promise<void> {
   // In a container, root may not be allowed to remove another user's segment, so run as the owner.
   const asOwner = (uid: number) => (process.geteuid?.() === 0 ? { uid } : {});
-  for (const { id, attached, uid } of await listSegments(marks)) {
+  for (const { id, attached, uid } of await listSegments(filter)) {
     // On failure the caller still finds the segment with `listSegments` and reports it.
     if (attached === 0) await run("ipcrm", ["-m", String(id)], asOwner(uid)).catch(() => undefined);
   }
@@ -78,7 +80,7 @@ export function parseSegments(table: string): readonly Segment[] {
     });
 }
 
-async function children(dir: string): Promise<readonly string[]> {
+async function subdirectories(dir: string): Promise<readonly string[]> {
   const entries = await readdir(dir, { withFileTypes: true }).catch(() => []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(dir, name));
 }

@@ -3,8 +3,8 @@ import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { DemoHome } from "./home.js";
-import { HOME_VARIABLE } from "./processes.js";
+import type { ClusterPaths } from "./home.js";
+import { CLUSTER_DIR_VARIABLE } from "./processes.js";
 
 /** A `quorate run` process of a local cluster. */
 export interface Sidecar {
@@ -18,14 +18,14 @@ export interface Sidecar {
 export function quorateCommand(): string {
   // The built module is directly in dist; the source file is one directory deeper.
   const above = ["..", "../.."].map((path) => fileURLToPath(new URL(path, import.meta.url)));
-  const root = above.find((folder) => existsSync(join(folder, "package.json"))) ?? "";
+  const root = above.find((dir) => existsSync(join(dir, "package.json"))) ?? "";
   const built = join(root, "dist/main.js");
   if (!existsSync(built)) throw new Error(`${built} does not exist. Hint: run \`npm run build\`.`);
   return join(root, "bin/quorate.js");
 }
 
-export function logFile(home: DemoHome, id: string): string {
-  return join(home.logs, `${id}.log`);
+export function logFile(paths: ClusterPaths, id: string): string {
+  return join(paths.logs, `${id}.log`);
 }
 
 /**
@@ -34,18 +34,18 @@ export function logFile(home: DemoHome, id: string): string {
  * @param program the command to run. Upgrade tests pass another version.
  */
 export function startSidecar(
-  home: DemoHome,
+  paths: ClusterPaths,
   id: string,
-  more: readonly string[] = [],
-  program: string = quorateCommand(),
+  extraArgs: readonly string[] = [],
+  entryPoint: string = quorateCommand(),
 ): Sidecar {
-  const log = openSync(logFile(home, id), "a");
+  const log = openSync(logFile(paths, id), "a");
   try {
-    const child = spawn(process.execPath, [program, "run", "-c", home.config, "--node", id, ...more], {
-      cwd: home.dir,
+    const child = spawn(process.execPath, [entryPoint, "run", "-c", paths.config, "--node", id, ...extraArgs], {
+      cwd: paths.dir,
       detached: true,
       stdio: ["ignore", log, log],
-      env: { ...process.env, [HOME_VARIABLE]: home.dir },
+      env: { ...process.env, [CLUSTER_DIR_VARIABLE]: paths.dir },
     });
     let exit: string | null = null;
     child.once("error", (error) => {
@@ -63,14 +63,14 @@ export function startSidecar(
 }
 
 /** The last lines of a sidecar's log, condensed for a terminal. */
-export async function logTail(home: DemoHome, id: string, lines: number): Promise<string> {
-  const text = await readFile(logFile(home, id), "utf8").catch(() => "");
+export async function logTail(paths: ClusterPaths, id: string, lines: number): Promise<string> {
+  const text = await readFile(logFile(paths, id), "utf8").catch(() => "");
   return text.trimEnd().split("\n").slice(-lines).map(shorten).join("\n");
 }
 
 /** The PostgreSQL installation that a sidecar selected, according to its log. */
-export async function postgresFound(home: DemoHome, id: string): Promise<PostgresFound | null> {
-  const text = await readFile(logFile(home, id), "utf8").catch(() => "");
+export async function readSelectedPostgres(paths: ClusterPaths, id: string): Promise<SelectedPostgres | null> {
+  const text = await readFile(logFile(paths, id), "utf8").catch(() => "");
   for (const line of text.split("\n")) {
     const entry = parse(line);
     if (entry.mark === "started" && typeof entry.postgres === "string" && typeof entry.source === "string")
@@ -79,7 +79,7 @@ export async function postgresFound(home: DemoHome, id: string): Promise<Postgre
   return null;
 }
 
-export interface PostgresFound {
+export interface SelectedPostgres {
   readonly version: string;
   /** configured, path, distribution or npm. */
   readonly source: string;

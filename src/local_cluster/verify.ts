@@ -1,10 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
 import { deadlineAfter } from "../platform/polling.js";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Login } from "./client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS, type Login } from "./client.js";
 import type { Ledger } from "./ledger.js";
 import { HOST, type NodePlan } from "./plan.js";
-import { DemoFailed, until } from "./waiting.js";
+import { LocalClusterError, until } from "./waiting.js";
 
 /** All rows of one node's table, in heap order. */
 export interface NodeRows {
@@ -13,9 +13,9 @@ export interface NodeRows {
 }
 
 const REPLAY_MS = 30_000;
-const EVERY_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /** SQLSTATE of a connection rejected by pg_hba.conf. */
-const DOOR_SHUT = "28000";
+const HBA_REJECTED = "28000";
 
 export async function createTable(leader: NodePlan): Promise<void> {
   await withClient(leader, (client) => client.query("create table public.demo_ledger (n bigint primary key)"));
@@ -29,7 +29,7 @@ export async function readAllNodes(
   login: Login = {},
 ): Promise<readonly NodeRows[]> {
   const leader = nodes.find(({ id }) => id === leaderId);
-  if (leader === undefined) throw new DemoFailed(`leader ${leaderId} is not a node of this cluster`);
+  if (leader === undefined) throw new LocalClusterError(`leader ${leaderId} is not a node of this cluster`);
   const end = await withClient({ ...login, ...leader }, async (client) => {
     const { rows } = await client.query<{ lsn: string }>("select pg_current_wal_flush_lsn()::text as lsn");
     return rows[0]?.lsn ?? "0/0";
@@ -41,14 +41,15 @@ export async function readAllNodes(
 }
 
 async function readNode(client: pg.Client, { id }: NodePlan, end: string, signal: AbortSignal): Promise<NodeRows> {
-  const behind = `select not pg_is_in_recovery() or (pg_last_wal_replay_lsn() >= $1::pg_lsn
+  const caughtUpQuery = `select not pg_is_in_recovery() or (pg_last_wal_replay_lsn() >= $1::pg_lsn
     and exists (select from pg_stat_wal_receiver where status = 'streaming')) as reached`;
   await until(
-    async () => ((await client.query<{ reached: boolean }>(behind, [end])).rows[0]?.reached === true ? true : null),
+    async () =>
+      (await client.query<{ reached: boolean }>(caughtUpQuery, [end])).rows[0]?.reached === true ? true : null,
     {
       what: `${id} to stream and replay up to the leader's LSN ${end}`,
       deadlineMs: REPLAY_MS,
-      everyMs: EVERY_MS,
+      everyMs: POLL_INTERVAL_MS,
       signal,
     },
   );
@@ -59,30 +60,30 @@ async function readNode(client: pg.Client, { id }: NodePlan, end: string, signal
 }
 
 async function withClient<T>(node: NodePlan & Login, work: (client: pg.Client) => Promise<T>): Promise<T> {
-  const client = await enter(node);
+  const client = await connectWithRetry(node);
   try {
     return await work(client);
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
 /** Retries, because a leader opens client access shortly after it reports being established. */
-async function enter(node: NodePlan & Login): Promise<pg.Client> {
-  const deadline = deadlineAfter(CONNECT_PATIENTLY_MS);
+async function connectWithRetry(node: NodePlan & Login): Promise<pg.Client> {
+  const deadline = deadlineAfter(LONG_CONNECT_TIMEOUT_MS);
   for (;;) {
     try {
-      return await connect({ ...node, host: HOST, port: node.pgPort }, CONNECT_PATIENTLY_MS);
+      return await connect({ ...node, host: HOST, port: node.pgPort }, LONG_CONNECT_TIMEOUT_MS);
     } catch (error) {
       const { code, message } = error as Error & { readonly code?: string };
-      if (code !== DOOR_SHUT || deadline.hasPassed())
-        throw new DemoFailed(`could not connect to ${node.id} on port ${node.pgPort}: ${message}`);
-      await delay(EVERY_MS);
+      if (code !== HBA_REJECTED || deadline.hasPassed())
+        throw new LocalClusterError(`could not connect to ${node.id} on port ${node.pgPort}: ${message}`);
+      await delay(POLL_INTERVAL_MS);
     }
   }
 }
 
-export interface Verdict {
+export interface VerificationResult {
   /** Rows that were acknowledged but are missing on at least one node. */
   readonly lost: number;
   /** Rows that exist twice on at least one node. */
@@ -93,7 +94,7 @@ export interface Verdict {
 }
 
 /** The acknowledged numbers that are missing on at least one node. */
-export function missing(acked: readonly number[], nodes: readonly NodeRows[]): ReadonlySet<number> {
+export function findLostRows(acked: readonly number[], nodes: readonly NodeRows[]): ReadonlySet<number> {
   const lost = new Set<number>();
   for (const { rows } of nodes) {
     const present = new Set(rows);
@@ -103,7 +104,7 @@ export function missing(acked: readonly number[], nodes: readonly NodeRows[]): R
 }
 
 /** Compares the ledger with every node. A row with an unknown outcome may or may not exist. */
-export function judge(ledger: Pick<Ledger, "get">, nodes: readonly NodeRows[]): Verdict {
+export function verifyRows(ledger: Pick<Ledger, "get">, nodes: readonly NodeRows[]): VerificationResult {
   const duplicated = new Set<number>();
   const phantom = new Set<number>();
   for (const { rows } of nodes) {
@@ -115,13 +116,13 @@ export function judge(ledger: Pick<Ledger, "get">, nodes: readonly NodeRows[]): 
     for (const n of ledger.get("refused")) if (present.has(n)) phantom.add(n);
   }
   return {
-    lost: missing(ledger.get("acked"), nodes).size,
+    lost: findLostRows(ledger.get("acked"), nodes).size,
     duplicated: duplicated.size,
     phantom: phantom.size,
     nodes: nodes.map(({ id, rows }) => ({ id, rows: rows.length })),
   };
 }
 
-export function isClean({ lost, duplicated, phantom, nodes }: Verdict): boolean {
+export function isClean({ lost, duplicated, phantom, nodes }: VerificationResult): boolean {
   return lost + duplicated + phantom === 0 && nodes.length > 0;
 }

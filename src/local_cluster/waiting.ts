@@ -2,8 +2,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { deadlineAfter } from "../platform/polling.js";
 
 /** An operation on a local cluster failed. */
-export class DemoFailed extends Error {
-  override readonly name = "DemoFailed";
+export class LocalClusterError extends Error {
+  override readonly name = "LocalClusterError";
 
   constructor(
     message: string,
@@ -13,7 +13,7 @@ export class DemoFailed extends Error {
   }
 }
 
-export interface Wait {
+export interface WaitOptions {
   /**
    * Completes the message "timed out after 5 s waiting for …". Use a function if the reason changes during the wait.
    */
@@ -23,7 +23,7 @@ export interface Wait {
   readonly signal: AbortSignal;
 }
 
-const EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 /**
  * Polls until the probe returns a value other than null or undefined. Rejects at the deadline or when the signal
@@ -31,18 +31,18 @@ const EVERY_MS = 50;
  */
 export async function until<T>(
   probe: () => T | null | undefined | Promise<T | null | undefined>,
-  wait: Wait,
+  wait: WaitOptions,
 ): Promise<T> {
   const deadline = deadlineAfter(wait.deadlineMs);
   for (;;) {
     wait.signal.throwIfAborted();
-    const answer = await probe();
-    if (answer !== null && answer !== undefined) return answer;
+    const result = await probe();
+    if (result !== null && result !== undefined) return result;
     if (deadline.hasPassed()) {
       const what = typeof wait.what === "string" ? wait.what : wait.what();
-      throw new DemoFailed(`timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
+      throw new LocalClusterError(`timed out after ${Math.round(wait.deadlineMs / 1000)} s waiting for ${what}`);
     }
-    await delay(wait.everyMs ?? EVERY_MS, undefined, { signal: wait.signal });
+    await delay(wait.everyMs ?? POLL_INTERVAL_MS, undefined, { signal: wait.signal });
   }
 }
 

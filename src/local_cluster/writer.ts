@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { hangUp, outcomeOfError, voidsAcknowledgement } from "./client.js";
-import { type KnownPlace, LeaderFinder } from "./leader_finder.js";
+import { disconnect, outcomeOfError, voidsAcknowledgement } from "./client.js";
+import { LeaderFinder, type NodeTarget } from "./leader_finder.js";
 import type { Ledger, Outcome } from "./ledger.js";
 import { wallMs } from "./waiting.js";
 
@@ -9,7 +9,7 @@ export const RETRY_MS = 10;
 export const CLIENTS = 4;
 
 export interface WriterOptions {
-  readonly places: readonly KnownPlace[];
+  readonly targets: readonly NodeTarget[];
   readonly ledger: Ledger;
   readonly clients: number;
   /** Delay between two writes of a client. Defaults to none. */
@@ -48,37 +48,37 @@ export class Writer {
   #loops: readonly Promise<void>[] = [];
   #next = 1;
   #stopping = false;
-  #resting: { readonly over: Promise<void>; readonly wake: () => void } | null = null;
+  #paused: { readonly over: Promise<void>; readonly wake: () => void } | null = null;
   #lastAckMs = 0;
 
   constructor(options: WriterOptions) {
     this.#options = options;
-    this.#finder = new LeaderFinder({ places: options.places, retryMs: options.retryMs ?? RETRY_MS });
+    this.#finder = new LeaderFinder({ targets: options.targets, retryMs: options.retryMs ?? RETRY_MS });
   }
 
   start(): void {
     this.#loops = Array.from({ length: this.#options.clients }, () => this.#client());
   }
 
-  /** Pauses all clients until `goOn` is called. */
-  rest(): void {
-    if (this.#resting !== null) return;
+  /** Pauses all clients until `resume` is called. */
+  pause(): void {
+    if (this.#paused !== null) return;
     let wake = () => {};
     const over = new Promise<void>((resolve) => {
       wake = resolve;
     });
-    this.#resting = { over, wake };
+    this.#paused = { over, wake };
   }
 
-  goOn(): void {
-    this.#resting?.wake();
-    this.#resting = null;
+  resume(): void {
+    this.#paused?.wake();
+    this.#paused = null;
   }
 
   /** Waits for the outcome of all writes in progress. Each has a timeout. */
   async stop(): Promise<void> {
     this.#stopping = true;
-    this.goOn();
+    this.resume();
     await Promise.all(this.#loops);
     this.#finder.close();
   }
@@ -86,7 +86,7 @@ export class Writer {
   /** Closes all connections immediately. Writes in progress get an unknown outcome. */
   async abort(): Promise<void> {
     this.#stopping = true;
-    for (const { client } of this.#open) hangUp(client);
+    for (const { client } of this.#open) disconnect(client);
     await this.stop();
   }
 
@@ -111,8 +111,8 @@ export class Writer {
   async #client(): Promise<void> {
     let connection: Connection | null = null;
     while (!this.#stopping) {
-      if (this.#resting !== null) {
-        await this.#resting.over;
+      if (this.#paused !== null) {
+        await this.#paused.over;
         continue;
       }
       const n = this.#next++;
@@ -133,7 +133,7 @@ export class Writer {
       }
       this.#close(connection);
       connection = null;
-      this.#finder.missed();
+      this.#finder.invalidate();
       await delay(this.#options.retryMs ?? RETRY_MS);
     }
     if (connection !== null) this.#close(connection);
@@ -176,6 +176,6 @@ export class Writer {
 
   #close(connection: Connection): void {
     this.#open.delete(connection);
-    hangUp(connection.client);
+    disconnect(connection.client);
   }
 }

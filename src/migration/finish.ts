@@ -1,9 +1,9 @@
 /** Ends or cancels a migration, and removes its objects from both clusters. */
 
 import type { Client } from "pg";
-import { messageOf } from "../platform/errors.js";
+import { connectionErrorMessage } from "../platform/errors.js";
 import type { Endpoint, FinishResult } from "./api.js";
-import { step } from "./cutover/write_block.js";
+import { runStep } from "./cutover/write_block.js";
 import { dropWriteTriggers } from "./cutover/write_triggers.js";
 import { MigrationRefused } from "./error.js";
 import { APPLY_ROLE, dropRole, REPLICATION_ROLE } from "./replication/migration_roles.js";
@@ -46,7 +46,7 @@ async function removeLogins(endpoint: Endpoint, state: Client): Promise<void> {
   await removePasswordFile(state);
 }
 
-const reasonOf = (error: unknown) => (error instanceof MigrationRefused ? error.reason : messageOf(error));
+const reasonOf = (error: unknown) => (error instanceof MigrationRefused ? error.reason : connectionErrorMessage(error));
 
 /** An earlier command may not have reached the subscriber. */
 async function finishSubscriber(serving: Endpoint, subscriber: Endpoint | null): Promise<FinishResult> {
@@ -66,9 +66,9 @@ async function forbidCutovers(endpoint: Endpoint, { access }: MigrationState): P
       "not_serving",
     );
   await withSession(endpoint, STATE_DATABASE, async (client) => {
-    if (access.state === "shut") await step(client, "takeBack", { turn, attempt: attempt ?? "" });
+    if (access.state === "shut") await runStep(client, "takeBack", { turn, attempt: attempt ?? "" });
     // An earlier command may have died after this step.
-    if (access.state === "ended" || (await step(client, "end", { turn, attempt: "end" }))) return;
+    if (access.state === "ended" || (await runStep(client, "end", { turn, attempt: "end" }))) return;
     throw new MigrationRefused("another cutover is running", "see quorate move status", "concurrent_cutover");
   });
 }

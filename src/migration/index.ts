@@ -7,7 +7,7 @@ import { finish } from "./finish.js";
 import { check } from "./preflight/check.js";
 import { clearExcludedNodes, excludedNodes, recordExcludedNodes } from "./replication/leader_tracking.js";
 import { start } from "./start.js";
-import { progressOf } from "./status.js";
+import { migrationProgress } from "./status.js";
 import { guardedSourceAddress } from "./upgrade.js";
 import { lastVerified } from "./verify/history.js";
 import { verify, verifyBeforeCutover } from "./verify/verify.js";
@@ -19,7 +19,7 @@ export const migration = {
   cutover,
   cutoverWithoutSource,
   finish,
-  progressOf,
+  progressOf: migrationProgress,
   verify,
   verifyBeforeCutover,
   lastVerified,

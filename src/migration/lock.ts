@@ -20,12 +20,12 @@ const HOLDERS = `
    where locktype = 'advisory' and classid = $1::int::oid and objid = $2::int::oid and objsubid = 2 and pid <> pg_catalog.pg_backend_pid()
      and database = (select oid from pg_catalog.pg_database where datname = pg_catalog.current_database())`;
 const TERMINATE_HOLDER = `select pg_catalog.count(pg_catalog.pg_terminate_backend(pid)) ${HOLDERS}`;
-const WITHIN_MS = 5_000;
-const TRY_EVERY_MS = 20;
+const LOCK_TIMEOUT_MS = 5_000;
+const RETRY_INTERVAL_MS = 20;
 
 /** Holds as long as the session. @param client in a database of the subscriber. */
 export async function takeMigrationLock(client: Client): Promise<void> {
-  if (await take(client, () => client.query(TERMINATE_HOLDER, KEY))) return;
+  if (await acquire(client, () => client.query(TERMINATE_HOLDER, KEY))) return;
   throw new MigrationRefused(
     "could not terminate the session of another migration command",
     "stop that command, and repeat this one",
@@ -33,12 +33,12 @@ export async function takeMigrationLock(client: Client): Promise<void> {
   );
 }
 
-async function take(client: Client, meanwhile: () => Promise<unknown>): Promise<boolean> {
-  const deadline = deadlineAfter(WITHIN_MS);
+async function acquire(client: Client, onRetry: () => Promise<unknown>): Promise<boolean> {
+  const deadline = deadlineAfter(LOCK_TIMEOUT_MS);
   while ((await firstValue(client, TAKE, KEY)) !== "true") {
     if (deadline.hasPassed()) return false;
-    await meanwhile();
-    await sleep(TRY_EVERY_MS);
+    await onRetry();
+    await sleep(RETRY_INTERVAL_MS);
   }
   return true;
 }
@@ -68,7 +68,7 @@ export async function dropUnusedSlots(
 ): Promise<void> {
   for (const database of databases)
     await withSession(endpoint, database.name, async (client) => {
-      if (!(await take(client, async () => undefined))) return;
+      if (!(await acquire(client, async () => undefined))) return;
       const access = (await readState(endpoint))?.access;
       if (access?.state === "follows" && access.turn === turn) await dropSlot(client, database);
     });

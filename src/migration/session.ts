@@ -1,16 +1,16 @@
 /** Sessions on the source and the target cluster. */
 
 import type { Client } from "pg";
-import { addressesOf, connected, firstRow, hangUp, intoDatabase, placeOf } from "../feed/sessions.js";
-import { messageOf } from "../platform/errors.js";
+import { addressesOf, destroyClient, firstRow, hostPortOf, openSession, uriWithDatabase } from "../feed/sessions.js";
+import { connectionErrorMessage } from "../platform/errors.js";
 import { withTimeout } from "../platform/polling.js";
-import { MOVE_DATABASE, MOVE_TRUST } from "../postgres/sql/move_notes.js";
+import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../postgres/sql/move_notes.js";
 import type { Endpoint } from "./api.js";
 import { MigrationRefused } from "./error.js";
 import { AFTER_LOGIN, SETTINGS_OF_ROLE, type SessionKind, startupSettings } from "./session_settings.js";
 
 /** Holds the state of a migration. It accepts connections while writes to the other databases are blocked. */
-export const STATE_DATABASE = MOVE_DATABASE;
+export const STATE_DATABASE = MIGRATION_DATABASE;
 /** For `pg_stat_activity` only: any client can choose this name. */
 const APPLICATION_NAME = "quorate_move";
 
@@ -38,7 +38,7 @@ export async function connectPrimary(
 ): Promise<Client> {
   const client = await findPrimary(endpoint, database, kind, protocol);
   try {
-    const untrusted = database === STATE_DATABASE ? await firstValue(client, MOVE_TRUST) : null;
+    const untrusted = database === STATE_DATABASE ? await firstValue(client, MIGRATION_TRUST) : null;
     if (untrusted !== null)
       throw new MigrationRefused(
         `cannot use database ${STATE_DATABASE} on ${endpoint.name}: ${untrusted}`,
@@ -48,7 +48,7 @@ export async function connectPrimary(
     await client.query(AFTER_LOGIN);
     return client;
   } catch (error) {
-    hangUp(client);
+    destroyClient(client);
     throw error;
   }
 }
@@ -65,20 +65,20 @@ async function findPrimary(
       "write it as postgresql://postgres@10.0.0.1:5432/",
       "invalid_address",
     );
-  const addresses = addressesOf(intoDatabase(uri, database), startupSettings(kind));
+  const addresses = addressesOf(uriWithDatabase(uri, database), startupSettings(kind));
   let found = false;
   const attempt = async (address: string) => {
-    const client = await connected({ uri: address, logins }, APPLICATION_NAME, protocol);
+    const client = await openSession({ uri: address, logins }, APPLICATION_NAME, protocol);
     const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery() as standby");
     if (!found && row?.standby === "f") {
       found = true;
-      lastPrimary.set(uri, placeOf(address));
+      lastPrimary.set(uri, hostPortOf(address));
       return client;
     }
-    hangUp(client);
+    destroyClient(client);
     throw new Error("the server is a standby");
   };
-  const likely = addresses.find((address) => placeOf(address) === lastPrimary.get(uri));
+  const likely = addresses.find((address) => hostPortOf(address) === lastPrimary.get(uri));
   const first = likely === undefined ? null : attempt(likely);
   if (first !== null) await withTimeout(Promise.allSettled([first]), HEAD_START_MS, () => null, { ref: false });
   if (found && first !== null) return first;
@@ -87,7 +87,7 @@ async function findPrimary(
     return await Promise.any(attempts);
   } catch (error) {
     const reasons = error instanceof AggregateError ? error.errors : [error];
-    const each = reasons.map((reason, i) => `${placeOf(addresses[i] ?? "")}: ${messageOf(reason)}`);
+    const each = reasons.map((reason, i) => `${hostPortOf(addresses[i] ?? "")}: ${connectionErrorMessage(reason)}`);
     throw new MigrationRefused(
       `could not connect to database ${database} on ${name}: ${each.join("; ")}`,
       "check the address, the role and its password (PGPASSWORD or ~/.pgpass)",
@@ -101,12 +101,12 @@ async function findPrimary(
  * role attribute, so only an attempt shows it.
  */
 export async function replicationLoginError({ uri, logins }: Endpoint, database: string): Promise<string | null> {
-  const attempts = addressesOf(intoDatabase(uri, database)).map(async (address) => {
-    hangUp(await connected({ uri: address, logins }, APPLICATION_NAME, "walsender"));
+  const attempts = addressesOf(uriWithDatabase(uri, database)).map(async (address) => {
+    destroyClient(await openSession({ uri: address, logins }, APPLICATION_NAME, "walsender"));
   });
   return Promise.any(attempts).then(
     () => null,
-    (error: unknown) => messageOf(error),
+    (error: unknown) => connectionErrorMessage(error),
   );
 }
 
@@ -121,7 +121,7 @@ export async function withSession<T>(
   try {
     return await use(client);
   } finally {
-    hangUp(client);
+    destroyClient(client);
   }
 }
 

@@ -17,7 +17,7 @@ import { type CatchUp, replicationFailure, requireCatchUp } from "./replication/
 import { beginSubscribing, recordLeader } from "./replication/leader_tracking.js";
 import { leadershipOf } from "./replication/leadership.js";
 import {
-  createOwnSchema,
+  createMigrationSchema,
   databasesToMigrate,
   publish,
   publishedTables,
@@ -68,26 +68,26 @@ const SESSIONS_END_WITHIN_MS = 10_000;
 
 /** The part of `start` that only reads. `quorate move check` runs it too. */
 export async function planStart(from: Endpoint, to: Endpoint) {
-  const [ofSource, ofTarget] = [await readState(from), await readState(to)];
-  await requireSameMigration(to, ofTarget, from);
-  await requireSameMigration(from, ofSource, to);
-  requireNoCutover(ofSource, ofTarget);
+  const [sourceState, targetState] = [await readState(from), await readState(to)];
+  await requireSameMigration(to, targetState, from);
+  await requireSameMigration(from, sourceState, to);
+  requireNoCutover(sourceState, targetState);
   // Slot names differ between targets: an abandoned target that comes back must not consume the changes of the current one.
   const system = await systemIdentifierOf(to);
   const migrated = (await databasesToMigrate(from)).map(({ name, id }) => ({ name, id: id + system }));
   if (migrated.length === 0)
     throw new MigrationRefused("the source cluster has no database to migrate", "check the address", "no_databases");
-  const copies = new Set(ofTarget?.databases.map(({ name }) => name));
+  const copies = new Set(targetState?.databases.map(({ name }) => name));
   await requireUnusedNames(
     to,
     migrated.filter(({ name }) => !copies.has(name)),
   );
-  return { ofTarget, system, migrated, copies };
+  return { ofTarget: targetState, system, migrated, copies };
 }
 
 export async function start(request: StartRequest): Promise<StartResult> {
   const { source: from, target: to, report } = request;
-  const { ofTarget, system, migrated, copies } = await planStart(from, to);
+  const { ofTarget: targetState, system, migrated, copies } = await planStart(from, to);
   const databases = migrated.map(({ name }) => name);
   const toCopy = databases.filter((name) => request.resync || !copies.has(name));
   if (!request.resync) await requireNoPublisherFailover(from, to);
@@ -105,7 +105,7 @@ export async function start(request: StartRequest): Promise<StartResult> {
       const work = await workOf(request, { from: onSource, to: onTarget }, databases, copies.size > 0);
       report("copying roles");
       const withPasswords = await copyRoles(work.schemaCopy, onTarget);
-      await copyDatabases(work, migrated, ofTarget);
+      await copyDatabases(work, migrated, targetState);
       await recordLeader(to, leader);
       await withdrawStart(onTarget);
       return { databases, withPasswords };
@@ -113,16 +113,16 @@ export async function start(request: StartRequest): Promise<StartResult> {
   );
 }
 
-function requireNoCutover(ofSource: MigrationState | null, ofTarget: MigrationState | null): void {
-  const access = ofSource?.access.state;
-  if (access === "follows" || (ofTarget !== null && ofTarget.access.state !== "follows"))
+function requireNoCutover(sourceState: MigrationState | null, targetState: MigrationState | null): void {
+  const access = sourceState?.access.state;
+  if (access === "follows" || (targetState !== null && targetState.access.state !== "follows"))
     throw new MigrationRefused(
       "the cutover to the target cluster has already happened",
       "quorate move back rolls it back, quorate move end finishes the migration",
       "already_cut_over",
     );
   if (access === "shut") throw concurrentCutover();
-  if (access === "ended" || (ofSource === null && ofTarget !== null))
+  if (access === "ended" || (sourceState === null && targetState !== null))
     throw new MigrationRefused(
       "an earlier quorate move cancel did not finish",
       "repeat it with the address of the source cluster",
@@ -178,13 +178,13 @@ async function requireUnusedNames(to: Endpoint, migrated: readonly MigratedDatab
 async function copyDatabases(
   work: Work,
   migrated: readonly MigratedDatabase[],
-  ofTarget: MigrationState | null,
+  targetState: MigrationState | null,
 ): Promise<void> {
   const { source: from, target: to, state, report, resync } = work;
   const created: MigratedDatabase[] = [];
   for (const database of migrated) {
     // A database that was dropped and created again has another id.
-    const known = ofTarget?.databases.find(({ name }) => name === database.name);
+    const known = targetState?.databases.find(({ name }) => name === database.name);
     await recordDatabase(state.from, database);
     if (known !== undefined && !resync && (await isSubscribed(to, database))) continue;
     if (known !== undefined) await dropCopy(work, known);
@@ -216,7 +216,7 @@ async function completeCopy(work: Work, database: MigratedDatabase): Promise<voi
 
 async function copySchema(work: Work, database: MigratedDatabase, from: Client): Promise<void> {
   const { state, publisher } = work;
-  await createOwnSchema(from);
+  await createMigrationSchema(from);
   await installDdlCapture(from);
   await setPublished(from, []);
   await setReplicaIdentities(state.from, from, database);

@@ -16,7 +16,7 @@ export interface MigratedDatabase {
 }
 
 /** Skips databases that were dropped since, so that they do not block the others. */
-export const EXISTING = (columns: string) => `
+export const existingDatabasesSql = (columns: string) => `
   select ${columns} from quorate_move.databases as each where exists (select from pg_catalog.pg_database where datname = each.name)`;
 
 const SCHEMA = [
@@ -89,7 +89,7 @@ export async function stateIn(client: Client): Promise<MigrationState | null> {
       "continue with that version until quorate move end or quorate move cancel",
       "state_format_unsupported",
     );
-  const databases = await rowsOf(client, `${EXISTING("name, id")} order by name`);
+  const databases = await rowsOf(client, `${existingDatabasesSql("name, id")} order by name`);
   return {
     access: { state: row.state as AccessState, turn: Number(row.turn), attempt: row.attempt ?? null },
     since: row.since ?? "",
@@ -191,7 +191,7 @@ async function inTransaction(client: Client, use: () => Promise<void>): Promise<
   await client.query("begin");
   try {
     await use();
-    await durably(client, "commit");
+    await commitDurably(client, "commit");
   } catch (error) {
     await client.query("rollback").catch(() => undefined);
     throw error;
@@ -199,11 +199,11 @@ async function inTransaction(client: Client, use: () => Promise<void>): Promise<
 }
 
 /** Writes WAL, so that the commit has to wait for the quorum. */
-const SEAL = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
+const QUORUM_BARRIER = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
 
 /** A commit whose session was ended can be read before a quorum has it. After this call, no failover loses what was read. */
 export function awaitQuorum(client: Client): Promise<void> {
-  return durably(client, SEAL);
+  return commitDurably(client, QUORUM_BARRIER);
 }
 
 /**
@@ -211,7 +211,7 @@ export function awaitQuorum(client: Client): Promise<void> {
  * ones.
  * @param text a statement that commits.
  */
-export async function durably(client: Client, text: string): Promise<void> {
+export async function commitDurably(client: Client, text: string): Promise<void> {
   let warned = false;
   const warn = () => {
     warned = true;
@@ -221,7 +221,7 @@ export async function durably(client: Client, text: string): Promise<void> {
     await client.query(text);
     while (warned) {
       warned = false;
-      await client.query(SEAL);
+      await client.query(QUORUM_BARRIER);
     }
   } finally {
     client.off("notice", warn);

@@ -1,7 +1,7 @@
 /** The progress and the health of a migration. */
 
 import type { Client } from "pg";
-import { messageOf } from "../platform/errors.js";
+import { connectionErrorMessage } from "../platform/errors.js";
 import type { DatabaseProgress, Endpoint, Progress } from "./api.js";
 import { schemaDifferences } from "./cutover/completeness.js";
 import type { AccessState } from "./cutover/write_block_rules.js";
@@ -20,64 +20,68 @@ import { waitsOn } from "./waits.js";
 const SERVING: ReadonlySet<AccessState> = new Set(["open", "ended"]);
 
 /** Null: no migration is in progress. */
-export async function progressOf(source: Endpoint, target: Endpoint): Promise<Progress | null> {
+export async function migrationProgress(source: Endpoint, target: Endpoint): Promise<Progress | null> {
   const starting = async () =>
     (await readState(target)) !== null && withSession(target, STATE_DATABASE, isStartRunning);
   // Checked before and after: a start may end or begin while the state is read.
   const wasStarting = await starting();
-  const [ofSource, ofTarget] = [await readState(source), await readState(target)];
-  if (ofSource === null && ofTarget?.access.state === "follows")
+  const [sourceState, targetState] = [await readState(source), await readState(target)];
+  if (sourceState === null && targetState?.access.state === "follows")
     throw new MigrationRefused(
       "the migration was cancelled on the source cluster only",
       "quorate move cancel clears the target cluster too",
       "cancel_incomplete",
     );
-  if (ofSource === null || ofTarget === null) return null;
-  await requireSameMigration(target, ofTarget, source);
-  await requireSameMigration(source, ofSource, target);
-  if (SERVING.has(ofSource.access.state) && SERVING.has(ofTarget.access.state))
+  if (sourceState === null || targetState === null) return null;
+  await requireSameMigration(target, targetState, source);
+  await requireSameMigration(source, sourceState, target);
+  if (SERVING.has(sourceState.access.state) && SERVING.has(targetState.access.state))
     throw new MigrationRefused(
       "both clusters are recorded as serving: a cutover happened at this moment, or one cluster was restored from a backup",
       "repeat the command. If the error remains, keep applications away from the cluster that was restored",
       "both_serving",
     );
-  const basis = { since: ofSource.since, broken: null, databases: [], start_running: false, waits: [] };
-  if (ofSource.access.state === "shut" || ofTarget.access.state === "shut")
+  const basis = { since: sourceState.since, broken: null, databases: [], start_running: false, waits: [] };
+  if (sourceState.access.state === "shut" || targetState.access.state === "shut")
     return { ...basis, phase: "changing", serves: null };
   const running = {
     start_running: wasStarting || (await starting()),
     waits: [...(await waitsOn(source)), ...(await waitsOn(target))],
   };
-  const copies = new Set(ofTarget.databases.map(({ name }) => name));
-  const missing = ofSource.databases.filter(({ name }) => !copies.has(name)).map(({ name }) => name);
+  const copies = new Set(targetState.databases.map(({ name }) => name));
+  const missing = sourceState.databases.filter(({ name }) => !copies.has(name)).map(({ name }) => name);
   // Until then databases and subscriptions are being created and dropped.
-  if (running.start_running && ofSource.access.state === "open" && (ofTarget.leader === null || missing.length > 0))
+  if (
+    running.start_running &&
+    sourceState.access.state === "open" &&
+    (targetState.leader === null || missing.length > 0)
+  )
     return { ...basis, ...running, phase: "copying", serves: "old" };
-  if (missing.length > 0 && ofSource.access.state === "open")
+  if (missing.length > 0 && sourceState.access.state === "open")
     throw new MigrationRefused(
       `quorate move start has not yet copied the schema of ${missing.join(", ")}`,
       "repeat it to see what stops it, or run quorate move cancel",
       "start_incomplete",
     );
-  const serves = SERVING.has(ofSource.access.state) ? "old" : SERVING.has(ofTarget.access.state) ? "new" : null;
+  const serves = SERVING.has(sourceState.access.state) ? "old" : SERVING.has(targetState.access.state) ? "new" : null;
   const [publisher, subscriber] = serves === "new" ? [target, source] : [source, target];
-  const ofSubscriber = serves === "new" ? ofSource : ofTarget;
+  const subscriberState = serves === "new" ? sourceState : targetState;
   const databases: DatabaseProgress[] = [];
   // A cluster without reverse replication may reject every connection.
-  for (const database of ofSubscriber.leader === NO_LEADER ? [] : ofSource.databases)
+  for (const database of subscriberState.leader === NO_LEADER ? [] : sourceState.databases)
     databases.push(await databaseProgress(publisher, subscriber, database));
   const copying = databases.some(({ tables, copied }) => copied < tables);
   return {
     phase: serves === null ? "undecided" : serves === "new" ? "moved" : copying ? "copying" : "following",
     serves,
-    since: (serves === "new" ? ofTarget : ofSource).since,
-    broken: await whyBroken(publisher, subscriber, ofSubscriber, databases),
+    since: (serves === "new" ? targetState : sourceState).since,
+    broken: await brokenReason(publisher, subscriber, subscriberState, databases),
     databases,
     ...running,
   };
 }
 
-async function whyBroken(
+async function brokenReason(
   publisher: Endpoint,
   subscriber: Endpoint,
   { leader, access }: MigrationState,
@@ -91,7 +95,7 @@ async function whyBroken(
       `the WAL that ${subscriber.name} needs for ${lost.join(", ")} has been removed: the serving cluster had a ` +
       "failover, or the subscriber was down for too long"
     );
-  const change = await leaderChangeSince(subscriber, leader).catch(messageOf);
+  const change = await leaderChangeSince(subscriber, leader).catch(connectionErrorMessage);
   return change ?? (await publisherFailover(publisher, subscriber))?.message ?? null;
 }
 
@@ -110,7 +114,7 @@ const SLOT = `
   select (pg_catalog.pg_current_wal_lsn() - confirmed_flush_lsn)::text as behind, safe_wal_size::text as spare, active::text
     from pg_catalog.pg_replication_slots where slot_name = $1 and wal_status <> 'lost'`;
 /** Average WAL rate, in bytes per second. */
-export const RATE = `
+export const WAL_RATE_SQL = `
   select (wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)))::text from pg_catalog.pg_stat_wal`;
 
 async function databaseProgress(
@@ -131,7 +135,7 @@ async function databaseProgress(
   const sizeOf = new Map(sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
   const published = subscription.relations.map((row) => row.name ?? null);
   const tables = new Map(sizes.map((row) => [row.name, row]));
-  const partly = subscription.copying
+  const partialBytes = subscription.copying
     .filter((copy) => !ready.includes(copy.name ?? null))
     .reduce((sum, copy) => sum + copiedOf(copy, tables.get(copy.name)), 0);
   return {
@@ -139,10 +143,10 @@ async function databaseProgress(
     tables: published.length,
     copied: ready.length,
     bytes: total(published, sizeOf),
-    bytes_copied: total(ready, sizeOf) + partly,
+    bytes_copied: total(ready, sizeOf) + partialBytes,
     errors: subscription.errors,
     failure: subscription.failure,
-    changed: await changed(publisher, subscriber, database),
+    changed: await changedObjects(publisher, subscriber, database),
     ...slot,
   };
 }
@@ -153,7 +157,11 @@ function copiedOf(copy: Row, table: Row | undefined): number {
   return Math.min(bytes, rows > 0 ? Math.round((bytes * Number(copy.rows)) / rows) : Number(copy.bytes));
 }
 
-function changed(publisher: Endpoint, subscriber: Endpoint, database: MigratedDatabase): Promise<readonly string[]> {
+function changedObjects(
+  publisher: Endpoint,
+  subscriber: Endpoint,
+  database: MigratedDatabase,
+): Promise<readonly string[]> {
   const inBoth = <T>(name: string, use: (sessions: { from: Client; to: Client }) => Promise<T>) =>
     withSession(publisher, name, (from) => withSession(subscriber, name, (to) => use({ from, to })));
   return inBoth(STATE_DATABASE, (state) =>
@@ -163,7 +171,7 @@ function changed(publisher: Endpoint, subscriber: Endpoint, database: MigratedDa
 
 async function slotProgress(client: Client, name: string) {
   const [slot] = await rowsOf(client, SLOT, [name]);
-  const rate = Number((await firstValue(client, RATE)) ?? 0);
+  const rate = Number((await firstValue(client, WAL_RATE_SQL)) ?? 0);
   const spare = slot?.spare == null ? null : Number(slot.spare);
   return {
     bytes_behind: slot === undefined ? null : Math.max(0, Number(slot.behind)),

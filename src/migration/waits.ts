@@ -1,8 +1,8 @@
 /** Names what a migration command waits for. It observes both clusters from outside, so it covers every statement and every step. */
 
 import type { Client } from "pg";
-import { hangUp } from "../feed/sessions.js";
-import { messageOf } from "../platform/errors.js";
+import { destroyClient } from "../feed/sessions.js";
+import { connectionErrorMessage } from "../platform/errors.js";
 import type { Endpoint } from "./api.js";
 import { connectPrimary, type Row, rowsOf } from "./session.js";
 
@@ -60,7 +60,7 @@ async function waitsIn(client: Client, { name }: Endpoint): Promise<readonly str
 export async function waitsOn(endpoint: Endpoint, signal?: AbortSignal): Promise<readonly string[]> {
   // No migration blocks this database. The session is short, because CREATE DATABASE waits for it.
   const client = await connectPrimary(endpoint, "template1");
-  const close = () => hangUp(client);
+  const close = () => destroyClient(client);
   signal?.addEventListener("abort", close);
   try {
     return signal?.aborted === true ? [] : await waitsIn(client, endpoint);
@@ -122,7 +122,7 @@ export class WaitReporter {
       const lines = await waitsOn(endpoint, this.stopped.signal);
       for (const line of lines.slice(0, MAX_LINES)) this.reportOnce(line.replaceAll(/age \d+ s/g, ""), line);
     } catch (error) {
-      this.reportOnce(kind, `could not check what the command waits for: ${messageOf(error)}`);
+      this.reportOnce(kind, `could not check what the command waits for: ${connectionErrorMessage(error)}`);
     } finally {
       clearTimeout(late);
     }

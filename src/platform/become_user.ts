@@ -2,20 +2,20 @@
 import { userInfo } from "node:os";
 import type { OsUser } from "./os_user.js";
 
-type Who = Pick<OsUser, "name" | "uid" | "gid">;
+type UserIds = Pick<OsUser, "name" | "uid" | "gid">;
 
 /**
  * Calls `look` with the privileges of this user, then switches back to root. `look` must be synchronous and no other
  * work may be in progress, because credentials apply to all threads of the process.
  */
-export function asUser<T>({ name, uid, gid }: Who, look: () => T): T {
+export function asUser<T>({ name, uid, gid }: UserIds, action: () => T): T {
   const groups = process.getgroups?.() ?? [];
   const group = process.getegid?.() ?? 0;
-  takeGroups(name, gid);
+  initGroups(name, gid);
   process.setegid?.(gid);
   process.seteuid?.(uid);
   try {
-    return look();
+    return action();
   } finally {
     process.seteuid?.(0);
     process.setegid?.(group);
@@ -24,11 +24,11 @@ export function asUser<T>({ name, uid, gid }: Who, look: () => T): T {
 }
 
 /** Permanently switches to this user and its groups. @throws if the process could still regain root. */
-export function becomeForGood({ name, uid, gid }: Who): void {
-  takeGroups(name, gid);
+export function switchUserPermanently({ name, uid, gid }: UserIds): void {
+  initGroups(name, gid);
   process.setgid?.(gid);
   process.setuid?.(uid);
-  if (process.getuid?.() !== uid || process.geteuid?.() !== uid || process.getegid?.() !== gid || canBeRoot())
+  if (process.getuid?.() !== uid || process.geteuid?.() !== uid || process.getegid?.() !== gid || canRegainRoot())
     throw new Error(
       "could not drop root privileges permanently: the process can still regain root after switching to user " +
         `${name}. Hint: remove the capability CAP_SETUID from ${name}, or start the process as ${name}.`,
@@ -39,11 +39,11 @@ export function becomeForGood({ name, uid, gid }: Who): void {
 }
 
 /** Node.js has `initgroups`, but its type declarations omit it. */
-function takeGroups(name: string, gid: number): void {
+function initGroups(name: string, gid: number): void {
   (process as { initgroups?: (user: string, group: number) => void }).initgroups?.(name, gid);
 }
 
-function canBeRoot(): boolean {
+function canRegainRoot(): boolean {
   try {
     process.setuid?.(0);
     return true;

@@ -15,11 +15,11 @@ export class CodedError extends Error {
 }
 
 /** Returns the message of any thrown value. */
-export function explain(error: unknown): string {
+export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
 /** Like `explain`, for connection errors: a host with several addresses fails with an AggregateError that has no message. */
-export function messageOf(error: unknown): string {
-  return error instanceof AggregateError ? error.errors.map(messageOf).join(", ") : explain(error);
+export function connectionErrorMessage(error: unknown): string {
+  return error instanceof AggregateError ? error.errors.map(connectionErrorMessage).join(", ") : errorMessage(error);
 }

@@ -6,7 +6,7 @@ export interface Owner {
 }
 
 /** Finds the same processes as `listByDataDir`. Requires bash, as does the fencing watchdog. */
-const LOOK = `
+const LIST_SCRIPT = `
 for path in /proc/[0-9]*; do
   [[ $path/cwd -ef $1 ]] || continue
   read -r name 2>/dev/null < "$path/comm" || continue
@@ -24,8 +24,8 @@ const DEADLINE_MS = 5_000;
  * Processes of the same user can inspect each other (ptrace(2), "Ptrace access mode checking"). Takes 3 to 8 ms, and up
  * to 60 ms on a busy host.
  */
-export function lookAs(owner: Owner, dataDir: string): ReadonlySet<number> | null {
-  const { status, stdout } = runScriptAs(owner, LOOK, [dataDir]);
+export function listProcessesAs(owner: Owner, dataDir: string): ReadonlySet<number> | null {
+  const { status, stdout } = runScriptAs(owner, LIST_SCRIPT, [dataDir]);
   const lines = status === 0 ? stdout.trimEnd().split("\n") : [];
   // The list is incomplete without the end marker.
   return lines.pop() === "end" ? new Set(lines.map(Number)) : null;

@@ -1,21 +1,21 @@
 /** A FIFO queue that processes one item at a time. */
-export class OneAtATime<T> {
+export class SerialQueue<T> {
   private readonly waiting: T[] = [];
   private busy = false;
-  private readonly carryOut: (item: T) => Promise<void>;
+  private readonly handler: (item: T) => Promise<void>;
   /** Resolves when all queued items have been processed. */
   idle: Promise<void> = Promise.resolve();
 
   /** @param carryOut must handle its own errors and never reject. */
-  constructor(carryOut: (item: T) => Promise<void>) {
-    this.carryOut = carryOut;
+  constructor(handler: (item: T) => Promise<void>) {
+    this.handler = handler;
   }
 
   push(item: T): void {
     this.waiting.push(item);
     if (this.busy) return;
     this.busy = true;
-    this.idle = this.workOff();
+    this.idle = this.drain();
   }
 
   /** Discards the items that have not started. */
@@ -23,8 +23,8 @@ export class OneAtATime<T> {
     this.waiting.length = 0;
   }
 
-  private async workOff(): Promise<void> {
-    for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) await this.carryOut(next);
+  private async drain(): Promise<void> {
+    for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) await this.handler(next);
     this.busy = false;
   }
 }

@@ -23,13 +23,13 @@ export interface ChooseOsUserOptions {
   /** An existing data directory. Its owner is a candidate. */
   readonly dataDir?: string | null;
   /** The owner of this node's state directory. Takes precedence over the owner of the data directory. */
-  readonly keptBy?: number | null;
+  readonly stateOwnerUid?: number | null;
   /** Whether the sidecar runs as root. Defaults to the effective user of the process. */
   readonly root?: boolean;
 }
 
 /** Tried in order if the sidecar is root and no other user is configured or owns the data. */
-const USUAL_NAMES = ["postgres", "nobody"];
+const DEFAULT_USER_NAMES = ["postgres", "nobody"];
 
 /**
  * Returns the current user unless it is root. For root, returns the first of: the configured user, QUORATE_OS_USER, the
@@ -37,30 +37,31 @@ const USUAL_NAMES = ["postgres", "nobody"];
  */
 export async function chooseOsUser(options: ChooseOsUserOptions): Promise<OsUser> {
   if (!(options.root ?? process.geteuid?.() === 0)) return currentUser();
-  const wanted = options.configured ?? process.env.QUORATE_OS_USER;
-  if (wanted !== undefined && wanted !== "") {
-    const user = await byName(wanted);
+  const requestedName = options.configured ?? process.env.QUORATE_OS_USER;
+  if (requestedName !== undefined && requestedName !== "") {
+    const user = await findUserByName(requestedName);
     if (user === null)
       throw new CodedError(
         "unknown_os_user",
-        `could not run PostgreSQL as OS user ${wanted}: the user does not exist. Hint: create the user or ` +
+        `could not run PostgreSQL as OS user ${requestedName}: the user does not exist. Hint: create the user or ` +
           "specify another one.",
       );
     if (user.uid === 0)
       throw new CodedError(
         "os_user_is_root",
-        `could not run PostgreSQL as OS user ${wanted}: PostgreSQL cannot run as root. Hint: specify an ` +
+        `could not run PostgreSQL as OS user ${requestedName}: PostgreSQL cannot run as root. Hint: specify an ` +
           "unprivileged user.",
       );
     return user;
   }
-  const { dataDir = null, keptBy = null } = options;
-  const before = keptBy === null ? undefined : (await passwdEntries()).find(({ uid }) => uid === keptBy);
-  if (before !== undefined && before.uid !== 0) return before;
+  const { dataDir = null, stateOwnerUid = null } = options;
+  const previousUser =
+    stateOwnerUid === null ? undefined : (await passwdEntries()).find(({ uid }) => uid === stateOwnerUid);
+  if (previousUser !== undefined && previousUser.uid !== 0) return previousUser;
   const owner = await ownerOf(dataDir);
   if (owner !== null) return owner;
-  for (const name of USUAL_NAMES) {
-    const user = await byName(name);
+  for (const name of DEFAULT_USER_NAMES) {
+    const user = await findUserByName(name);
     if (user !== null && user.uid !== 0) return user;
   }
   throw new Error(
@@ -100,7 +101,7 @@ async function ownerOf(dataDir: string | null): Promise<OsUser | null> {
   }
 }
 
-async function byName(name: string): Promise<OsUser | null> {
+async function findUserByName(name: string): Promise<OsUser | null> {
   const local = (await passwdEntries()).find((entry) => entry.name === name);
   if (local !== undefined) return local;
   try {
@@ -129,7 +130,7 @@ export function spawnIdentity(user: OsUser): { uid?: number; gid?: number } {
 /**
  * Changes the owner of a file or directory without following a symbolic link. Does nothing unless the process is root.
  */
-export async function giveTo(user: OsUser, path: string): Promise<void> {
+export async function chownToUser(user: OsUser, path: string): Promise<void> {
   if (!user.drop) return;
   const handle = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
@@ -140,11 +141,11 @@ export async function giveTo(user: OsUser, path: string): Promise<void> {
 }
 
 /** Returns the first directory from / down to `path` on which the user has no search permission, or null. */
-export async function closedDirectory(user: OsUser, path: string): Promise<string | null> {
+export async function findInaccessibleDirectory(user: OsUser, path: string): Promise<string | null> {
   if (!user.drop) return null;
   const parent = dirname(path);
-  const above = parent === path ? null : await closedDirectory(user, parent);
-  if (above !== null) return above;
+  const ancestor = parent === path ? null : await findInaccessibleDirectory(user, parent);
+  if (ancestor !== null) return ancestor;
   const info = await stat(path);
   if (!info.isDirectory()) return null;
   const bit = info.uid === user.uid ? 0o100 : (await groupsOf(user)).includes(info.gid) ? 0o010 : 0o001;
@@ -158,8 +159,8 @@ const groupsByName = new Map<string, readonly number[]>();
  * inherits them.
  */
 async function groupsOf({ name, gid }: OsUser): Promise<readonly number[]> {
-  const known = groupsByName.get(name);
-  if (known !== undefined) return known;
+  const cached = groupsByName.get(name);
+  if (cached !== undefined) return cached;
   const groups = await run("id", ["-G", "--", name]).then(
     ({ stdout }) => stdout.trim().split(" ").map(Number),
     () => [],

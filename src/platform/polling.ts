@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface Deadline {
-  readonly leftMs: () => number;
+  readonly remainingMs: () => number;
   readonly elapsedMs: () => number;
   readonly hasPassed: () => boolean;
 }
@@ -10,35 +10,35 @@ export interface Deadline {
 export function deadlineAfter(ms: number): Deadline {
   const startedMs = performance.now();
   const elapsedMs = () => performance.now() - startedMs;
-  return { elapsedMs, leftMs: () => ms - elapsedMs(), hasPassed: () => elapsedMs() >= ms };
+  return { elapsedMs, remainingMs: () => ms - elapsedMs(), hasPassed: () => elapsedMs() >= ms };
 }
 
 /**
- * Calls `ask` at once, then `everyMs` after each call, until it returns a value. The last call ends after the deadline.
+ * Calls `ask` at once, then `intervalMs` after each call, until it returns a value. The last call ends after the deadline.
  * @param signal rejects the wait between two calls.
  * @returns undefined if the deadline passed first.
  */
 export async function poll<T>(
   deadline: Deadline,
-  everyMs: number,
-  ask: () => T | undefined | Promise<T | undefined>,
+  intervalMs: number,
+  check: () => T | undefined | Promise<T | undefined>,
   signal?: AbortSignal,
 ): Promise<T | undefined> {
   for (;;) {
-    const answer = await ask();
-    if (answer !== undefined || deadline.hasPassed()) return answer;
-    await sleep(everyMs, undefined, { signal });
+    const result = await check();
+    if (result !== undefined || deadline.hasPassed()) return result;
+    await sleep(intervalMs, undefined, { signal });
   }
 }
 
 /** `poll` for a condition. @returns false if the deadline passed first. */
 export async function pollUntil(
   deadline: Deadline,
-  everyMs: number,
+  intervalMs: number,
   condition: () => boolean | Promise<boolean>,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  return (await poll(deadline, everyMs, async () => (await condition()) || undefined, signal)) ?? false;
+  return (await poll(deadline, intervalMs, async () => (await condition()) || undefined, signal)) ?? false;
 }
 
 /**

@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { hasCode } from "./errors.js";
-import { lookAs, type Owner } from "./look_as.js";
-import { isShutOut } from "./mounts.js";
+import { listProcessesAs, type Owner } from "./look_as.js";
+import { isHiddenFromProcess } from "./mounts.js";
 
 /** Identifies a process. A later process that reuses the PID has different `startTicks`. */
 export interface ProcessId {
@@ -60,17 +60,17 @@ function readStat(pid: number): ProcStat | null {
     return null;
   }
   // The second field is the command in parentheses, which can itself contain spaces and parentheses.
-  const nameEnds = text.lastIndexOf(")");
-  const fields = text.slice(nameEnds + 2).split(" ");
+  const nameEnd = text.lastIndexOf(")");
+  const fields = text.slice(nameEnd + 2).split(" ");
   const [state, parent, , session, , , flags] = fields;
   const startTicks = fields[19];
   if (state === undefined || parent === undefined || startTicks === undefined) return null;
-  const name = text.slice(text.indexOf("(") + 1, nameEnds);
+  const name = text.slice(text.indexOf("(") + 1, nameEnd);
   return { name, state, parent: Number(parent), session: Number(session), flags: Number(flags), startTicks };
 }
 
 /** An unreaped zombie, as in a container without an init process, still appears alive to kill(pid, 0). */
-function runs(stat: ProcStat): boolean {
+function isLive(stat: ProcStat): boolean {
   return stat.state !== "Z" && stat.state !== "X";
 }
 
@@ -79,13 +79,13 @@ export function identify(pid: number): ProcessId | null {
   if (!Number.isSafeInteger(pid) || pid <= 0) return null;
   if (HAS_PROC) {
     const stat = readStat(pid);
-    return stat !== null && runs(stat) ? { pid, startTicks: stat.startTicks } : null;
+    return stat !== null && isLive(stat) ? { pid, startTicks: stat.startTicks } : null;
   }
-  return answersSignalZero(pid) ? { pid, startTicks: null } : null;
+  return pidExists(pid) ? { pid, startTicks: null } : null;
 }
 
 /** Takes about a microsecond. Also true for a zombie, so use it only for processes that their parent reaps. */
-export function answersSignalZero(pid: number): boolean {
+export function pidExists(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
@@ -136,7 +136,7 @@ export function listChildren(pid: number): ProcessId[] {
   if (!HAS_PROC) return [];
   return pids().flatMap((child) => {
     const stat = readStat(child);
-    return stat !== null && stat.parent === pid && runs(stat) ? [{ pid: child, startTicks: stat.startTicks }] : [];
+    return stat !== null && stat.parent === pid && isLive(stat) ? [{ pid: child, startTicks: stat.startTicks }] : [];
   });
 }
 
@@ -150,67 +150,68 @@ export interface DataDirProcess extends ProcessId {
  * @throws if a possible match cannot be inspected: an empty list would be mistaken for a fenced server.
  */
 export function listByDataDir(dataDir: string): DataDirProcess[] {
-  if (!HAS_PROC) return byPidFile(dataDir);
+  if (!HAS_PROC) return listByPidFile(dataDir);
   let directory: Stats;
   try {
     directory = statSync(dataDir);
-    lastSeen.set(dataDir, { path: realpathSync.native(dataDir), uid: directory.uid });
+    directoryCache.set(dataDir, { path: realpathSync.native(dataDir), uid: directory.uid });
   } catch (error) {
     if (hasCode(error, "ENOENT")) return [];
-    const seen = lastSeen.get(dataDir);
-    if (seen === undefined || !hasCode(error, "EIO")) throw error;
-    return listOnFailedDisk(seen);
+    const cached = directoryCache.get(dataDir);
+    if (cached === undefined || !hasCode(error, "EIO")) throw error;
+    return listOnFailedDisk(cached);
   }
-  let seenByOwner: ReadonlySet<number> | null = null;
+  let visibleToOwner: ReadonlySet<number> | null = null;
   return pids().flatMap((pid) => {
-    const place = join(PROC, String(pid), "cwd");
+    const cwdLink = join(PROC, String(pid), "cwd");
     // Most processes belong to root. Letting `stat` throw for each would take several times as long as this check.
-    if (!existsSync(place) && maybeOwnerOf(pid, directory.uid) === null) return [];
+    if (!existsSync(cwdLink) && maybeOwnerOf(pid, directory.uid) === null) return [];
     try {
-      const cwd = statSync(place);
+      const cwd = statSync(cwdLink);
       if (cwd.ino !== directory.ino || cwd.dev !== directory.dev || !isPostgres(pid)) return [];
     } catch (error) {
       // Ignore a process that has exited, is a zombie, is not PostgreSQL, or does not run as the directory's owner,
       // which PostgreSQL requires.
       const owner = isDenied(error) ? maybeOwnerOf(pid, directory.uid) : null;
       if (owner === null) return [];
-      seenByOwner ??= process.geteuid?.() === 0 ? lookAs(owner, dataDir) : null;
+      visibleToOwner ??= process.geteuid?.() === 0 ? listProcessesAs(owner, dataDir) : null;
       // In a container, the same path can be a different directory.
-      const belongs = seenByOwner?.has(pid) ?? (!isShutOut(pid, dataDir) && isStartedFor(pid, directory));
-      if (belongs === null && staysFor(pid, directory.uid, ENDS_MS))
-        throw new Error(unseen(pid, dataDir), { cause: error });
+      const belongs = visibleToOwner?.has(pid) ?? (!isHiddenFromProcess(pid, dataDir) && isStartedFor(pid, directory));
+      if (belongs === null && isStillRunningAfter(pid, directory.uid, EXIT_WAIT_MS))
+        throw new Error(inspectionDeniedMessage(pid, dataDir), { cause: error });
       if (!belongs) return [];
     }
     const stat = readStat(pid);
-    return stat !== null && runs(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
+    return stat !== null && isLive(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
   });
 }
 
-interface SeenDirectory {
+interface CachedDirectory {
   /** Without symbolic links, as the kernel reports a working directory. */
   readonly path: string;
   readonly uid: number;
 }
 
 /** Each data directory as of the last successful `stat`. */
-const lastSeen = new Map<string, SeenDirectory>();
+const directoryCache = new Map<string, CachedDirectory>();
 
 /**
  * XFS fails every `stat` with EIO once it has shut down, but the kernel still reports the path of a working directory. The
  * same path in another container is a different directory, and is recognized by being accessible.
  */
-function listOnFailedDisk({ path, uid }: SeenDirectory): DataDirProcess[] {
+function listOnFailedDisk({ path, uid }: CachedDirectory): DataDirProcess[] {
   return pids().flatMap((pid) => {
     if (maybeOwnerOf(pid, uid) === null) return [];
     const cwd = join(PROC, String(pid), "cwd");
     try {
       if (readlinkSync(cwd) !== path || existsSync(cwd)) return [];
     } catch (error) {
-      if (isDenied(error) && staysFor(pid, uid, ENDS_MS)) throw new Error(unseen(pid, path), { cause: error });
+      if (isDenied(error) && isStillRunningAfter(pid, uid, EXIT_WAIT_MS))
+        throw new Error(inspectionDeniedMessage(pid, path), { cause: error });
       return [];
     }
     const stat = readStat(pid);
-    return stat !== null && runs(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
+    return stat !== null && isLive(stat) ? [{ pid, startTicks: stat.startTicks, parent: stat.parent }] : [];
   });
 }
 
@@ -224,19 +225,19 @@ function isDenied(error: unknown): boolean {
  */
 function maybeOwnerOf(pid: number, uid: number): Owner | null {
   const stat = readStat(pid);
-  if (stat === null || !runs(stat) || !PROGRAMS.has(stat.name)) return null;
+  if (stat === null || !isLive(stat) || !POSTGRES_EXECUTABLES.has(stat.name)) return null;
   const owner = statSync(join(PROC, String(pid)), { throwIfNoEntry: false });
   return owner !== undefined && (owner.uid === uid || owner.uid === 0) ? { uid, gid: owner.gid } : null;
 }
 
 /** How long to wait for a process that may be exiting, and therefore no longer has a command line. */
-const ENDS_MS = 50;
+const EXIT_WAIT_MS = 50;
 
 /**
  * Whether the process may still be this user's PostgreSQL after `ms`. Blocks, because the caller needs the result to
  * continue.
  */
-function staysFor(pid: number, uid: number, ms: number): boolean {
+function isStillRunningAfter(pid: number, uid: number, ms: number): boolean {
   const step = new Int32Array(new SharedArrayBuffer(4));
   for (let leftMs = ms; leftMs > 0; leftMs -= 5) {
     if (maybeOwnerOf(pid, uid) === null) return false;
@@ -246,21 +247,21 @@ function staysFor(pid: number, uid: number, ms: number): boolean {
 }
 
 /** Options with which `postgres` only prints a text and exits. Root can run `postgres --version` at any time. */
-const PRINTS: ReadonlySet<string | undefined> = new Set(["--version", "-V", "--help", "-?"]);
+const INFO_OPTIONS: ReadonlySet<string | undefined> = new Set(["--version", "-V", "--help", "-?"]);
 
 /**
  * Whether the command line of this process or its postmaster specifies the directory; null if neither specifies one.
  * Needed because the kernel also hides processes of the same user that run with another group.
  */
 function isStartedFor(pid: number, directory: Stats): boolean | null {
-  if (PRINTS.has(readArguments(pid)?.[1])) return false;
+  if (INFO_OPTIONS.has(readArguments(pid)?.[1])) return false;
   for (const candidate of [pid, readStat(pid)?.parent ?? 0]) {
     const args = readArguments(candidate) ?? [];
-    const named = args[args.indexOf("-D") + 1];
-    if (!args.includes("-D") || named === undefined) continue;
+    const dataDirArgument = args[args.indexOf("-D") + 1];
+    if (!args.includes("-D") || dataDirArgument === undefined) continue;
     try {
-      const found = statSync(named);
-      return found.ino === directory.ino && found.dev === directory.dev;
+      const stats = statSync(dataDirArgument);
+      return stats.ino === directory.ino && stats.dev === directory.dev;
     } catch {
       // The directory was renamed or is inaccessible to this user, so it may still be a match.
       return null;
@@ -269,14 +270,14 @@ function isStartedFor(pid: number, directory: Stats): boolean | null {
   return null;
 }
 
-function unseen(pid: number, dataDir: string): string {
+function inspectionDeniedMessage(pid: number, dataDir: string): string {
   return (
     `could not inspect process ${pid}, which may be a PostgreSQL process for ${dataDir}: permission denied. Hint: ` +
-    `${MAY_LOOK}.`
+    `${INSPECTION_HINT}.`
   );
 }
 
-const MAY_LOOK =
+const INSPECTION_HINT =
   "install bash, grant the sidecar CAP_SYS_PTRACE (`--cap-add SYS_PTRACE` for a container), or run it as the " +
   "PostgreSQL OS user";
 
@@ -284,19 +285,19 @@ const MAY_LOOK =
  * A pg_rewind that outlived its sidecar still writes to the directory and must exit before the next start. The server
  * is named `postmaster` when started through that symbolic link, as the units of some distributions do.
  */
-const PROGRAMS: ReadonlySet<string> = new Set(["postgres", "postmaster", "pg_rewind"]);
+const POSTGRES_EXECUTABLES: ReadonlySet<string> = new Set(["postgres", "postmaster", "pg_rewind"]);
 
 function isPostgres(pid: number): boolean {
   // After a package upgrade, /proc marks the executable of a running server as deleted.
-  const program = readlinkSync(join(PROC, String(pid), "exe")).replace(/ \(deleted\)$/, "");
-  return PROGRAMS.has(basename(program));
+  const executable = readlinkSync(join(PROC, String(pid), "exe")).replace(/ \(deleted\)$/, "");
+  return POSTGRES_EXECUTABLES.has(basename(executable));
 }
 
-function byPidFile(dataDir: string): DataDirProcess[] {
+function listByPidFile(dataDir: string): DataDirProcess[] {
   try {
     const first = readFileSync(join(dataDir, "postmaster.pid"), "latin1").split("\n")[0];
-    const found = identify(Math.abs(Number(first)));
-    return found === null ? [] : [{ ...found, parent: 0 }];
+    const postmaster = identify(Math.abs(Number(first)));
+    return postmaster === null ? [] : [{ ...postmaster, parent: 0 }];
   } catch {
     return [];
   }
@@ -312,7 +313,7 @@ export interface Process {
 }
 
 /** Returns null if the process has exited or there is no /proc. */
-export function processOf(pid: number): Process | null {
+export function readProcess(pid: number): Process | null {
   const stat = readStat(pid);
   const args = readArguments(pid);
   if (stat === null || args === null) return null;

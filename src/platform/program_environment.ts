@@ -1,5 +1,5 @@
 /** Variables that every child process needs. The demo finds its processes by QUORATE_DEMO_HOME. */
-const NEEDED: ReadonlySet<string> = new Set([
+const REQUIRED_VARIABLES: ReadonlySet<string> = new Set([
   ...["PATH", "HOME", "USER", "LOGNAME", "SHELL", "TMPDIR", "TZ", "LD_LIBRARY_PATH"],
   "QUORATE_DEMO_HOME",
 ]);
@@ -15,19 +15,19 @@ const CLIENT_SETTINGS = /^(PG(?!BACKREST_|_OOM_ADJUST_|_CLUSTER_CONF_ROOT$)|NODE
 /**
  * Never passed to PostgreSQL: the sidecar's passwords, and variables that let a process notify systemd on its behalf.
  */
-const KEPT_BACK = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_|LANGUAGE$)/;
+const WITHHELD_VARIABLES = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_|LANGUAGE$)/;
 
 /**
  * Removes libpq's variables. PGSSLMODE, PGOPTIONS or PGSERVICE are set by an administrator for `psql`, and would also
  * affect the sidecar's connections, even over a Unix socket. Call before making any connection.
  */
-export function forgetClientSettings(environment: NodeJS.ProcessEnv): void {
+export function removeClientSettings(environment: NodeJS.ProcessEnv): void {
   for (const name of Object.keys(environment)) if (CLIENT_SETTINGS.test(name)) delete environment[name];
 }
 
 /** Returns the environment for a child process. Messages are in English, because the sidecar parses them. */
-export function programEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return only(environment, (name) => NEEDED.has(name));
+export function childEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return filterEnvironment(environment, (name) => REQUIRED_VARIABLES.has(name));
 }
 
 /**
@@ -35,9 +35,12 @@ export function programEnvironment(environment: NodeJS.ProcessEnv): NodeJS.Proce
  * service.
  */
 export function postgresEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return only(environment, (name) => NEEDED.has(name) || !(KEPT_BACK.test(name) || CLIENT_SETTINGS.test(name)));
+  return filterEnvironment(
+    environment,
+    (name) => REQUIRED_VARIABLES.has(name) || !(WITHHELD_VARIABLES.test(name) || CLIENT_SETTINGS.test(name)),
+  );
 }
 
-function only(environment: NodeJS.ProcessEnv, passes: (name: string) => boolean): NodeJS.ProcessEnv {
-  return { ...Object.fromEntries(Object.entries(environment).filter(([name]) => passes(name))), LC_ALL: "C" };
+function filterEnvironment(environment: NodeJS.ProcessEnv, isAllowed: (name: string) => boolean): NodeJS.ProcessEnv {
+  return { ...Object.fromEntries(Object.entries(environment).filter(([name]) => isAllowed(name))), LC_ALL: "C" };
 }

@@ -6,7 +6,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
 
-export interface KeptShell {
+export interface RootShellOptions {
   /** The name shown in process listings. */
   readonly name: string;
   /** Reads one command per line and terminates each response with a NUL. */
@@ -14,22 +14,22 @@ export interface KeptShell {
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   /** The error message for requests after the shell has exited. */
-  readonly ended: string;
+  readonly exitMessage: string;
 }
 
-interface Waiting {
-  readonly done: (answer: string) => void;
+interface PendingRequest {
+  readonly done: (response: string) => void;
   readonly fail: (error: Error) => void;
 }
 
 export class RootShell {
   private readonly child: ChildProcessByStdio<Writable, Readable, null>;
-  private readonly waiting: Waiting[] = [];
-  private heard = "";
-  private over: Error | null = null;
+  private readonly pending: PendingRequest[] = [];
+  private buffered = "";
+  private exitError: Error | null = null;
 
   /** Must be called while this process has the privileges that the script needs. */
-  constructor({ name, script, args, env, ended }: KeptShell) {
+  constructor({ name, script, args, env, exitMessage }: RootShellOptions) {
     this.child = spawn("/bin/sh", ["-c", script, name, ...args], {
       // Ctrl-C at the terminal must reach only the parent.
       detached: true,
@@ -38,33 +38,33 @@ export class RootShell {
       stdio: ["pipe", "pipe", "ignore"],
     });
     this.child.once("error", (error) => this.end(error));
-    this.child.once("exit", () => this.end(new Error(ended)));
+    this.child.once("exit", () => this.end(new Error(exitMessage)));
     // A write error means that the shell has exited, which the exit event reports.
     this.child.stdin.on("error", () => undefined);
-    this.child.stdout.setEncoding("utf8").on("data", (text: string) => this.hear(text));
+    this.child.stdout.setEncoding("utf8").on("data", (text: string) => this.receive(text));
     this.child.unref();
     for (const pipe of [this.child.stdin, this.child.stdout]) (pipe as Socket).unref();
   }
 
-  ask(word: string): Promise<string> {
+  request(command: string): Promise<string> {
     return new Promise((done, fail) => {
-      if (this.over !== null) return fail(this.over);
-      this.waiting.push({ done, fail });
+      if (this.exitError !== null) return fail(this.exitError);
+      this.pending.push({ done, fail });
       // Keep the event loop alive until the response arrives.
       (this.child.stdout as Socket).ref();
-      this.child.stdin.write(`${word}\n`);
+      this.child.stdin.write(`${command}\n`);
     });
   }
 
-  private hear(text: string): void {
-    const answers = (this.heard + text).split("\0");
-    this.heard = answers.pop() ?? "";
-    for (const answer of answers) this.waiting.shift()?.done(answer);
-    if (this.waiting.length === 0) (this.child.stdout as Socket).unref();
+  private receive(text: string): void {
+    const responses = (this.buffered + text).split("\0");
+    this.buffered = responses.pop() ?? "";
+    for (const response of responses) this.pending.shift()?.done(response);
+    if (this.pending.length === 0) (this.child.stdout as Socket).unref();
   }
 
   private end(reason: Error): void {
-    this.over ??= reason;
-    for (const { fail } of this.waiting.splice(0)) fail(this.over);
+    this.exitError ??= reason;
+    for (const { fail } of this.pending.splice(0)) fail(this.exitError);
   }
 }

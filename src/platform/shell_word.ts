@@ -1,4 +1,4 @@
 /** Quotes a path for a command that users paste into a shell. */
-export function shellWord(path: string): string {
+export function shellQuote(path: string): string {
   return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

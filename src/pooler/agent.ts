@@ -6,66 +6,74 @@ import { randomUUID } from "node:crypto";
 import { createConnection } from "node:net";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { lookUp } from "../core/look_up.js";
-import { NO_ANSWER } from "../core/messages/poolers.js";
-import type { Trouble } from "../core/messages/postgres_facts.js";
+import { NO_POOLER_RESPONSE } from "../core/messages/poolers.js";
+import type { Problem } from "../core/messages/postgres_facts.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
-import { type PoolerName, RouteClient, type RouteFrom } from "../transport/route_client.js";
-import { Bouncer, type BouncerOptions, type PoolerLog } from "./bouncer.js";
-import type { Place } from "./heard.js";
-import { askedBy, freshHolder, type Holder, hear, type News, toTry, withNodes } from "./holder.js";
+import { type PoolerIdentity, RouteClient, type RouteClientOptions } from "../transport/route_client.js";
+import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./bouncer.js";
+import type { HostPort } from "./heard.js";
+import {
+  handleRoutingEvent,
+  initialRoutingState,
+  nodesToProbe,
+  pendingPauseRequest,
+  type RoutingEvent,
+  type RoutingState,
+  withNodes,
+} from "./holder.js";
 import type { Targets } from "./hosts_file.js";
-import { LeavingFollowers } from "./leaving_followers.js";
+import { FollowerDrain } from "./leaving_followers.js";
 import { Monitor, type MonitorOptions } from "./monitor.js";
 import { nodesOfClusters } from "./node_addresses.js";
-import { singleAt } from "./single_postgres.js";
+import { loadStandaloneSource } from "./single_postgres.js";
 
-export interface ClusterHeard {
+export interface ClusterConnection {
   readonly config: ClusterConfig;
   /** Null: connections to sidecars are not encrypted. */
   readonly tls: () => TlsMaterial | null;
 }
 
 export interface AgentOptions
-  extends Omit<BouncerOptions, "held">,
+  extends Omit<PgBouncerOptions, "onPaused">,
     Pick<MonitorOptions, "databases" | "pinned">,
-    ClusterHeard {
+    ClusterConnection {
   /** The target cluster of a migration, if any. */
-  readonly also?: ClusterHeard | undefined;
+  readonly targetCluster?: ClusterConnection | undefined;
   /** The standalone source of a migration to this cluster, if any. */
-  readonly from?: Place | undefined;
+  readonly from?: HostPort | undefined;
   /** The agent's name in `quorate status`. */
   readonly name: string;
   readonly log: PoolerLog;
 }
 
-const TRY_EVERY_MS = 250;
-const TRY_WITHIN_MS = 1_000;
+const PROBE_INTERVAL_MS = 250;
+const PROBE_TIMEOUT_MS = 1_000;
 /** Transactions that end within this time are not reported. */
-const NAME_RUNNING_MS = 300;
+const REPORT_TRANSACTIONS_AFTER_MS = 300;
 
 export class Agent {
-  private holder: Holder;
-  private readonly bouncer: Bouncer;
-  private readonly leaving: LeavingFollowers;
+  private routing: RoutingState;
+  private readonly bouncer: PgBouncerController;
+  private readonly followerDrain: FollowerDrain;
   private readonly monitor: Monitor;
-  private readonly pooler: PoolerName;
+  private readonly pooler: PoolerIdentity;
   private clusters: readonly ClusterConfig[] = [];
-  private problems: readonly Trouble[] = [];
+  private problems: readonly Problem[] = [];
   private routes: ReadonlyMap<string, { readonly at: string; readonly client: RouteClient }> = new Map();
   private readonly timer: NodeJS.Timeout;
   /** The last response to a pause request. `held` is null if the clients cannot be paused. */
-  private said: { readonly askedMs: number; readonly held: boolean | null } | null = null;
-  private trying = false;
+  private lastResponse: { readonly askedMs: number; readonly held: boolean | null } | null = null;
+  private probing = false;
 
   constructor(private readonly options: AgentOptions) {
     const { from, file } = options;
-    this.holder = freshHolder({}, from === undefined ? null : singleAt(from, file));
+    this.routing = initialRoutingState({}, from === undefined ? null : loadStandaloneSource(from, file));
     const led = () => {
-      options.led?.();
+      options.onRouted?.();
       void this.monitor.inspect();
     };
-    this.bouncer = new Bouncer({ ...options, led, held: () => this.answer() });
+    this.bouncer = new PgBouncerController({ ...options, onRouted: led, onPaused: () => this.respond() });
     this.monitor = new Monitor(this.bouncer, {
       ...options,
       nodes: () => nodesOfClusters(this.clusters, from),
@@ -74,50 +82,53 @@ export class Agent {
         for (const { client } of this.routes.values()) client.report(this.problems);
       },
     });
-    this.leaving = new LeavingFollowers({
+    this.followerDrain = new FollowerDrain({
       reads: options.reads.length > 0,
-      console: () => this.bouncer.onceLed(),
-      say: (node, answer) => this.routes.get(node)?.client.say(answer),
+      console: () => this.bouncer.consoleIfRouted(),
+      sendResponse: (node, respond) => this.routes.get(node)?.client.respond(respond),
     });
     this.pooler = { id: randomUUID(), name: options.name };
-    this.know(options.config, options.also?.config);
-    this.timer = setInterval(() => this.look(), TRY_EVERY_MS);
+    this.setClusters(options.config, options.targetCluster?.config);
+    this.timer = setInterval(() => this.poll(), PROBE_INTERVAL_MS);
   }
 
   /** Connects to the nodes of these configurations and disconnects from all others. */
-  know(config: ClusterConfig, also?: ClusterConfig): void {
-    this.clusters = also === undefined ? [config] : [config, also];
+  setClusters(config: ClusterConfig, targetCluster?: ClusterConfig): void {
+    this.clusters = targetCluster === undefined ? [config] : [config, targetCluster];
     const before = this.routes;
     const { tls } = this.options;
     const first = this.options.from === undefined ? 0 : 1;
-    const nodes = [...nodesOf(config, first, tls), ...(also ? nodesOf(also, 1, this.options.also?.tls ?? tls) : [])];
+    const nodes = [
+      ...nodesOf(config, first, tls),
+      ...(targetCluster ? nodesOf(targetCluster, 1, this.options.targetCluster?.tls ?? tls) : []),
+    ];
     this.routes = new Map(
       nodes.map((node) => {
-        const at = `${node.place.host}:${node.place.port}`;
+        const at = `${node.address.host}:${node.address.port}`;
         const known = before.get(node.id);
-        return [node.id, known?.at === at ? known : { at, client: this.listenTo(node) }];
+        return [node.id, known?.at === at ? known : { at, client: this.connectTo(node) }];
       }),
     );
     for (const [id, route] of before) if (this.routes.get(id) !== route) route.client.close();
-    const hosts = nodes.map(({ id, side, place: { host } }) => [id, { host, side }] as const);
-    this.holder = withNodes(this.holder, Object.fromEntries(hosts));
+    const hosts = nodes.map(({ id, side, address: { host } }) => [id, { host, side }] as const);
+    this.routing = withNodes(this.routing, Object.fromEntries(hosts));
   }
 
-  private listenTo({ id, place }: NodeHeard): RouteClient {
-    const heard = (route: Route) => this.hear({ kind: "route", node: id, route });
-    const lost = (news: string | null) => {
-      if (news !== null) this.options.log.warn(`no connection to the sidecar of ${id}: ${news}`);
-      this.hear({ kind: "lost", node: id });
+  private connectTo({ id, address }: SidecarEndpoint): RouteClient {
+    const heard = (route: Route) => this.handleEvent({ kind: "route", node: id, route });
+    const lost = (reason: string | null) => {
+      if (reason !== null) this.options.log.warn(`no connection to the sidecar of ${id}: ${reason}`);
+      this.handleEvent({ kind: "lost", node: id });
     };
-    const client = new RouteClient({ ...place, pooler: this.pooler, heard, lost });
+    const client = new RouteClient({ ...address, pooler: this.pooler, onRoute: heard, lost });
     client.report(this.problems);
     return client;
   }
 
   /** A one-line status. */
-  get does(): string {
-    const { leader, heldMs } = this.holder;
-    if (heldMs !== null) return "clients are paused until a new leader is available";
+  get statusText(): string {
+    const { leader, pausedSinceMs } = this.routing;
+    if (pausedSinceMs !== null) return "clients are paused until a new leader is available";
     return leader === null ? "waiting for a leader" : `routing clients to ${leader.node}`;
   }
 
@@ -125,89 +136,97 @@ export class Agent {
   async close(): Promise<void> {
     clearInterval(this.timer);
     this.monitor.close();
-    this.leaving.close();
+    this.followerDrain.close();
     for (const { client } of this.routes.values()) client.close();
     await this.bouncer.close();
   }
 
-  private hear(news: News): void {
-    const before = this.holder;
-    this.holder = hear(before, news, performance.now(), this.options.holdMs);
-    const { leader, gaveUp, heldMs } = this.holder;
-    if (gaveUp && !before.gaveUp)
+  private handleEvent(event: RoutingEvent): void {
+    const before = this.routing;
+    this.routing = handleRoutingEvent(before, event, performance.now(), this.options.holdMs);
+    const { leader, pauseExpired, pausedSinceMs } = this.routing;
+    if (pauseExpired && !before.pauseExpired)
       this.options.log.warn(
         `no leader for ${this.options.holdMs / 1000} s: clients get errors until one is available. Hint: run ` +
           "quorate explain.",
         "hold_expired",
       );
-    const { single } = this.holder;
-    const moved = single?.left === true ? { movedFrom: single } : {};
-    const targets: Targets | null = leader === null ? null : { leader, readers: readersOf(this.holder), ...moved };
-    this.bouncer.want({ hold: heldMs !== null, targets });
-    this.answer();
-    this.leaving.hear(this.holder.nodes);
-    if (news.kind === "lost") void this.tryPostgres();
+    const { standalone } = this.routing;
+    const moved = standalone?.isCutOver === true ? { migratedFrom: standalone } : {};
+    const targets: Targets | null = leader === null ? null : { leader, readers: readersOf(this.routing), ...moved };
+    this.bouncer.setDesiredState({ hold: pausedSinceMs !== null, targets });
+    this.respond();
+    this.followerDrain.update(this.routing.nodes);
+    if (event.kind === "lost") void this.probePostgres();
   }
 
-  private look(): void {
-    this.hear({ kind: "time" });
-    void this.tryPostgres();
+  private poll(): void {
+    this.handleEvent({ kind: "time" });
+    void this.probePostgres();
   }
 
   /** Probes PostgreSQL to distinguish a failed leader from one whose sidecar is restarting. */
-  private async tryPostgres(): Promise<void> {
-    if (this.trying) return;
-    this.trying = true;
-    for (const place of toTry(this.holder))
-      this.hear({ kind: "tried", node: place.node, answers: await answers(place, TRY_WITHIN_MS) });
-    this.trying = false;
+  private async probePostgres(): Promise<void> {
+    if (this.probing) return;
+    this.probing = true;
+    for (const address of nodesToProbe(this.routing))
+      this.handleEvent({
+        kind: "tried",
+        node: address.node,
+        answers: await isPostgresReachable(address, PROBE_TIMEOUT_MS),
+      });
+    this.probing = false;
   }
 
   /** Responds to a pending pause request. */
-  private answer(): void {
-    const asked = askedBy(this.holder);
-    if (asked === null) {
+  private respond(): void {
+    const request = pendingPauseRequest(this.routing);
+    if (request === null) {
       // A leader discards the response when its connection fails.
-      this.said = null;
+      this.lastResponse = null;
       return;
     }
-    const { node, askedMs, ofOthers } = asked;
-    const held = ofOthers === true || this.bouncer.isHeld || (this.bouncer.cannotHold ? null : false);
-    if (this.said?.askedMs === askedMs && this.said.held === held) return;
-    this.said = { askedMs, held };
+    const { node, askedMs, forOtherClients } = request;
+    const held = forOtherClients === true || this.bouncer.isPaused || (this.bouncer.cannotPause ? null : false);
+    if (this.lastResponse?.askedMs === askedMs && this.lastResponse.held === held) return;
+    this.lastResponse = { askedMs, held };
     // "Not paused" would blame a transaction. With no response, the leader waits briefly, logs the pooler's name and
     // continues.
-    this.routes.get(node)?.client.say(held === null ? NO_ANSWER : { askedMs, held, running: "" });
-    if (held === false) setTimeout(() => void this.nameRunning(askedMs), NAME_RUNNING_MS);
+    this.routes.get(node)?.client.respond(held === null ? NO_POOLER_RESPONSE : { askedMs, held, running: "" });
+    if (held === false) setTimeout(() => void this.reportTransactions(askedMs), REPORT_TRANSACTIONS_AFTER_MS);
   }
 
-  private async nameRunning(askedMs: number): Promise<void> {
-    const running = await this.bouncer.running();
-    const asked = askedBy(this.holder);
-    if (asked?.askedMs !== askedMs || this.said?.held !== false || running === "") return;
-    this.routes.get(asked.node)?.client.say({ askedMs, held: false, running: `(${running})` });
+  private async reportTransactions(askedMs: number): Promise<void> {
+    const running = await this.bouncer.describeTransactions();
+    const request = pendingPauseRequest(this.routing);
+    if (request?.askedMs !== askedMs || this.lastResponse?.held !== false || running === "") return;
+    this.routes.get(request.node)?.client.respond({ askedMs, held: false, running: `(${running})` });
   }
 }
 
-interface NodeHeard {
+interface SidecarEndpoint {
   /** Qualified by the cluster if necessary, because both clusters may have a node of the same name. */
   readonly id: string;
   readonly side: number;
-  readonly place: Omit<RouteFrom, "pooler" | "heard" | "lost">;
+  readonly address: Omit<RouteClientOptions, "pooler" | "onRoute" | "lost">;
 }
 
-function nodesOf({ cluster, nodes }: ClusterConfig, side: number, tls: ClusterHeard["tls"]): readonly NodeHeard[] {
+function nodesOf(
+  { cluster, nodes }: ClusterConfig,
+  side: number,
+  tls: ClusterConnection["tls"],
+): readonly SidecarEndpoint[] {
   return nodes.map(({ id: node, host, port, data_dir: dataDir }) => ({
     id: side === 0 ? node : `${node} of ${cluster}`,
     side,
-    place: { node, host, port, dataDir, cluster, tls },
+    address: { node, host, port, dataDir, cluster, tls },
   }));
 }
 
-function readersOf({ nodes, leader }: Holder): Targets["readers"] {
-  const serving = leader === null ? undefined : lookUp(nodes, leader.node)?.side;
-  return Object.entries(nodes).flatMap(([id, { host, side, route, connected }]) =>
-    side === serving && connected && route?.state === "reads" && id !== leader?.node
+function readersOf({ nodes, leader }: RoutingState): Targets["readers"] {
+  const serving = leader === null ? undefined : lookUp(nodes, leader.node)?.clusterIndex;
+  return Object.entries(nodes).flatMap(([id, { host, clusterIndex, route, connected }]) =>
+    clusterIndex === serving && connected && route?.state === "reads" && id !== leader?.node
       ? [{ host, port: route.port }]
       : [],
   );
@@ -216,15 +235,15 @@ function readersOf({ nodes, leader }: Holder): Targets["readers"] {
 /** An SSLRequest message. A running postmaster responds with one byte, before authentication. */
 const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
 
-export function answers({ host, port }: Place, withinMs: number): Promise<boolean> {
+export function isPostgresReachable({ host, port }: HostPort, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createConnection({ host, port }, () => socket.write(SSL_REQUEST));
-    const end = (yes: boolean) => {
-      clearTimeout(late);
+    const end = (reachable: boolean) => {
+      clearTimeout(timer);
       socket.destroy();
-      resolve(yes);
+      resolve(reachable);
     };
-    const late = setTimeout(() => end(false), withinMs);
+    const timer = setTimeout(() => end(false), timeoutMs);
     socket.on("error", () => end(false));
     socket.on("close", () => end(false));
     socket.on("data", () => end(true));

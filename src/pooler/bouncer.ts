@@ -2,19 +2,19 @@
  * Drives one PgBouncer to the state chosen by the routing logic: PAUSE, write the new hosts, RELOAD, RESUME. If the
  * console connection fails, the whole sequence is repeated, because PgBouncer may have been restarted.
  */
-import { explain } from "../platform/errors.js";
-import { Console, type ConsolePlace, namesOf, refusalOf, SpareConsole, socketOf } from "./console.js";
+import { errorMessage } from "../platform/errors.js";
+import { Console, type ConsoleAddress, formatClients, SpareConsole, socketOf, tryCommand } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
-import { type Finding, wrong } from "./finding.js";
+import { errorFinding, type Finding } from "./finding.js";
 import { Guard } from "./guard.js";
-import type { Place } from "./heard.js";
+import type { HostPort } from "./heard.js";
 import type { ReadName, Targets } from "./hosts_file.js";
 import type { Inspection } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import { FIRST_LOGINS_MS, Pause, resumeLeftovers, type Scope, serversInUse } from "./pause.js";
 import { RouteLoader } from "./route_loader.js";
 
-export interface Wish {
+export interface DesiredState {
   readonly hold: boolean;
   /** Null: no leader is known yet, and the include file is left unchanged. */
   readonly targets: Targets | null;
@@ -26,16 +26,16 @@ export interface PoolerLog {
   warn(text: string, mark?: string): void;
 }
 
-export interface BouncerOptions {
-  readonly console: ConsolePlace;
+export interface PgBouncerOptions {
+  readonly console: ConsoleAddress;
   readonly file: string;
   readonly reads: readonly ReadName[];
   readonly holdMs: number;
   readonly log: PoolerLog;
   /** Called when the last transaction has ended and no new one can begin. */
-  readonly held: () => void;
+  readonly onPaused: () => void;
   /** Called each time PgBouncer has loaded the leader's address. */
-  readonly led?: () => void;
+  readonly onRouted?: () => void;
 }
 
 const RECONNECT_MS = 250;
@@ -44,8 +44,8 @@ const RESTART_MS = 1_000;
 /** Interval between attempts to load an invalid configuration. */
 const RELOAD_RETRY_MS = { holding: 1_000, otherwise: 5_000 };
 
-export class Bouncer {
-  private wish: Wish = { hold: false, targets: null };
+export class PgBouncerController {
+  private desired: DesiredState = { hold: false, targets: null };
   private console: Console | null = null;
   /** For the next PAUSE. */
   private readonly spare: SpareConsole;
@@ -55,43 +55,43 @@ export class Bouncer {
   private guard: Guard | null = null;
   private pid: number | null = null;
   /** The address of the leader that clients were last routed to. */
-  private led: string | null = null;
+  private routedAddress: string | null = null;
   private onFollowers: ReadonlySet<string> = new Set();
   private ownsFallback = true;
   /** Counts pauses and reloads, which invalidate a concurrent inspection. */
   private changes = 0;
   /** The reconciliation in progress. */
-  private working: Promise<void> | null = null;
-  private ending = false;
+  private reconciling: Promise<void> | null = null;
+  private closing = false;
   private closed = false;
   /** Since when the console has been unusable, and why. */
   private down: { readonly sinceMs: number; readonly reason: string } | null = null;
 
-  constructor(private readonly options: BouncerOptions) {
+  constructor(private readonly options: PgBouncerOptions) {
     this.spare = new SpareConsole(options.console);
     this.route = new RouteLoader(options.file, options.reads);
   }
 
   /** Sets the desired state. Call it periodically, which also retries a failed RELOAD. */
-  want(wish: Wish): void {
+  setDesiredState(desired: DesiredState): void {
     // A pause that began during shutdown would leave no process to resume the clients.
-    if (this.ending) return;
-    this.wish = wish;
-    void this.work();
+    if (this.closing) return;
+    this.desired = desired;
+    void this.reconcile();
   }
 
-  /** Sets the lines of `--databases` for the next call of `want`. Null: that file is invalid. */
+  /** Sets the lines of `--databases` for the next call of `setDesiredState`. Null: that file is invalid. */
   useLines(lines: readonly DatabaseLine[] | null): void {
     this.route.lines = lines;
   }
 
   /** Whether clients are paused and no transaction is running. */
-  get isHeld(): boolean {
-    return this.wish.hold && this.pause?.isDrained === true && this.pause.isComplete;
+  get isPaused(): boolean {
+    return this.desired.hold && this.pause?.isDrained === true && this.pause.isComplete;
   }
 
   /** Whether a fault, rather than an open transaction, prevents the pause, so that waiting is pointless. */
-  get cannotHold(): boolean {
+  get cannotPause(): boolean {
     if (this.down !== null) return performance.now() - this.down.sinceMs > RESTART_MS;
     return this.pause?.isDrained === true && !this.pause.isComplete;
   }
@@ -99,18 +99,18 @@ export class Bouncer {
   get problems(): readonly Finding[] {
     if (this.down === null) return this.route.problems;
     const what = `could not use PgBouncer's console: ${this.down.reason}`;
-    return [wrong("console_unreachable", what, "run quorate pooler --check on that host")];
+    return [errorFinding("console_unreachable", what, "run quorate pooler --check on that host")];
   }
 
   /** Describes the clients that are still in a transaction. Console failures are reported elsewhere. */
-  async running(): Promise<string> {
-    return (await this.pause?.running().catch(() => "")) ?? "";
+  async describeTransactions(): Promise<string> {
+    return (await this.pause?.describeTransactions().catch(() => "")) ?? "";
   }
 
   /** Returns the console if PgBouncer has loaded the current route, otherwise null. */
-  async onceLed(): Promise<Console | null> {
-    await this.working;
-    const { targets } = this.wish;
+  async consoleIfRouted(): Promise<Console | null> {
+    await this.reconciling;
+    const { targets } = this.desired;
     return targets !== null && this.route.isLoaded(targets) ? this.console : null;
   }
 
@@ -119,7 +119,7 @@ export class Bouncer {
    * invalidated it.
    */
   async observe(inspect: (console: Console, pid: number | null) => Promise<Inspection>): Promise<Inspection | null> {
-    await this.working;
+    await this.reconciling;
     const { console, changes } = this;
     if (console === null || this.pause !== null) return null;
     const inspection = await inspect(console, this.pid).catch((error: unknown) => {
@@ -135,11 +135,11 @@ export class Bouncer {
 
   /** Resumes the clients and shuts down. */
   async close(): Promise<void> {
-    this.ending = true;
-    this.wish = { ...this.wish, hold: false };
+    this.closing = true;
+    this.desired = { ...this.desired, hold: false };
     // A reconciliation in progress may have started a pause.
-    await this.working;
-    await this.work();
+    await this.reconciling;
+    await this.reconcile();
     this.closed = true;
     this.guard?.close();
     this.spare.close();
@@ -149,33 +149,33 @@ export class Bouncer {
   private get scope(): Scope {
     const { onFollowers, ownsFallback } = this;
     const reads = this.options.reads.map(({ name }) => name);
-    return { leader: this.wish.targets?.leader ?? null, reads, onFollowers, ownsFallback };
+    return { leader: this.desired.targets?.leader ?? null, reads, onFollowers, ownsFallback };
   }
 
-  private work(): Promise<void> {
+  private reconcile(): Promise<void> {
     if (this.closed) return Promise.resolve();
-    this.working ??= this.steps().finally(() => {
-      this.working = null;
+    this.reconciling ??= this.runSteps().finally(() => {
+      this.reconciling = null;
     });
-    return this.working;
+    return this.reconciling;
   }
 
-  private async steps(): Promise<void> {
+  private async runSteps(): Promise<void> {
     try {
-      while (await this.next());
+      while (await this.step());
       if (this.console === null) return;
       if (this.down !== null) this.options.log.info("reconnected to the PgBouncer console");
       this.down = null;
     } catch (error) {
-      this.failed(explain(error));
+      this.failed(errorMessage(error));
     }
   }
 
   /** Performs one step and returns whether another may be needed. */
-  private async next(): Promise<boolean> {
+  private async step(): Promise<boolean> {
     const console = this.console ?? (await this.connect());
-    const { wish, pause } = this;
-    const { hold, targets } = wish;
+    const { desired, pause } = this;
+    const { hold, targets } = desired;
     if (hold) {
       if (pause !== null) return false;
       await this.beginPause(console);
@@ -187,30 +187,30 @@ export class Bouncer {
     }
     if (pause === null) return false;
     // Clients resumed now would reach the former leader.
-    const isStale = targets !== null && !this.route.isLoaded(targets) && !isSame(targets.leader, pause.leader);
-    if (isStale && this.holdLeftMs(pause) > 0) return false;
+    const isStale = targets !== null && !this.route.isLoaded(targets) && !isSameAddress(targets.leader, pause.leader);
+    if (isStale && this.pauseRemainingMs(pause) > 0) return false;
     await this.endPause(pause);
     return true;
   }
 
-  private holdLeftMs({ sinceMs }: Pause): number {
-    return this.ending ? 0 : sinceMs + this.options.holdMs - performance.now();
+  private pauseRemainingMs({ sinceMs }: Pause): number {
+    return this.closing ? 0 : sinceMs + this.options.holdMs - performance.now();
   }
 
   private async load(console: Console, targets: Targets): Promise<void> {
     this.changes++;
     if (!(await this.route.load(console, targets))) return;
-    const before = this.led;
-    this.led = `${targets.leader.host}:${targets.leader.port}`;
-    this.options.led?.();
-    this.options.log.info(`routing clients to ${this.led}${this.readsGo(targets)}`, "route_loaded");
+    const before = this.routedAddress;
+    this.routedAddress = `${targets.leader.host}:${targets.leader.port}`;
+    this.options.onRouted?.();
+    this.options.log.info(`routing clients to ${this.routedAddress}${this.describeReadRoute(targets)}`, "route_loaded");
     // At startup, existing connections may go to the same leader under another host name.
-    if (before !== this.led && (before !== null || this.pause !== null)) await this.endStuck(console);
+    if (before !== this.routedAddress && (before !== null || this.pause !== null)) await this.killStaleClients(console);
     this.onFollowers = new Set(targets.readers.length === 0 ? [] : this.options.reads.map(({ name }) => name));
   }
 
   /** With `--reads`, the include file also changes when the followers do. */
-  private readsGo({ readers }: Targets): string {
+  private describeReadRoute({ readers }: Targets): string {
     if (this.options.reads.length === 0) return "";
     return `, reads to ${readers.length === 0 ? "the same server" : readers.map(({ host }) => host).join(" and ")}`;
   }
@@ -222,10 +222,10 @@ export class Bouncer {
       if (this.console === console && !this.closed) this.failed(reason);
     });
     await resumeLeftovers(console, this.scope, this.pausedDatabases);
-    this.guard?.free();
+    this.guard?.disarm();
     this.guard?.close();
     await this.setGuard();
-    this.spare.keep();
+    this.spare.prepare();
     return console;
   }
 
@@ -240,7 +240,7 @@ export class Bouncer {
             "could not find the PgBouncer process",
             "run PgBouncer and quorate pooler as the same user, in the same container",
           ]
-        : this.guard?.runs === true
+        : this.guard?.isRunning === true
           ? null
           : ["could not start bash", "install bash"];
     if (missing !== null)
@@ -250,14 +250,14 @@ export class Bouncer {
   }
 
   private async beginPause(console: Console): Promise<void> {
-    if (this.guard?.runs === false) await this.setGuard();
+    if (this.guard?.isRunning === false) await this.setGuard();
     const { spare, guard, scope, pausedDatabases: paused } = this;
-    const { log, held: drained, holdMs } = this.options;
+    const { log, onPaused: drained, holdMs } = this.options;
     const failed = (reason: string) => this.failed(reason);
     const pause = new Pause({ console, spare, guard, scope, paused, warn: (text) => log.warn(text), drained, failed });
     this.pause = pause;
     this.changes++;
-    guard?.hold(holdMs / 1000);
+    guard?.arm(holdMs / 1000);
     await pause.begin();
     log.info("paused client connections", "clients_paused");
   }
@@ -266,10 +266,10 @@ export class Bouncer {
     // Cleared before RESUME, so that a leader asking in the meantime is not told that clients are paused.
     this.pause = null;
     // Only the guard could end a SUSPEND if the console connection failed.
-    const logInFirst = this.guard?.runs === true && this.holdLeftMs(pause) > FIRST_LOGINS_MS;
+    const logInFirst = this.guard?.isRunning === true && this.pauseRemainingMs(pause) > FIRST_LOGINS_MS;
     const resumed = await pause.end(logInFirst).finally(() => pause.close());
-    this.spare.keep();
-    this.guard?.free();
+    this.spare.prepare();
+    this.guard?.disarm();
     if (resumed) this.options.log.info("resumed client connections", "clients_resumed");
     else
       this.options.log.warn(
@@ -282,19 +282,21 @@ export class Bouncer {
    * A frozen or disconnected leader does not close its connections, so clients in a transaction or session there would
    * wait forever. PgBouncer sets close_needed on server connections whose address no longer matches its configuration.
    */
-  private async endStuck(console: Console): Promise<void> {
-    const left = (await serversInUse(console, this.scope)).filter((server) => String(server.close_needed) !== "0");
-    const stuck = new Set(left.map(({ link }) => link));
+  private async killStaleClients(console: Console): Promise<void> {
+    const staleServers = (await serversInUse(console, this.scope)).filter(
+      (server) => String(server.close_needed) !== "0",
+    );
+    const stuck = new Set(staleServers.map(({ link }) => link));
     if (stuck.size === 0) return;
-    for (const client of await console.ask("SHOW CLIENTS")) {
+    for (const client of await console.query("SHOW CLIENTS")) {
       if (!stuck.has(client.ptr)) continue;
       if (client.id === undefined)
         return this.options.log.warn(
-          `client ${namesOf([client])} is still connected to the former leader and may hang until TCP times out. ` +
+          `client ${formatClients([client])} is still connected to the former leader and may hang until TCP times out. ` +
             "Hint: upgrade to PgBouncer 1.24 or later, which can disconnect such clients.",
         );
       // An error means that the client has already disconnected.
-      await refusalOf(console, `KILL_CLIENT ${String(client.id)}`);
+      await tryCommand(console, `KILL_CLIENT ${String(client.id)}`);
     }
   }
 
@@ -312,8 +314,8 @@ export class Bouncer {
     if (reason !== this.down?.reason)
       this.options.log.warn(`could not control PgBouncer: ${reason}. Hint: run quorate pooler --check.`);
     this.down = { sinceMs: this.down?.sinceMs ?? performance.now(), reason };
-    setTimeout(() => void this.work(), RECONNECT_MS);
+    setTimeout(() => void this.reconcile(), RECONNECT_MS);
   }
 }
 
-const isSame = (a: Place, b: Place | null) => a.host === b?.host && a.port === b.port;
+const isSameAddress = (a: HostPort, b: HostPort | null) => a.host === b?.host && a.port === b.port;

@@ -2,17 +2,17 @@
 import { access, constants } from "node:fs/promises";
 import { userInfo } from "node:os";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import { shellWord } from "../platform/shell_word.js";
-import { Console, type ConsolePlace, socketOf } from "./console.js";
+import { shellQuote } from "../platform/shell_word.js";
+import { Console, type ConsoleAddress, socketOf } from "./console.js";
 import { DatabasesFile } from "./databases_file.js";
-import { type Finding, wrong } from "./finding.js";
-import type { Place } from "./heard.js";
+import { errorFinding, type Finding } from "./finding.js";
+import type { HostPort } from "./heard.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import { NodeAddresses, nodesOfClusters } from "./node_addresses.js";
 
 export interface CheckOptions {
-  readonly console: ConsolePlace;
+  readonly console: ConsoleAddress;
   readonly file: string;
   readonly holdMs: number;
   readonly databases?: string | undefined;
@@ -20,13 +20,13 @@ export interface CheckOptions {
   /** Empty: no configuration was found. */
   readonly clusters: readonly ClusterConfig[];
   /** The standalone source of a migration. */
-  readonly from?: Place | undefined;
+  readonly from?: HostPort | undefined;
 }
 
-export type Checked = Pick<Inspection, "version" | "findings" | "fixed">;
+export type PgBouncerCheckResult = Pick<Inspection, "version" | "findings" | "fixed">;
 
 /** @throws if the console cannot be reached. */
-export async function checkBouncer(options: CheckOptions): Promise<Checked> {
+export async function checkPgBouncer(options: CheckOptions): Promise<PgBouncerCheckResult> {
   const { file, holdMs, databases, pinned = [], clusters, from } = options;
   const console = await Console.open(options.console);
   try {
@@ -38,7 +38,7 @@ export async function checkBouncer(options: CheckOptions): Promise<Checked> {
     return {
       version,
       fixed,
-      findings: [...findings, ...(invalid === null ? [] : [invalid]), ...(await judgeFile(file))],
+      findings: [...findings, ...(invalid === null ? [] : [invalid]), ...(await checkFileWritable(file))],
     };
   } finally {
     await console.close();
@@ -49,12 +49,12 @@ export async function checkBouncer(options: CheckOptions): Promise<Checked> {
  * On Debian the directory belongs to root, so the agent cannot create the file, and PgBouncer does not start without
  * it.
  */
-async function judgeFile(file: string): Promise<readonly Finding[]> {
+async function checkFileWritable(file: string): Promise<readonly Finding[]> {
   const writable = await access(file, constants.W_OK).then(
     () => true,
     () => false,
   );
   if (writable) return [];
-  const next = `as root: install -o ${userInfo().username} -m 640 /dev/null ${shellWord(file)}`;
-  return [wrong("file_not_writable", `${file} does not exist or is not writable by this user`, next)];
+  const next = `as root: install -o ${userInfo().username} -m 640 /dev/null ${shellQuote(file)}`;
+  return [errorFinding("file_not_writable", `${file} does not exist or is not writable by this user`, next)];
 }

@@ -6,13 +6,13 @@
 import { join } from "node:path";
 import pg from "pg";
 
-export interface ConsolePlace {
+export interface ConsoleAddress {
   /** The socket directory. */
-  readonly folder: string;
+  readonly directory: string;
   readonly port: number;
 }
 
-export const socketOf = ({ folder, port }: ConsolePlace): string => join(folder, `.s.PGSQL.${port}`);
+export const socketOf = ({ directory, port }: ConsoleAddress): string => join(directory, `.s.PGSQL.${port}`);
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -24,9 +24,9 @@ export class Console {
   ) {}
 
   /** @throws if PgBouncer is not running or rejects this user. */
-  static async open({ folder, port }: ConsolePlace): Promise<Console> {
+  static async open({ directory, port }: ConsoleAddress): Promise<Console> {
     const client = new pg.Client({
-      host: folder,
+      host: directory,
       port,
       user: "pgbouncer",
       database: "pgbouncer",
@@ -42,7 +42,7 @@ export class Console {
     return new Console(client, ended);
   }
 
-  async ask(text: string): Promise<readonly Row[]> {
+  async query(text: string): Promise<readonly Row[]> {
     const { rows } = await this.client.query<Row>(text);
     return rows;
   }
@@ -53,21 +53,21 @@ export class Console {
 }
 
 /** Whether PgBouncer returned an error, as opposed to a connection failure. */
-const isRefusal = (error: unknown): error is Error => error instanceof pg.DatabaseError;
+const isServerError = (error: unknown): error is Error => error instanceof pg.DatabaseError;
 
 /** Runs a command that PgBouncer may reject. @returns the error message, or null on success. */
-export function refusalOf(console: Console, command: string): Promise<string | null> {
-  return console.ask(command).then(
+export function tryCommand(console: Console, command: string): Promise<string | null> {
+  return console.query(command).then(
     () => null,
     (error: unknown) => {
-      if (!isRefusal(error)) throw error;
+      if (!isServerError(error)) throw error;
       return error.message;
     },
   );
 }
 
 /** Formats rows of SHOW CLIENTS for a message. */
-export function namesOf(clients: readonly Row[]): string {
+export function formatClients(clients: readonly Row[]): string {
   const names = clients.slice(0, 3).map(({ user, addr, port }) => `${String(user)} at ${String(addr)}:${String(port)}`);
   return names.join(", ") + (clients.length > 3 ? `, and ${clients.length - 3} more` : "");
 }
@@ -79,24 +79,24 @@ export function namesOf(clients: readonly Row[]): string {
 export class SpareConsole {
   private opened: Promise<Console> | null = null;
 
-  constructor(private readonly place: ConsolePlace) {}
+  constructor(private readonly address: ConsoleAddress) {}
 
   /** Opens a connection in the background. */
-  keep(): void {
+  prepare(): void {
     this.close();
-    const opened = Console.open(this.place);
+    const opened = Console.open(this.address);
     this.opened = opened;
-    const forget = () => {
+    const discard = () => {
       if (this.opened === opened) this.opened = null;
     };
-    opened.then(({ ended }) => ended).then(forget, forget);
+    opened.then(({ ended }) => ended).then(discard, discard);
   }
 
   /** @throws if PgBouncer is not running or rejects this user. */
   take(): Promise<Console> {
     const { opened } = this;
     this.opened = null;
-    return opened ?? Console.open(this.place);
+    return opened ?? Console.open(this.address);
   }
 
   close(): void {

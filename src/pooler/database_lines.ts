@@ -1,7 +1,7 @@
 /** Lines of PgBouncer's `[databases]` section. They may contain passwords, so no message quotes one. */
 import { readFile, realpath } from "node:fs/promises";
 import { isAbsolute } from "node:path";
-import type { Place } from "./heard.js";
+import type { HostPort } from "./heard.js";
 
 export interface DatabaseLine {
   /** `*` is the fallback for names without a line. */
@@ -50,7 +50,7 @@ export function optionOf({ options }: DatabaseLine, key: "host" | "port" | "dbna
 }
 
 /** The host is a comma-separated list, a socket directory, or empty for the default socket. */
-export function addressOf(line: DatabaseLine): Place {
+export function addressOf(line: DatabaseLine): HostPort {
   return { host: optionOf(line, "host") ?? "", port: Number(optionOf(line, "port") ?? 5432) };
 }
 

@@ -1,9 +1,9 @@
 /** The file of `--databases`: the administrator's database lines, to which the agent adds the leader's address. */
 
 import { readFileSync } from "node:fs";
-import { explain } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
 import { type DatabaseLine, parseLines } from "./database_lines.js";
-import { type Finding, wrong } from "./finding.js";
+import { errorFinding, type Finding } from "./finding.js";
 import { MARKER } from "./hosts_file.js";
 
 export class DatabasesFile {
@@ -11,7 +11,7 @@ export class DatabasesFile {
   lines: readonly DatabaseLine[] | null = null;
   problem: Finding | null = null;
   private applied: string | null = null;
-  private seen: string | null = null;
+  private lastRead: string | null = null;
 
   constructor(private readonly path: string) {
     this.poll();
@@ -24,17 +24,17 @@ export class DatabasesFile {
    */
   poll(): void {
     try {
-      const before = this.seen;
-      this.seen = null;
-      this.seen = readFileSync(this.path, "utf8");
-      if (this.seen !== before) return;
-      if (this.seen !== this.applied) this.lines = validated(parseLines(this.seen));
-      this.applied = this.seen;
+      const before = this.lastRead;
+      this.lastRead = null;
+      this.lastRead = readFileSync(this.path, "utf8");
+      if (this.lastRead !== before) return;
+      if (this.lastRead !== this.applied) this.lines = validated(parseLines(this.lastRead));
+      this.applied = this.lastRead;
       this.problem = null;
     } catch (error) {
-      this.problem = wrong(
+      this.problem = errorFinding(
         "databases_file_invalid",
-        `could not read ${this.path}: ${explain(error)}. The previous database lines stay in effect`,
+        `could not read ${this.path}: ${errorMessage(error)}. The previous database lines stay in effect`,
         "correct the file; the agent reloads it automatically",
       );
     }

@@ -1,11 +1,21 @@
 /** A problem of one PgBouncer, as `quorate pooler --check`, the agent's log and `quorate status` report it. */
 export interface Finding {
-  /** `wrong`: clients will see errors. `better`: some clients will, after a fault or with certain drivers. */
+  /** `wrong`: clients will see errors. `warningFinding`: some clients will, after a fault or with certain drivers. */
   readonly kind: "wrong" | "better";
   readonly code: string;
   readonly what: string;
   readonly next: string;
 }
 
-export const wrong = (code: string, what: string, next: string): Finding => ({ kind: "wrong", code, what, next });
-export const better = (code: string, what: string, next: string): Finding => ({ kind: "better", code, what, next });
+export const errorFinding = (code: string, what: string, next: string): Finding => ({
+  kind: "wrong",
+  code,
+  what,
+  next,
+});
+export const warningFinding = (code: string, what: string, next: string): Finding => ({
+  kind: "better",
+  code,
+  what,
+  next,
+});

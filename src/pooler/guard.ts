@@ -84,12 +84,12 @@ export class Guard {
     return this.child.pid;
   }
 
-  get runs(): boolean {
+  get isRunning(): boolean {
     return this.child.pid !== undefined && this.child.exitCode === null && this.child.signalCode === null;
   }
 
   /** Arms the guard: it resumes the clients after at most this many seconds. */
-  hold(seconds: number): void {
+  arm(seconds: number): void {
     this.child.stdin?.write(`hold ${seconds}\n`);
   }
 
@@ -101,7 +101,7 @@ export class Guard {
     this.child.stdin?.write(`database ${argument}\n`);
   }
 
-  free(): void {
+  disarm(): void {
     this.child.stdin?.write("free\n");
   }
 

@@ -4,14 +4,14 @@ import { readFileSync } from "node:fs";
 import { chmod, open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type DatabaseLine, FALLBACK, formatLine, parseLines, quoteValue } from "./database_lines.js";
-import type { Place } from "./heard.js";
+import type { HostPort } from "./heard.js";
 
 export interface Targets {
-  readonly leader: Place;
+  readonly leader: HostPort;
   /** Followers that clients may read from. */
-  readonly readers: readonly Place[];
+  readonly readers: readonly HostPort[];
   /** The standalone server whose databases were migrated to this leader. */
-  readonly movedFrom?: Place;
+  readonly migratedFrom?: HostPort;
 }
 
 /** A read-only alias: for example, `shop_ro` routes to `shop` on the followers. */
@@ -23,7 +23,7 @@ export interface ReadName {
 /**
  * Records the cutover for an agent that starts after the migration has ended. The text is parsed and must not change.
  */
-export const movedLine = ({ host, port }: Place): string => `; the databases of ${host}:${port} have moved`;
+export const migratedLine = ({ host, port }: HostPort): string => `; the databases of ${host}:${port} have moved`;
 
 /** A database line that no client uses. SHOW DATABASES shows whether PgBouncer has read the file up to this last line. */
 export const MARKER = "quorate_route";
@@ -33,19 +33,19 @@ const COPY = ";databases: ";
 
 /** @param lines of `--databases`. Their `host` and `port` are replaced. */
 export function hostsText(
-  { leader, readers, movedFrom }: Targets,
+  { leader, readers, migratedFrom }: Targets,
   reads: readonly ReadName[],
   lines: readonly DatabaseLine[] = [],
 ): string {
-  const anywhere = readers.length === 0 ? [leader] : readers;
+  const readTargets = readers.length === 0 ? [leader] : readers;
   // PgBouncer accepts several hosts, but only one port for all of them.
-  const port = anywhere[0]?.port ?? leader.port;
-  const hosts = anywhere.filter((place) => place.port === port).map(({ host }) => host);
+  const port = readTargets[0]?.port ?? leader.port;
+  const hosts = readTargets.filter((place) => place.port === port).map(({ host }) => host);
   const named = new Set(lines.map(({ name }) => name));
   for (const name of [FALLBACK, ...reads.map(({ name }) => name)]) named.delete(name);
   return [
     "; written by quorate pooler at each change of the leader",
-    ...(movedFrom === undefined ? [] : [movedLine(movedFrom)]),
+    ...(migratedFrom === undefined ? [] : [migratedLine(migratedFrom)]),
     ...lines.map((line) => COPY + formatLine(line)),
     ...reads.map(({ name, database }) =>
       routed(name, { host: hosts.join(","), port }, optionsOf(name, lines), { dbname: quoteValue(database) }),
@@ -68,7 +68,7 @@ type Options = DatabaseLine["options"];
 const optionsOf = (name: string, lines: readonly DatabaseLine[]): Options =>
   lines.findLast((line) => line.name === name)?.options ?? {};
 
-function routed(name: string, { host, port }: Place, options: Options, fixed: Options = {}): string {
+function routed(name: string, { host, port }: HostPort, options: Options, fixed: Options = {}): string {
   const address = { host, port: String(port) };
   return formatLine({ name, options: { ...address, ...options, ...address, ...fixed } });
 }
@@ -99,10 +99,10 @@ export function hostsFileText(file: string): string {
 export async function writeHosts(path: string, text: string): Promise<void> {
   const before = ((await stat(path).catch(() => null))?.mode ?? 0o644) & 0o777;
   const mode = text.includes(" password=") ? before & 0o700 : before;
-  const fresh = `${path}.new`;
+  const temporary = `${path}.new`;
   try {
-    await writeFile(fresh, text, { mode, flush: true });
-    await rename(fresh, path);
+    await writeFile(temporary, text, { mode, flush: true });
+    await rename(temporary, path);
     const directory = await open(dirname(path), "r");
     await directory.sync().finally(() => directory.close());
   } catch (error) {

@@ -1,7 +1,7 @@
 /** Compares the databases and roles that a PgBouncer has in effect with what it needs to follow the leader. */
 
 import { realpath } from "node:fs/promises";
-import { explain } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
 import type { Console, Row } from "./console.js";
 import {
   addressOf,
@@ -12,12 +12,12 @@ import {
   parseLines,
   readConfiguredDatabases,
 } from "./database_lines.js";
-import { better, type Finding, wrong } from "./finding.js";
-import type { Place } from "./heard.js";
+import { errorFinding, type Finding, warningFinding } from "./finding.js";
+import type { HostPort } from "./heard.js";
 import { hostsFileText, MARKER } from "./hosts_file.js";
 import type { NodeAddress, NodeAddresses } from "./node_addresses.js";
 import { notLoaded } from "./route_loader.js";
-import { judgeConfig, judgeVersion } from "./settings.js";
+import { checkSettings, checkVersion } from "./settings.js";
 
 export interface InspectOptions {
   readonly console: Console;
@@ -37,7 +37,7 @@ export interface Inspection {
   readonly version: string;
   readonly findings: readonly Finding[];
   /** The databases whose address the agent does not control. */
-  readonly fixed: readonly (Place & { readonly name: string })[];
+  readonly fixed: readonly (HostPort & { readonly name: string })[];
   /** False: PgBouncer does not use the include file as it was last written. */
   readonly isLoaded: boolean;
   /** Identifies the version of the include file that PgBouncer uses; null: it has no marker. */
@@ -49,11 +49,11 @@ export interface Inspection {
 /** @throws if the console breaks. */
 export async function inspect(options: InspectOptions): Promise<Inspection> {
   const { console, file, holdMs } = options;
-  const [shown] = await console.ask("SHOW VERSION");
-  const version = /\d+(\.\d+)+/.exec(String(shown?.version))?.[0] ?? "";
-  const config = new Map((await console.ask("SHOW CONFIG")).map(({ key, value }: Row) => [String(key), value]));
-  const users = await console.ask("SHOW USERS");
-  const all = await console.ask("SHOW DATABASES");
+  const [versionRow] = await console.query("SHOW VERSION");
+  const version = /\d+(\.\d+)+/.exec(String(versionRow?.version))?.[0] ?? "";
+  const config = new Map((await console.query("SHOW CONFIG")).map(({ key, value }: Row) => [String(key), value]));
+  const users = await console.query("SHOW USERS");
+  const all = await console.query("SHOW DATABASES");
   const databases = all.filter(({ name }) => name !== "pgbouncer" && name !== MARKER);
 
   const written = writtenLines(file);
@@ -64,7 +64,7 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
   const routeOf = (name: unknown) => written.find((line) => line.name === name);
   const follows = (row: Row) => {
     const route = routeOf(row.name) ?? (foreign.has(FALLBACK) ? undefined : routeOf(FALLBACK));
-    return !foreign.has(String(row.name)) && route !== undefined && sameAddress(addressOf(route), addressShown(row));
+    return !foreign.has(String(row.name)) && route !== undefined && sameAddress(addressOf(route), addressOfRow(row));
   };
   const following = databases.filter(follows);
 
@@ -73,20 +73,20 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
   const fallback = fixed.get(FALLBACK);
   for (const row of databases) {
     const isCovered =
-      fixed.has(String(row.name)) || (fallback !== undefined && sameAddress(fallback, addressShown(row)));
-    if (isLoaded && !follows(row) && !isCovered) fixed.set(String(row.name), addressShown(row));
+      fixed.has(String(row.name)) || (fallback !== undefined && sameAddress(fallback, addressOfRow(row)));
+    if (isLoaded && !follows(row) && !isCovered) fixed.set(String(row.name), addressOfRow(row));
   }
   const routing: Finding[] = [];
   for (const [name, address] of fixed) {
     const overrides = name !== FALLBACK && routeOf(name) !== undefined;
     if (!options.pinned.includes(name))
-      routing.push(...(await judgeFixed({ name, address, overrides, file: foreign.get(name)?.file }, options)));
+      routing.push(...(await checkFixedDatabase({ name, address, overrides, file: foreign.get(name)?.file }, options)));
   }
   const isUseless = written.length > 0 && written.every(({ name }) => name === MARKER || foreign.has(name));
   if (isUseless && routing.length === 0) {
     const what = `no database follows the leader: the line for * in ${foreign.get(FALLBACK)?.file} overrides the agent's`;
     routing.push(
-      wrong(
+      errorFinding(
         "no_database_follows",
         what,
         "remove that line, or list the cluster's databases in the file of --databases",
@@ -105,10 +105,10 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
       ...(isLoaded ? [] : [notLoaded(file)]),
       ...routing,
       ...findings,
-      ...judgePaused(following),
-      ...judgeSessions(following, users, routeOf(FALLBACK)),
-      ...judgeVersion(version),
-      ...judgeConfig(config, holdMs, pooled),
+      ...checkPausedDatabases(following),
+      ...checkSessionMode(following, users, routeOf(FALLBACK)),
+      ...checkVersion(version),
+      ...checkSettings(config, holdMs, pooled),
     ],
   };
 }
@@ -122,35 +122,35 @@ function writtenLines(file: string): readonly DatabaseLine[] {
   }
 }
 
-const addressShown = ({ host, port }: Row): Place => ({ host: String(host ?? ""), port: Number(port) });
-const sameAddress = (a: Place, b: Place) => a.host === b.host && a.port === b.port;
+const addressOfRow = ({ host, port }: Row): HostPort => ({ host: String(host ?? ""), port: Number(port) });
+const sameAddress = (a: HostPort, b: HostPort) => a.host === b.host && a.port === b.port;
 const quoted = (name: unknown) => JSON.stringify(name);
 
 /** The lines that take effect and are not the agent's, by name. */
 async function readForeignLines(conffile: string, { file, pid }: InspectOptions) {
   const foreign = new Map<string, ConfiguredLine>();
   const findings: Finding[] = [];
-  const configured = await readConfiguredDatabases(conffile, pid).catch(explain);
+  const configured = await readConfiguredDatabases(conffile, pid).catch(errorMessage);
   if (typeof configured === "string") {
     const what = `could not read PgBouncer's configuration: ${configured}. A database line that points at the leader is detected only after the leader has changed`;
     findings.push(
-      better("config_unreadable", what, "run quorate pooler as PgBouncer's user, with access to its files"),
+      warningFinding("config_unreadable", what, "run quorate pooler as PgBouncer's user, with access to its files"),
     );
     return { foreign, findings };
   }
-  const own = await realpath(file).catch(() => file);
-  if (!configured.includes.includes(own)) {
+  const includeFile = await realpath(file).catch(() => file);
+  if (!configured.includes.includes(includeFile)) {
     const what = `PgBouncer's configuration does not include ${file}, so clients do not follow the leader`;
-    findings.push(wrong("not_included", what, `%include ${file}, as the last line of [databases]`));
+    findings.push(errorFinding("not_included", what, `%include ${file}, as the last line of [databases]`));
   }
   for (const line of configured.lines) {
     const earlier = foreign.get(line.name);
-    if (line.file !== own) foreign.set(line.name, line);
+    if (line.file !== includeFile) foreign.set(line.name, line);
     else if (earlier !== undefined) {
       foreign.delete(line.name);
       const what = `the line for database ${quoted(line.name)} in ${earlier.file} has no effect, because ${file} overrides it`;
       const next = "remove the line; if it is for another server, put it after the %include";
-      findings.push(better("database_line_unused", what, next));
+      findings.push(warningFinding("database_line_unused", what, next));
     }
   }
   return { foreign, findings };
@@ -159,36 +159,39 @@ async function readForeignLines(conffile: string, { file, pid }: InspectOptions)
 /** A database whose address the agent does not control. */
 interface Fixed {
   readonly name: string;
-  readonly address: Place;
+  readonly address: HostPort;
   /** Whether it overrides a line of the same name that the agent writes. */
   readonly overrides: boolean;
   readonly file: string | undefined;
 }
 
-async function judgeFixed({ name, address, overrides, file }: Fixed, options: InspectOptions): Promise<Finding[]> {
+async function checkFixedDatabase(
+  { name, address, overrides, file }: Fixed,
+  options: InspectOptions,
+): Promise<Finding[]> {
   const database = `database ${quoted(name)}`;
   const at = `${address.host === "" ? "the default socket" : address.host}:${address.port}`;
   const source = file ?? "PgBouncer's configuration";
   if (overrides) {
     const what = `${database} points at ${at} and will not follow the leader: another line overrides the agent's`;
-    return [wrong("database_pinned", what, `remove its line from ${source}`)];
+    return [errorFinding("database_pinned", what, `remove its line from ${source}`)];
   }
   if (options.nodes === null) {
     const what = `could not determine whether ${database} at ${at} points at a node: the cluster's configuration was not found`;
-    return [wrong("nodes_unknown", what, "specify the cluster's configuration with --config")];
+    return [errorFinding("nodes_unknown", what, "specify the cluster's configuration with --config")];
   }
   const node = await options.addresses.find(address, options.nodes);
   if (node === undefined) return [];
   const what = `${database} points at ${node.node} (${at}) and will not follow the leader`;
   const next = `move its line from ${source} to the file of quorate pooler --databases, or name it in --pinned if it is meant to stay there`;
-  return [wrong("database_pinned", what, next)];
+  return [errorFinding("database_pinned", what, next)];
 }
 
-function judgePaused(following: readonly Row[]): readonly Finding[] {
+function checkPausedDatabases(following: readonly Row[]): readonly Finding[] {
   return following
     .filter(({ paused }) => Number(paused) !== 0)
     .map(({ name }) =>
-      better(
+      warningFinding(
         "database_paused",
         `database ${quoted(name)} is paused, and its clients wait`,
         `unless this is intended or the leader is changing, run RESUME ${quoted(name)} on PgBouncer's console`,
@@ -196,7 +199,11 @@ function judgePaused(following: readonly Row[]): readonly Finding[] {
     );
 }
 
-function judgeSessions(following: readonly Row[], users: readonly Row[], fallback?: DatabaseLine): readonly Finding[] {
+function checkSessionMode(
+  following: readonly Row[],
+  users: readonly Row[],
+  fallback?: DatabaseLine,
+): readonly Finding[] {
   const inSessionMode = (rows: readonly Row[], noun: string) =>
     rows.filter(({ pool_mode }) => pool_mode === "session").map(({ name }) => `${noun} ${quoted(name)}`);
   const all = fallback === undefined ? [] : [{ name: FALLBACK, pool_mode: optionOf(fallback, "pool_mode") }];
@@ -206,6 +213,10 @@ function judgeSessions(following: readonly Row[], users: readonly Row[], fallbac
     `session mode is set for ${names.join(", ")}: a switchover does not wait for these clients and closes their ` +
     "connections";
   return [
-    better("session_mode", what, "make sure that these clients reconnect, or use pool_mode=transaction for them"),
+    warningFinding(
+      "session_mode",
+      what,
+      "make sure that these clients reconnect, or use pool_mode=transaction for them",
+    ),
   ];
 }

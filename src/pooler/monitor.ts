@@ -1,8 +1,8 @@
 /** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
-import { explain } from "../platform/errors.js";
-import type { Bouncer, PoolerLog } from "./bouncer.js";
+import { errorMessage } from "../platform/errors.js";
+import type { PgBouncerController, PoolerLog } from "./bouncer.js";
 import { DatabasesFile } from "./databases_file.js";
-import { type Finding, wrong } from "./finding.js";
+import { errorFinding, type Finding } from "./finding.js";
 import { inspect } from "./inspect.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
 
@@ -31,7 +31,7 @@ export class Monitor {
   private inspecting = false;
 
   constructor(
-    private readonly bouncer: Bouncer,
+    private readonly bouncer: PgBouncerController,
     private readonly options: MonitorOptions,
   ) {
     this.databases = options.databases === undefined ? null : new DatabasesFile(options.databases);
@@ -59,8 +59,8 @@ export class Monitor {
       );
       if (result !== null) this.inspected = result.findings.filter(({ code }) => !ADVICE.includes(code));
     } catch (error) {
-      const what = `could not inspect PgBouncer: ${explain(error)}`;
-      this.inspected = [wrong("inspection_failed", what, "run quorate pooler --check")];
+      const what = `could not inspect PgBouncer: ${errorMessage(error)}`;
+      this.inspected = [errorFinding("inspection_failed", what, "run quorate pooler --check")];
     }
     this.inspecting = false;
     this.report();
@@ -71,11 +71,12 @@ export class Monitor {
     const problem = this.databases?.problem;
     const all = [...this.bouncer.problems, ...(problem ? [problem] : []), ...this.inspected];
     const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
-    const missingIn = (others: readonly Finding[]) => (one: Finding) => !others.some(({ what }) => what === one.what);
-    const [added, gone] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
+    const missingIn = (others: readonly Finding[]) => (finding: Finding) =>
+      !others.some(({ what }) => what === finding.what);
+    const [added, resolved] = [now.filter(missingIn(this.reported)), this.reported.filter(missingIn(now))];
     this.reported = now;
     for (const { what, next } of added) log.warn(`${what}. Hint: ${next}`);
-    for (const { what } of gone) log.info(`resolved: ${what}`);
-    if (added.length + gone.length > 0) changed(now);
+    for (const { what } of resolved) log.info(`resolved: ${what}`);
+    if (added.length + resolved.length > 0) changed(now);
   }
 }

@@ -2,14 +2,17 @@
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import type { Place } from "./heard.js";
+import type { HostPort } from "./heard.js";
 
-export interface NodeAddress extends Place {
+export interface NodeAddress extends HostPort {
   readonly node: string;
 }
 
 /** @param from the standalone source of a migration. */
-export function nodesOfClusters(clusters: readonly ClusterConfig[], from: Place | undefined): readonly NodeAddress[] {
+export function nodesOfClusters(
+  clusters: readonly ClusterConfig[],
+  from: HostPort | undefined,
+): readonly NodeAddress[] {
   const nodes = clusters.flatMap(({ cluster, nodes }) =>
     nodes
       .filter(({ witness }) => !witness)
@@ -26,7 +29,7 @@ export class NodeAddresses {
   private readonly cache = new Map<string, { readonly atMs: number; readonly addresses: Promise<readonly string[]> }>();
 
   /** @returns the node that one of the line's hosts is, if any. */
-  async find({ host, port }: Place, nodes: readonly NodeAddress[]): Promise<NodeAddress | undefined> {
+  async find({ host, port }: HostPort, nodes: readonly NodeAddress[]): Promise<NodeAddress | undefined> {
     const candidates = nodes.filter((node) => node.port === port);
     if (candidates.length === 0) return undefined;
     const addresses = (await Promise.all(host.split(",").map((each) => this.resolve(each.trim())))).flat();

@@ -8,16 +8,16 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { explain } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
 import { deadlineAfter } from "../platform/polling.js";
-import { type Console, namesOf, type Row, refusalOf, type SpareConsole } from "./console.js";
+import { type Console, formatClients, type Row, type SpareConsole, tryCommand } from "./console.js";
 import type { Guard } from "./guard.js";
-import type { Place } from "./heard.js";
+import type { HostPort } from "./heard.js";
 import { MARKER } from "./hosts_file.js";
 
 /** What distinguishes the cluster's databases from those on other servers. */
 export interface Scope {
-  readonly leader: Place | null;
+  readonly leader: HostPort | null;
   /** The databases of `--reads`. */
   readonly reads: readonly string[];
   /** Those currently routed to followers. Their transactions continue during a leader change. */
@@ -37,8 +37,8 @@ function clusterDatabases(databases: readonly Row[], { leader, reads }: Scope): 
 
 /** The server connections that a client is using in a database of the leader. */
 export async function serversInUse(console: Console, scope: Scope): Promise<readonly Row[]> {
-  const names = new Set(clusterDatabases(await console.ask("SHOW DATABASES"), scope).map(({ name }) => name));
-  return (await console.ask("SHOW SERVERS")).filter(
+  const names = new Set(clusterDatabases(await console.query("SHOW DATABASES"), scope).map(({ name }) => name));
+  return (await console.query("SHOW SERVERS")).filter(
     ({ link, database }) => link !== "" && names.has(database) && !scope.onFollowers.has(String(database)),
   );
 }
@@ -58,7 +58,7 @@ export interface PauseOptions {
 
 const POLL_EVERY_MS = 25;
 /** PAUSE returns immediately for an idle database, and its console can then be reused for the next one. */
-const IDLE_ANSWER_MS = 2;
+const IDLE_RESPONSE_MS = 2;
 
 export class Pause {
   readonly sinceMs = performance.now();
@@ -78,28 +78,29 @@ export class Pause {
     return this.unpausable.size === 0;
   }
 
-  get leader(): Place | null {
+  get leader(): HostPort | null {
     return this.options.scope.leader;
   }
 
   async begin(): Promise<void> {
     const { console, scope, failed } = this.options;
-    const [resumable, databases] = await Promise.all([resumeAll(console), console.ask("SHOW DATABASES")]);
-    const own = clusterDatabases(databases, scope);
-    const isShared = !scope.ownsFallback || databases.some((row) => row.name !== "pgbouncer" && !own.includes(row));
+    const [resumable, databases] = await Promise.all([resumeAll(console), console.query("SHOW DATABASES")]);
+    const clusterRows = clusterDatabases(databases, scope);
+    const isShared =
+      !scope.ownsFallback || databases.some((row) => row.name !== "pgbouncer" && !clusterRows.includes(row));
     this.isGlobal = resumable && !isShared;
     const fail = (error: unknown) => {
-      if (!this.isOver) failed(`PAUSE: ${explain(error)}`);
+      if (!this.isOver) failed(`PAUSE: ${errorMessage(error)}`);
     };
-    if (this.isGlobal) (await this.take()).ask("PAUSE").then(() => this.drained(), fail);
-    else await this.pauseEach(own);
+    if (this.isGlobal) (await this.take()).query("PAUSE").then(() => this.drained(), fail);
+    else await this.pauseEach(clusterRows);
     this.watching = this.watch().catch(fail);
   }
 
   /** Describes the clients that are still in a transaction. */
-  async running(): Promise<string> {
+  async describeTransactions(): Promise<string> {
     const links = new Set((await this.transactions()).map(({ link }) => link));
-    return namesOf((await this.options.console.ask("SHOW CLIENTS")).filter(({ ptr }) => links.has(ptr)));
+    return formatClients((await this.options.console.query("SHOW CLIENTS")).filter(({ ptr }) => links.has(ptr)));
   }
 
   /**
@@ -112,9 +113,9 @@ export class Pause {
     this.isOver = true;
     await this.watching;
     const names = new Set(paused);
-    const lacks = () => lacksServers(console, (database) => this.isGlobal || names.has(database));
+    const needsLogin = () => hasPoolWithoutServers(console, (database) => this.isGlobal || names.has(database));
     // After this query returns, RESUME cannot overtake a PAUSE sent on another console.
-    const suspends = (await lacks()) && logInFirst;
+    const suspends = (await needsLogin()) && logInFirst;
     this.close();
     // A suspended PgBouncer accepts no new console connection. One that is shutting down may not either, in which case
     // SUSPEND is skipped.
@@ -124,8 +125,8 @@ export class Pause {
       await resumeDatabases(console, paused);
       if (!resumable) return !this.isGlobal;
       if (suspending === null) return true;
-      guard?.hold(FIRST_LOGINS_MS / 1000);
-      await awaitFirstLogins(suspending, lacks, this.isGlobal ? FIRST_LOGINS_MS : FIRST_LOGINS_SHARED_MS);
+      guard?.arm(FIRST_LOGINS_MS / 1000);
+      await awaitFirstLogins(suspending, needsLogin, this.isGlobal ? FIRST_LOGINS_MS : FIRST_LOGINS_SHARED_MS);
       return await resumeAll(console);
     } finally {
       await suspending?.close();
@@ -163,18 +164,18 @@ export class Pause {
     };
     // With the fallback, any client can create a database of any name.
     if (/\p{Cc}|^$/u.test(name)) return skip("the name is not printable");
-    const console = this.idle ?? (await this.take().catch((error: unknown) => skip(explain(error))));
+    const console = this.idle ?? (await this.take().catch((error: unknown) => skip(errorMessage(error))));
     if (console === undefined) return;
     this.idle = null;
     if (!paused.has(name)) guard?.addDatabase(argumentOf(name));
     paused.add(name);
-    const answered = console.ask(`PAUSE ${argumentOf(name)}`).then(
+    const answered = console.query(`PAUSE ${argumentOf(name)}`).then(
       () => {
         this.idle = console;
       },
-      (error: unknown) => skip(explain(error)),
+      (error: unknown) => skip(errorMessage(error)),
     );
-    await Promise.race([answered, sleep(IDLE_ANSWER_MS)]);
+    await Promise.race([answered, sleep(IDLE_RESPONSE_MS)]);
   }
 
   /** A pause by name is monitored until it ends, because the fallback may create more databases. */
@@ -184,7 +185,7 @@ export class Pause {
     for (let polls = 1; !this.isOver && !(this.isGlobal && this.isDrained); polls++) {
       const isPaused = this.isGlobal
         ? polls > 1
-        : await this.pauseEach(clusterDatabases(await console.ask("SHOW DATABASES"), scope));
+        : await this.pauseEach(clusterDatabases(await console.query("SHOW DATABASES"), scope));
       if (isPaused && !this.isDrained && (await this.transactions()).length === 0) this.drained();
       await sleep(POLL_EVERY_MS);
     }
@@ -201,7 +202,7 @@ export class Pause {
     const { console, scope } = this.options;
     const servers = await serversInUse(console, scope);
     const poolOf = ({ database, user }: Row) => JSON.stringify([database, user]);
-    const pools = await console.ask("SHOW POOLS");
+    const pools = await console.query("SHOW POOLS");
     const sessions = new Set(pools.filter(({ pool_mode }) => pool_mode === "session").map(poolOf));
     return servers.filter((server) => !sessions.has(poolOf(server)) && (server.replication ?? "none") === "none");
   }
@@ -215,7 +216,7 @@ const argumentOf = (name: string): string => (/^\w+$/.test(name) ? name : `"${na
  * shutting down.
  */
 async function resumeAll(console: Console): Promise<boolean> {
-  const refusal = await refusalOf(console, "RESUME");
+  const refusal = await tryCommand(console, "RESUME");
   if (refusal === null || /not paused/.test(refusal)) return true;
   if (/shutting down/.test(refusal)) return false;
   throw new Error(`RESUME: ${refusal}`);
@@ -228,7 +229,7 @@ async function resumeAll(console: Console): Promise<boolean> {
 async function resumeDatabases(console: Console, paused: Set<string>): Promise<void> {
   for (const name of [...paused].reverse()) {
     // An error means that the database is not paused or no longer exists.
-    await refusalOf(console, `RESUME ${argumentOf(name)}`);
+    await tryCommand(console, `RESUME ${argumentOf(name)}`);
     paused.delete(name);
   }
 }
@@ -236,8 +237,11 @@ async function resumeDatabases(console: Console, paused: Set<string>): Promise<v
 /** Ends any pause left behind by a failed console connection or an earlier agent. */
 export async function resumeLeftovers(console: Console, scope: Scope, paused: Set<string>): Promise<void> {
   await resumeAll(console);
-  const own = clusterDatabases(await console.ask("SHOW DATABASES"), scope).filter((row) => Number(row.paused) !== 0);
-  if (paused.size === 0 && own[0]?.name === MARKER) for (const { name } of own) paused.add(String(name));
+  const clusterRows = clusterDatabases(await console.query("SHOW DATABASES"), scope).filter(
+    (row) => Number(row.paused) !== 0,
+  );
+  if (paused.size === 0 && clusterRows[0]?.name === MARKER)
+    for (const { name } of clusterRows) paused.add(String(name));
   await resumeDatabases(console, paused);
 }
 
@@ -251,24 +255,24 @@ export async function resumeLeftovers(console: Console, scope: Scope, paused: Se
 export const FIRST_LOGINS_MS = 1_000;
 /** SUSPEND also delays the databases on other servers. */
 const FIRST_LOGINS_SHARED_MS = 100;
-const LOOK_EVERY_MS = 2;
+const LOGIN_POLL_MS = 2;
 
 /** @param paused whether this database was paused. */
-async function lacksServers(orders: Console, paused: (database: string) => boolean): Promise<boolean> {
+async function hasPoolWithoutServers(console: Console, paused: (database: string) => boolean): Promise<boolean> {
   // A connection that is being tested may belong to a frozen leader, so it does not count.
-  const lacks = ({ cl_waiting, sv_active, sv_idle, sv_used }: Row) =>
+  const needsLogin = ({ cl_waiting, sv_active, sv_idle, sv_used }: Row) =>
     Number(cl_waiting) > 0 && Number(sv_active) + Number(sv_idle) + Number(sv_used) === 0;
-  return (await orders.ask("SHOW POOLS")).some((pool) => paused(String(pool.database)) && lacks(pool));
+  return (await console.query("SHOW POOLS")).some((pool) => paused(String(pool.database)) && needsLogin(pool));
 }
 
 /**
  * Call immediately after RESUME, and issue RESUME again afterwards. @param spare sends SUSPEND, which may never return.
  */
-async function awaitFirstLogins(spare: Console, lacks: () => Promise<boolean>, withinMs: number): Promise<void> {
+async function awaitFirstLogins(spare: Console, needsLogin: () => Promise<boolean>, withinMs: number): Promise<void> {
   // If PgBouncer rejects SUSPEND, it just keeps running.
-  spare.ask("SUSPEND").catch(() => undefined);
+  spare.query("SUSPEND").catch(() => undefined);
   const deadline = deadlineAfter(withinMs);
   // PgBouncer reads its connections in any order. Once it has answered a later query, RESUME cannot overtake SUSPEND.
-  do await sleep(LOOK_EVERY_MS);
-  while ((await lacks()) && !deadline.hasPassed());
+  do await sleep(LOGIN_POLL_MS);
+  while ((await needsLogin()) && !deadline.hasPassed());
 }

@@ -5,10 +5,10 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { explain } from "../platform/errors.js";
-import { type Console, refusalOf } from "./console.js";
+import { errorMessage } from "../platform/errors.js";
+import { type Console, tryCommand } from "./console.js";
 import type { DatabaseLine } from "./database_lines.js";
-import { better, type Finding, wrong } from "./finding.js";
+import { errorFinding, type Finding, warningFinding } from "./finding.js";
 import { copiedLines, hostsText, MARKER, markerLine, type ReadName, type Targets, writeHosts } from "./hosts_file.js";
 
 export class RouteLoader {
@@ -34,7 +34,7 @@ export class RouteLoader {
     const problems = this.problem === null ? [] : [this.problem];
     if (this.rejected === null || this.rejected !== this.lines) return problems;
     const what = "PgBouncer rejected a line of the --databases file. The previous database lines stay in effect";
-    return [...problems, wrong("databases_file_rejected", what, "correct the line that PgBouncer's log names")];
+    return [...problems, errorFinding("databases_file_rejected", what, "correct the line that PgBouncer's log names")];
   }
 
   isLoaded(targets: Targets): boolean {
@@ -80,21 +80,21 @@ export class RouteLoader {
     try {
       await writeHosts(this.file, hostsText(targets, this.reads, lines) + markerLine(targets, lines, stamp));
     } catch (error) {
-      const what = `could not write ${this.file}: ${explain(error)}. Clients do not follow the leader`;
-      this.problem = wrong("route_not_loaded", what, "run quorate pooler --check");
+      const what = `could not write ${this.file}: ${errorMessage(error)}. Clients do not follow the leader`;
+      this.problem = errorFinding("route_not_loaded", what, "run quorate pooler --check");
       return false;
     }
-    const refusal = await refusalOf(console, "RELOAD");
-    const loaded = (await console.ask("SHOW DATABASES")).some((row) => row.name === MARKER && row.database === stamp);
+    const refusal = await tryCommand(console, "RELOAD");
+    const loaded = (await console.query("SHOW DATABASES")).some((row) => row.name === MARKER && row.database === stamp);
     const partly = `PgBouncer follows the leader, but could not reload all of its configuration: ${refusal}`;
     if (!loaded) this.problem = notLoaded(this.file);
-    else this.problem = refusal === null ? null : better("reload_failed", partly, "see PgBouncer's log");
+    else this.problem = refusal === null ? null : warningFinding("reload_failed", partly, "see PgBouncer's log");
     return loaded;
   }
 }
 
 export const notLoaded = (file: string): Finding =>
-  wrong(
+  errorFinding(
     "route_not_loaded",
     `PgBouncer has not loaded ${file}, so clients do not follow the leader`,
     "correct the configuration error that PgBouncer's log names, or add the missing %include",

@@ -1,14 +1,14 @@
 /** Runs the agent as a systemd service, with a watchdog that restarts it if it hangs. */
 import { isJournal } from "../platform/systemd/journal.js";
-import { ServiceManager, Watchdog } from "../platform/systemd/notify.js";
+import { ServiceManager, SystemdWatchdog } from "../platform/systemd/notify.js";
 import { createLog } from "../telemetry/log.js";
 import { Agent, type AgentOptions } from "./agent.js";
 
 const STDERR = 2;
 /** After this time the service reports readiness even without a leader, because it may start before the cluster. */
-const LED_WITHIN_MS = 3_000;
+const READY_TIMEOUT_MS = 3_000;
 
-export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Agent, "close" | "know"> {
+export function startAgent(options: Omit<AgentOptions, "log" | "onRouted">): Pick<Agent, "close" | "setClusters"> {
   const { env, pid } = process;
   const base = { cluster: options.config.cluster, pooler: options.name };
   const { logger } = createLog({ level: "info", base, prefixed: isJournal(env.JOURNAL_STREAM, STDERR) });
@@ -21,20 +21,20 @@ export function startAgent(options: Omit<AgentOptions, "log" | "led">): Pick<Age
   const ready = () => {
     if (isReady) return;
     isReady = true;
-    void manager.send({ READY: "1", STATUS: agent.does });
+    void manager.send({ READY: "1", STATUS: agent.statusText });
   };
-  const agent = new Agent({ ...options, log, led: ready });
+  const agent = new Agent({ ...options, log, onRouted: ready });
   const manager = new ServiceManager({ env, pid, warn: (text) => log.warn(text) });
   // All of the agent's work runs in the event loop, so a response shows that it is alive.
-  const watchdog = new Watchdog(
+  const watchdog = new SystemdWatchdog(
     manager,
-    () => Promise.resolve(agent.does),
+    () => Promise.resolve(agent.statusText),
     (text) => log.warn(text),
   );
-  setTimeout(ready, LED_WITHIN_MS).unref();
+  setTimeout(ready, READY_TIMEOUT_MS).unref();
   watchdog.start();
   return {
-    know: (config, also) => agent.know(config, also),
+    setClusters: (config, also) => agent.setClusters(config, also),
     close: () => {
       watchdog.stop();
       return agent.close();

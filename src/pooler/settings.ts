@@ -1,16 +1,18 @@
 /** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
-import { better, type Finding, wrong } from "./finding.js";
+import { errorFinding, type Finding, warningFinding } from "./finding.js";
 
 /** Limitations and the versions that removed them, from PgBouncer's changelog. */
-const SINCE: readonly (readonly [string, string])[] = [
+const FIXED_IN: readonly (readonly [string, string])[] = [
   ["1.21", "named prepared statements fail in transaction mode"],
   ["1.24", "a client in a transaction on a frozen leader hangs until TCP times out"],
 ];
 
-export function judgeVersion(version: string): readonly Finding[] {
-  const lacks = SINCE.filter(([since]) => isBefore(version, since)).map(([, what]) => what);
-  if (lacks.length === 0) return [];
-  return [better("old_version", `PgBouncer ${version}: ${lacks.join("; ")}`, "install PgBouncer 1.24 or newer")];
+export function checkVersion(version: string): readonly Finding[] {
+  const limitations = FIXED_IN.filter(([since]) => isBefore(version, since)).map(([, what]) => what);
+  if (limitations.length === 0) return [];
+  return [
+    warningFinding("old_version", `PgBouncer ${version}: ${limitations.join("; ")}`, "install PgBouncer 1.24 or newer"),
+  ];
 }
 
 function isBefore(version: string, since: string): boolean {
@@ -24,18 +26,22 @@ function isBefore(version: string, since: string): boolean {
  * @param config from SHOW CONFIG, with times in seconds.
  * @param pooled whether a database of the cluster sets transaction or statement mode for itself.
  */
-export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number, pooled = false): readonly Finding[] {
+export function checkSettings(
+  config: ReadonlyMap<string, unknown>,
+  holdMs: number,
+  pooled = false,
+): readonly Finding[] {
   const seconds = (key: string) => Number(config.get(key));
   const findings: Finding[] = [];
   if (config.get("pool_mode") === "session") {
     const what =
       "pool_mode is session: a switchover closes the connections of all clients whose database or role sets no " +
       "other mode";
-    findings.push((pooled ? better : wrong)("pool_mode", what, "pool_mode = transaction"));
+    findings.push((pooled ? warningFinding : errorFinding)("pool_mode", what, "pool_mode = transaction"));
   }
   if (seconds("server_login_retry") > 1) {
     const what = `server_login_retry is ${seconds("server_login_retry")} s: clients wait that long after a failed login`;
-    findings.push(wrong("server_login_retry", what, "server_login_retry = 0.1"));
+    findings.push(errorFinding("server_login_retry", what, "server_login_retry = 0.1"));
   }
   const wait = seconds("query_wait_timeout");
   const holdS = holdMs / 1000;
@@ -43,31 +49,36 @@ export function judgeConfig(config: ReadonlyMap<string, unknown>, holdMs: number
     const what =
       `query_wait_timeout is ${wait} s, less than --hold (${holdS} s): paused clients get errors before the pause ` +
       "ends";
-    findings.push(wrong("query_wait_timeout", what, `query_wait_timeout = ${holdS}`));
+    findings.push(errorFinding("query_wait_timeout", what, `query_wait_timeout = ${holdS}`));
   }
   if (seconds("server_connect_timeout") > 5) {
     const what = `server_connect_timeout is ${seconds("server_connect_timeout")} s: a connection attempt to a dead host takes that long`;
-    findings.push(better("server_connect_timeout", what, "server_connect_timeout = 3"));
+    findings.push(warningFinding("server_connect_timeout", what, "server_connect_timeout = 3"));
   }
   // The setting exists since 1.21. Its default is 0 before 1.24.
   if (config.get("max_prepared_statements") === "0") {
     const what = "max_prepared_statements is 0: named prepared statements fail in transaction mode";
-    findings.push(better("max_prepared_statements", what, "max_prepared_statements = 200"));
+    findings.push(warningFinding("max_prepared_statements", what, "max_prepared_statements = 200"));
   }
-  return [...findings, ...judgeServerCheck(config)];
+  return [...findings, ...checkServerCheck(config)];
 }
 
 /**
  * The agent detects a crash some milliseconds late, and a frozen leader after seconds. Clients that begin meanwhile wait only if
  * PgBouncer tests each connection before it assigns it.
  */
-function judgeServerCheck(config: ReadonlyMap<string, unknown>): readonly Finding[] {
-  const harm = "a client that begins a transaction just after the leader fails gets a dead connection and an error";
+function checkServerCheck(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const consequence =
+    "a client that begins a transaction just after the leader fails gets a dead connection and an error";
   const delayS = Number(config.get("server_check_delay"));
   const findings: Finding[] = [];
   if (delayS !== 0)
-    findings.push(better("server_check", `server_check_delay is ${delayS} s: ${harm}`, "server_check_delay = 0"));
+    findings.push(
+      warningFinding("server_check", `server_check_delay is ${delayS} s: ${consequence}`, "server_check_delay = 0"),
+    );
   if ((config.get("server_check_query") ?? "") === "")
-    findings.push(better("server_check", `server_check_query is empty: ${harm}`, "server_check_query = select 1"));
+    findings.push(
+      warningFinding("server_check", `server_check_query is empty: ${consequence}`, "server_check_query = select 1"),
+    );
   return findings;
 }

@@ -3,47 +3,50 @@
  * whether clients still belong on it and when to pause them.
  */
 import type { Route } from "../core/view/route.js";
-import { type Heard, leaderAmong, type Place } from "./heard.js";
-import { hostsFileText, movedLine } from "./hosts_file.js";
+import { type HostPort, leaderRoute, type NodeView } from "./heard.js";
+import { hostsFileText, migratedLine } from "./hosts_file.js";
 
-export interface SinglePostgres extends Place {
+export interface StandaloneSource extends HostPort {
   /** Whether the last known state is that the databases have been cut over to the cluster. */
-  readonly left: boolean;
+  readonly isCutOver: boolean;
 }
 
 /**
  * The server is modelled as the only node of its own cluster. This ID cannot collide, because node IDs contain no
  * spaces.
  */
-export const SINGLE_NODE = "the standalone server";
+export const STANDALONE_NODE = "the standalone server";
 const FIRST_TERM = 1n;
 
-type Nodes = Readonly<Record<string, Heard>>;
+type Nodes = Readonly<Record<string, NodeView>>;
 
-export function withSingle(nodes: Nodes, single: SinglePostgres): { readonly nodes: Nodes; readonly left: boolean } {
-  const cluster = Object.entries(nodes).flatMap(([id, node]) => (id === SINGLE_NODE ? [] : [node]));
+export function withStandaloneNode(
+  nodes: Nodes,
+  standalone: StandaloneSource,
+): { readonly nodes: Nodes; readonly isCutOver: boolean } {
+  const cluster = Object.entries(nodes).flatMap(([id, node]) => (id === STANDALONE_NODE ? [] : [node]));
   // The cluster reports no role before or after the migration. Only its leader's report is current.
-  const left = leaderAmong(cluster)?.part?.serves ?? single.left;
-  const askedMs = left ? null : (asker(nodes)?.askedMs ?? null);
+  const isCutOver = leaderRoute(cluster)?.part?.serves ?? standalone.isCutOver;
+  const askedMs = isCutOver ? null : (standalonePauseRequest(nodes)?.askedMs ?? null);
   const route: Route = {
-    state: left ? "closed" : askedMs === null ? "serves" : "leaves",
+    state: isCutOver ? "closed" : askedMs === null ? "serves" : "leaves",
     term: FIRST_TERM,
     askedMs,
-    port: single.port,
+    port: standalone.port,
   };
-  const heard = { host: single.host, side: 0, route, connected: true, answers: null };
-  return { nodes: { ...nodes, [SINGLE_NODE]: heard }, left };
+  const view = { host: standalone.host, clusterIndex: 0, route, connected: true, postgresReachable: null };
+  return { nodes: { ...nodes, [STANDALONE_NODE]: view }, isCutOver };
 }
 
 /** The pause request of a target node, on behalf of the standalone source. */
-export function asker(nodes: Nodes): { readonly node: string; readonly askedMs: number } | null {
+export function standalonePauseRequest(nodes: Nodes): { readonly node: string; readonly askedMs: number } | null {
   for (const [node, { route, connected }] of Object.entries(nodes))
-    if (node !== SINGLE_NODE && connected && route?.state === "closed" && route.askedMs !== null)
+    if (node !== STANDALONE_NODE && connected && route?.state === "closed" && route.askedMs !== null)
       return { node, askedMs: route.askedMs };
   return null;
 }
 
 /** @param file the include file, as an earlier agent wrote it. */
-export function singleAt(place: Place, file: string): SinglePostgres {
-  return { ...place, left: hostsFileText(file).split("\n").includes(movedLine(place)) };
+export function loadStandaloneSource(address: HostPort, file: string): StandaloneSource {
+  return { ...address, isCutOver: hostsFileText(file).split("\n").includes(migratedLine(address)) };
 }

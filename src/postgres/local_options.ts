@@ -1,15 +1,15 @@
-import type { FoundPostgres, KeeperReport, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
-import type { BootData, MoveNotes, Trouble } from "../core/messages/postgres_facts.js";
+import type { PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
+import type { MigrationStatus, Problem, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
-import type { MadeCredentials } from "../runtime/ports.js";
+import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { Passwords } from "./roles/roles_keeper.js";
-import type { LocaleWanted } from "./server/letters.js";
+import type { LocaleRequirements } from "./server/letters.js";
 import type { SafeStartOptions } from "./server/start_options.js";
-import type { Place } from "./session/place.js";
+import type { ServerAddress } from "./session/place.js";
 
 export interface LocalPostgresOptions {
   readonly self: NodeId;
@@ -17,19 +17,19 @@ export interface LocalPostgresOptions {
   readonly start: SafeStartOptions;
   readonly walSegmentSizeMb?: number;
   /** Called when this node bootstraps a cluster. */
-  readonly localeWanted?: () => LocaleWanted;
+  readonly localeRequirement?: () => LocaleRequirements;
   /** The data size from which a rewind is considered, and at which measuring stops. Defaults to REWIND_FROM_BYTES. */
   readonly rewindFromBytes?: number;
   /** Defaults to an unlimited rate and two concurrent clones. */
   readonly clones?: CloneLimits;
   /** Switches `start.binaries` to this major version. @throws if it is not installed. */
-  readonly fitPrograms?: (major: number | null) => Promise<void>;
+  readonly selectBinaries?: (major: number | null) => Promise<void>;
   /** How much of the server log to keep, including rotated files. Defaults to 64 MB. */
   readonly logKeepBytes?: number;
   /** Receives the duration of each operation and each promotion phase, in milliseconds. */
   readonly timed: (what: string, ms: number) => void;
   /** Replaces all problems reported by `source`. An empty list clears them. */
-  readonly troubles: (source: string, troubles: readonly Trouble[]) => void;
+  readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void;
   /** Disk space reserved for when the disk is full. Absent if none is reserved. */
   readonly reserve?: {
     /** Called repeatedly while there is ample free space. */
@@ -41,15 +41,15 @@ export interface LocalPostgresOptions {
   /** Logs a harmless failure of a background step for which the core has no event. */
   readonly warn: (text: string, cause: unknown) => void;
   /** Receives each line of pg_rewind's output. */
-  readonly said: (text: string) => void;
+  readonly logLine: (text: string) => void;
   readonly credentials: Passwords & {
     /** @param adopted true if the superuser already exists. It keeps its password unless one is configured. */
-    ensure(adopted?: boolean): Promise<MadeCredentials>;
+    ensure(adopted?: boolean): Promise<BootstrapCredentials>;
     /** Calls `told` whenever the passwords in effect change. */
-    onChange(told: () => void): void;
+    onChange(listener: () => void): void;
   };
   /** Returns the address of a node's server. `idAt` is the inverse. */
-  readonly placeOf: (node: string) => Place | null;
+  readonly addressOf: (node: string) => ServerAddress | null;
   /** The other members whose sidecars report a running server. This node checks whether it could follow them. */
   readonly running?: () => readonly NodeId[];
   /** If absent, no health probes run. */
@@ -60,28 +60,28 @@ export interface LocalPostgresOptions {
   };
   /** Returns a node's PostgreSQL major version, or null if it is unknown. */
   readonly versionOf?: (node: string) => number | null;
-  readonly idAt: (place: Place) => string | null;
+  readonly idAt: (address: ServerAddress) => string | null;
   /** The nodes for which a follower retains WAL, or null if they are unknown. */
   readonly slots: () => readonly KeptSlot[] | null;
   /**
    * Called repeatedly while this cluster takes part in a migration. @returns the client status to report to the
    * migration command.
    */
-  readonly moving?: (notes: MoveNotes | null) => string | null;
+  readonly onMigration?: (notes: MigrationStatus | null) => string | null;
   /**
    * Called with false as soon as the sidecar's sessions end, the first sign that PostgreSQL has died, and with true
    * when one reconnects.
    */
-  readonly heard?: (isHeard: boolean) => void;
+  readonly onReachable?: (isReachable: boolean) => void;
   /** How this node became leader of its term, recorded for operators. */
   readonly evidence: () => TermEvidence | null;
 }
 
 export type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresAction, { readonly kind: Kind }>;
 
-export type RevokedFacts = Omit<Extract<KeeperReport, { readonly kind: "revoked" | "caught_up" }>, "kind" | "op">;
+export type RevokedFacts = Omit<Extract<ServerReport, { readonly kind: "revoked" | "caught_up" }>, "kind" | "op">;
 
-export interface FoundOnDisk extends BootData {
+export interface StartupInspection extends StartupData {
   /** The running server, if the core may reattach to it. */
-  readonly running: FoundPostgres | null;
+  readonly running: RunningPostgres | null;
 }

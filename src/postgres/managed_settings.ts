@@ -47,7 +47,7 @@ const MANAGED: Readonly<Record<string, string>> = {
   ignore_checksum_failure: "it would serve data from damaged pages",
 };
 
-export interface SettingRefusal {
+export interface SettingRejection {
   readonly reason: string;
   /**
    * `managed`: the sidecar sets the parameter. `remove`: it must be removed. `correct`: the reason includes the fix.
@@ -55,13 +55,13 @@ export interface SettingRefusal {
   readonly kind: "managed" | "remove" | "correct";
 }
 
-const correct = (reason: string): SettingRefusal => ({ kind: "correct", reason });
+const correct = (reason: string): SettingRejection => ({ kind: "correct", reason });
 
 /**
  * Parameters with restricted values. Each function returns the reason for rejecting a value, or undefined if it is
  * allowed.
  */
-const BOUNDED: Readonly<Record<string, (value: string, needed: number) => SettingRefusal | undefined>> = {
+const RESTRICTED: Readonly<Record<string, (value: string, needed: number) => SettingRejection | undefined>> = {
   fsync: mustBeOn("without fsync, an acknowledged commit may not be on any disk"),
   full_page_writes: mustBeOn("without full page writes, a crash can leave torn pages"),
   synchronous_commit: (value) =>
@@ -87,11 +87,11 @@ const BOUNDED: Readonly<Record<string, (value: string, needed: number) => Settin
   max_replication_slots: atLeast,
 };
 
-function mustBeOn(reason: string): (value: string) => SettingRefusal | undefined {
+function mustBeOn(reason: string): (value: string) => SettingRejection | undefined {
   return (value) => (["on", "true", "yes", "1"].includes(value) ? undefined : { kind: "remove", reason });
 }
 
-function atLeast(value: string, needed: number): SettingRefusal | undefined {
+function atLeast(value: string, needed: number): SettingRejection | undefined {
   return /^\d+$/.test(value) && Number(value) >= needed
     ? undefined
     : correct(`${value} is too low for the number of followers in this cluster; use ${needed} or more, or remove it`);
@@ -101,7 +101,7 @@ function atLeast(value: string, needed: number): SettingRefusal | undefined {
  * Returns why a user parameter is rejected, or undefined if it is allowed. `walSendersNeeded` is the number of
  * walsenders and slots that the cluster needs. With 0, a low value is accepted and raised later.
  */
-export function refuseSetting(name: string, value: string, walSendersNeeded: number): SettingRefusal | undefined {
+export function checkSetting(name: string, value: string, walSendersNeeded: number): SettingRejection | undefined {
   if (name !== name.toLowerCase())
     return correct(`PostgreSQL parameter names must be lower case; use ${name.toLowerCase()}`);
   if (!/^[a-z_][a-z0-9_]*([.][a-z_][a-z0-9_]*)?$/.test(name))
@@ -114,15 +114,15 @@ export function refuseSetting(name: string, value: string, walSendersNeeded: num
       reason: "recovery targets are not supported, because a node must replay all of its leader's WAL",
     };
   if (/[\r\n\0]/.test(value)) return correct("the value must be a single line; remove the line break");
-  return lookUp(BOUNDED, name)?.(value.trim().toLowerCase(), walSendersNeeded);
+  return lookUp(RESTRICTED, name)?.(value.trim().toLowerCase(), walSendersNeeded);
 }
 
 /** Returns the reason for the rejection, without the hint to remove the parameter. */
-export function refusalReason({ kind, reason }: SettingRefusal): string {
+export function rejectionReason({ kind, reason }: SettingRejection): string {
   return kind === "managed" ? `managed by Quorate; ${reason}` : reason;
 }
 
 /** Returns the error message for a configuration file that contains the parameter. */
-export function refusalMessage(refusal: SettingRefusal): string {
-  return refusal.kind === "correct" ? refusal.reason : `${refusalReason(refusal)}; remove it`;
+export function rejectionMessage(rejection: SettingRejection): string {
+  return rejection.kind === "correct" ? rejection.reason : `${rejectionReason(rejection)}; remove it`;
 }

@@ -8,7 +8,7 @@ const SUSPENSION_MIN_MS = 200;
 /** The wall clock advances during a suspend. A jump of this size triggers a read of the uptime. */
 const WALL_GAP_MS = 100;
 /** The uptime is also read at this interval, because setting the wall clock back can hide a suspend. */
-const LOOK_EVERY_MS = 10_000;
+const UPTIME_CHECK_INTERVAL_MS = 10_000;
 const RANDOM_STEPS = 2 ** 32;
 
 /**
@@ -18,19 +18,20 @@ const RANDOM_STEPS = 2 ** 32;
  */
 export class SystemClock implements ClockPort {
   private offsetMs = uptime() * 1000 - performance.now();
-  private lookedMs = 0;
+  private lastCheckMs = 0;
   private wallOffsetMs = Number.NEGATIVE_INFINITY;
 
   nowMs(): number {
-    const here = performance.now();
-    const wallOffsetMs = Date.now() - here;
-    const wallMoved = Math.abs(wallOffsetMs - this.wallOffsetMs) > WALL_GAP_MS;
-    if (!wallMoved && here - this.lookedMs < LOOK_EVERY_MS) return here + this.offsetMs;
-    this.lookedMs = here;
+    const monotonicMs = performance.now();
+    const wallOffsetMs = Date.now() - monotonicMs;
+    const wallClockJumped = Math.abs(wallOffsetMs - this.wallOffsetMs) > WALL_GAP_MS;
+    if (!wallClockJumped && monotonicMs - this.lastCheckMs < UPTIME_CHECK_INTERVAL_MS)
+      return monotonicMs + this.offsetMs;
+    this.lastCheckMs = monotonicMs;
     this.wallOffsetMs = wallOffsetMs;
-    const slept = uptime() * 1000 - here - this.offsetMs;
-    if (slept > SUSPENSION_MIN_MS) this.offsetMs += slept;
-    return here + this.offsetMs;
+    const suspendedMs = uptime() * 1000 - monotonicMs - this.offsetMs;
+    if (suspendedMs > SUSPENSION_MIN_MS) this.offsetMs += suspendedMs;
+    return monotonicMs + this.offsetMs;
   }
 
   jitter(): number {

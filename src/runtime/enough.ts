@@ -1,49 +1,49 @@
 /** Computes, for status output, which nodes the cluster is waiting for and which failures it can tolerate. */
 import type { Blocked } from "../core/messages/nodes.js";
-import { kindsOf, setsThatPass } from "../core/quorum/alike.js";
+import { equivalenceClasses, findExtremalSets } from "../core/quorum/alike.js";
 import { satisfiedAll } from "../core/quorum/policy.js";
 import { missingFor, sufficesForAny } from "../core/quorum/sufficiency.js";
-import type { InForce } from "../core/ruleset/in_force.js";
+import type { EffectiveRulesets } from "../core/ruleset/in_force.js";
 import { followersOf } from "../core/ruleset/members.js";
 import type { NodeId, Ruleset } from "../core/ruleset/ruleset.js";
 
-export interface EnoughOptions {
+export interface RequiredNodesOptions {
   readonly blocked: Blocked;
   /** Undefined before bootstrap. */
-  readonly rules: InForce | undefined;
+  readonly rulesets: EffectiveRulesets | undefined;
   readonly leader: NodeId | null;
   /** The nodes whose acknowledgements and votes currently count. */
-  readonly there: ReadonlySet<NodeId>;
+  readonly available: ReadonlySet<NodeId>;
 }
 
 /** Returns the minimal sets of nodes whose return would unblock the cluster. Empty if it is not waiting for nodes. */
-export function enoughToGoOn({ blocked, rules, leader, there }: EnoughOptions): NodeId[][] {
-  if (rules === undefined) return blocked.missing.length === 0 ? [] : [[...blocked.missing]];
-  if (blocked.code === "not_enough") return missingFor(rules.all, there);
+export function nodeSetsToUnblock({ blocked, rulesets, leader, available }: RequiredNodesOptions): NodeId[][] {
+  if (rulesets === undefined) return blocked.missing.length === 0 ? [] : [[...blocked.missing]];
+  if (blocked.code === "not_enough") return missingFor(rulesets.all, available);
   if (blocked.code !== "no_quorum" || leader === null) return [];
-  const connected = new Set([leader, ...there]);
-  const absent = followersOf(rules.rulesInForce, leader).filter((id) => !connected.has(id));
-  return setsThatPass("smallest", kindsOf(rules.rulesInForce, absent), (more) =>
-    satisfiedAll(rules.rulesInForce, leader, new Set([...connected, ...more])),
+  const connected = new Set([leader, ...available]);
+  const absent = followersOf(rulesets.effectiveRulesets, leader).filter((id) => !connected.has(id));
+  return findExtremalSets("smallest", equivalenceClasses(rulesets.effectiveRulesets, absent), (additional) =>
+    satisfiedAll(rulesets.effectiveRulesets, leader, new Set([...connected, ...additional])),
   );
 }
 
 /**
  * Returns the maximal sets of followers that the leader can lose without losing its quorum or delaying commits.
- * @param full nodes that are out of disk space; see `survivable`.
+ * @param full nodes that are out of disk space; see `tolerableFailures`.
  */
 export function spareFollowers(
-  rules: InForce,
+  rulesets: EffectiveRulesets,
   leader: NodeId,
   alive: readonly NodeId[],
-  full: ReadonlySet<NodeId> = NONE,
+  diskFull: ReadonlySet<NodeId> = NONE,
 ): NodeId[][] {
   const followers = alive.filter((id) => id !== leader);
-  const useful = followers.filter((id) => !full.has(id));
-  const sets = setsThatPass("largest", kindsOf(rules.rulesInForce, useful), (lost) =>
-    satisfiedAll(rules.rulesInForce, leader, new Set([leader, ...useful.filter((id) => !lost.includes(id))])),
+  const useful = followers.filter((id) => !diskFull.has(id));
+  const sets = findExtremalSets("largest", equivalenceClasses(rulesets.effectiveRulesets, useful), (lost) =>
+    satisfiedAll(rulesets.effectiveRulesets, leader, new Set([leader, ...useful.filter((id) => !lost.includes(id))])),
   );
-  return withThose(sets, followers, full);
+  return addDiskFullNodes(sets, followers, diskFull);
 }
 
 /**
@@ -53,28 +53,32 @@ export function spareFollowers(
  * @param full nodes that are out of disk space. Their writes can fail at any time, so they do not count toward a quorum
  * and can be lost in addition to any set.
  */
-export function survivable(
+export function tolerableFailures(
   rulesets: readonly Ruleset[],
   alive: readonly NodeId[],
-  stays: (id: NodeId) => boolean,
-  full: ReadonlySet<NodeId> = NONE,
+  isIrreplaceable: (id: NodeId) => boolean,
+  diskFull: ReadonlySet<NodeId> = NONE,
 ): NodeId[][] {
-  const useful = alive.filter((id) => !full.has(id));
-  const mayGo = alive.filter((id) => !stays(id));
-  const sets = setsThatPass(
+  const useful = alive.filter((id) => !diskFull.has(id));
+  const replaceable = alive.filter((id) => !isIrreplaceable(id));
+  const sets = findExtremalSets(
     "largest",
-    kindsOf(
+    equivalenceClasses(
       rulesets,
-      useful.filter((id) => !stays(id)),
+      useful.filter((id) => !isIrreplaceable(id)),
     ),
     (lost) => sufficesForAny(rulesets, new Set(useful.filter((id) => !lost.includes(id)))),
   );
-  return withThose(sets, mayGo, full);
+  return addDiskFullNodes(sets, replaceable, diskFull);
 }
 
 const NONE: ReadonlySet<NodeId> = new Set();
 
-function withThose(sets: readonly NodeId[][], mayGo: readonly NodeId[], full: ReadonlySet<NodeId>): NodeId[][] {
-  const more = mayGo.filter((id) => full.has(id));
-  return sets.map((set) => [...set, ...more].sort()).filter((set) => set.length > 0);
+function addDiskFullNodes(
+  sets: readonly NodeId[][],
+  replaceable: readonly NodeId[],
+  diskFull: ReadonlySet<NodeId>,
+): NodeId[][] {
+  const additional = replaceable.filter((id) => diskFull.has(id));
+  return sets.map((set) => [...set, ...additional].sort()).filter((set) => set.length > 0);
 }

@@ -5,7 +5,7 @@ import type { State } from "../core/state/state.js";
 import type { LeadershipLog, LoggedRecord } from "../core/status/leaderships.js";
 import { type Leadership, leaderships } from "../core/status/leaderships.js";
 
-export function historyAnswer(state: State, log: LeadershipLog, cluster: string) {
+export function buildHistoryJson(state: State, log: LeadershipLog, cluster: string) {
   const { leading, following } = state.volatile;
   const timelines = leading?.history ?? following?.ready?.history ?? null;
   return {
@@ -16,16 +16,16 @@ export function historyAnswer(state: State, log: LeadershipLog, cluster: string)
   };
 }
 
-function termJson(led: Leadership) {
-  const { evidence } = led;
+function termJson(leadership: Leadership) {
+  const { evidence } = leadership;
   return {
-    term: led.term,
-    leader: led.leader,
-    at: led.at,
-    ended_at: led.endedAt,
-    lsn: led.lsn === null ? null : formatLsn(led.lsn),
-    established: led.established,
-    cause: led.cause,
+    term: leadership.term,
+    leader: leadership.leader,
+    at: leadership.at,
+    ended_at: leadership.endedAt,
+    lsn: leadership.lsn === null ? null : formatLsn(leadership.lsn),
+    established: leadership.established,
+    cause: leadership.cause,
     chosen: evidence?.chosen ?? null,
     founding: evidence?.founding ?? null,
     ...(evidence?.adopted === true ? { adopted: true } : {}),
@@ -41,7 +41,7 @@ function termJson(led: Leadership) {
             promote_ms: evidence.promoteMs,
             establish_ms: evidence.establishMs,
           },
-    changes: led.changes.map(changeJson),
+    changes: leadership.changes.map(changeJson),
   };
 }
 

@@ -10,7 +10,7 @@ import { TERM_NONE } from "../core/log/position.js";
 import { lookUp } from "../core/look_up.js";
 import type { Effect, Reply, Request } from "../core/messages/effects.js";
 import type { Event, Stamp } from "../core/messages/events.js";
-import type { FoundPostgres } from "../core/messages/postgres.js";
+import type { RunningPostgres } from "../core/messages/postgres.js";
 import { PASSWORD_NOT_KNOWN } from "../core/messages/unadopted.js";
 import { nextTickMs } from "../core/next_tick.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
@@ -23,7 +23,7 @@ import type { Recorder } from "./record.js";
 import { ReplayMeter } from "./replay_meter.js";
 
 /** A timer that fires at least this late indicates that the process was stalled, not merely busy. */
-const HELD_UP_MS = 100;
+const STALL_THRESHOLD_MS = 100;
 /** Limit on queued events. Far above what the peers and PostgreSQL can produce during one write of the state file. */
 const MAILBOX_MAX = 10_000;
 
@@ -31,7 +31,7 @@ const MAILBOX_MAX = 10_000;
  * The origin of each event. Input from peers and operators can be invalid, and is dropped if its step fails. Local
  * reports are facts: a node that cannot process them must not remain leader.
  */
-const COMES_FROM: Readonly<Record<Event["kind"], "outside" | "here">> = {
+const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   tick: "here",
   found: "here",
   postgres: "here",
@@ -86,8 +86,8 @@ export class Loop {
   }
 
   /** Runs the first step. @param found the PostgreSQL server that was already running, if any. */
-  start(found: FoundPostgres | null = null): void {
-    this.deliver(found === null ? { kind: "tick" } : { kind: "found", postgres: found });
+  start(runningPostgres: RunningPostgres | null = null): void {
+    this.deliver(runningPostgres === null ? { kind: "tick" } : { kind: "found", postgres: runningPostgres });
   }
 
   /** Enqueues an event. It is handled synchronously unless another step or a write is in progress. */
@@ -135,9 +135,9 @@ export class Loop {
     } catch (error) {
       // A step is pure, so it throws only because of a bug: an assertion failed or is missing.
       const code = error instanceof InvariantBroken ? "invariant_broken" : "step_failed";
-      const what = code === "invariant_broken" ? "invariant violated" : "unexpected error in the state machine";
-      const reason = `${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
-      if (COMES_FROM[event.kind] === "outside") return this.drop(event, stamp, code, reason);
+      const summary = code === "invariant_broken" ? "invariant violated" : "unexpected error in the state machine";
+      const reason = `${summary}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
+      if (EVENT_ORIGIN[event.kind] === "outside") return this.drop(event, stamp, code, reason);
       this.recorder?.broke(event, stamp, reason);
       this.fail(code, reason);
       return;
@@ -146,11 +146,11 @@ export class Loop {
     this.current = result.state;
     // Record the step before running its effects, so that no effect runs for an unrecorded step.
     this.recorder?.stepped(event, stamp, result.output, result.state);
-    this.ports.fuse.update(result.state);
+    this.ports.fencingWatchdog.update(result.state);
     this.replay.stepped(before, result.state);
     const { persist, after } = result.output;
     if (persist === null) {
-      this.carryOut(after);
+      this.runEffects(after);
       return;
     }
     this.persisting = true;
@@ -161,7 +161,7 @@ export class Loop {
     // expiry, which no step can detect while the loop waits for the disk. A server that cannot be serving clients is
     // not fenced: on a slow host, every election would otherwise kill the server that is starting.
     const deadlineMs = Math.min(this.persistDeadlineMs, fenceInMs);
-    const cancelDeadline = mayServe(before, result.state)
+    const cancelDeadline = mayBeServingClients(before, result.state)
       ? clock.after(deadlineMs, () => this.ports.postgres.emergencyFence())
       : () => undefined;
     store.persist(persist, (error) => {
@@ -176,7 +176,7 @@ export class Loop {
       this.pumping = true;
       try {
         if (early !== undefined) this.permit(early);
-        this.carryOut(after.filter((effect) => effect !== early));
+        this.runEffects(after.filter((effect) => effect !== early));
       } finally {
         this.pumping = false;
       }
@@ -196,10 +196,10 @@ export class Loop {
       `could not process a ${event.kind} message${from === null ? "" : ` from ${from}`}; ignoring it: ${first}. ` +
       "Hint: this is a bug in Quorate; please report this log line.";
     const data = { from, code, reason };
-    this.ports.notes.note({ kind: "note", level: "error", mark: "message_dropped", text, data });
+    this.ports.eventLog.logEvent({ kind: "note", level: "error", mark: "message_dropped", text, data });
   }
 
-  private carryOut(effects: readonly Effect[]): void {
+  private runEffects(effects: readonly Effect[]): void {
     for (const effect of effects) if (!this.ended) this.perform(effect);
   }
 
@@ -208,15 +208,15 @@ export class Loop {
   }
 
   private perform(effect: Effect): void {
-    const { transport, postgres, notes } = this.ports;
+    const { transport, postgres, eventLog } = this.ports;
     if ("to" in effect) {
-      if (effect.to === this.current.config.self) this.toSelf(this.asArrival(effect));
-      else transport.send(effect, passwordsFor(this.state, effect.to, this.ports.credentials()));
+      if (effect.to === this.current.config.self) this.enqueueLocal(this.toLocalEvent(effect));
+      else transport.send(effect, credentialsFor(this.state, effect.to, this.ports.credentials()));
     } else if ("call" in effect) {
-      if (effect.call.startsWith(SELF)) this.answerSelf(effect);
+      if (effect.call.startsWith(LOCAL_CALL_PREFIX)) this.handleLocalReply(effect);
       else transport.answer(effect);
     } else if (effect.kind === "publish") transport.publish(effect.status);
-    else if (effect.kind === "note") notes.note(effect);
+    else if (effect.kind === "note") eventLog.logEvent(effect);
     else {
       postgres.perform(effect.op, effect.action);
       this.permit(effect);
@@ -224,25 +224,30 @@ export class Loop {
   }
 
   /** Converts a request addressed to this node into the event that a remote request would produce. */
-  private asArrival({ kind, request }: Request): Event {
-    const asked = kind.slice("send_".length);
+  private toLocalEvent({ kind, request }: Request): Event {
+    const eventKind = kind.slice("send_".length);
     const { node, incarnation, systemIdentifier } = this.current.durable;
     const from = { node, incarnation, systemIdentifier };
-    return { kind: asked, call: `${SELF}${asked}/${request.attempt.nonce}`, from, request } as Event;
+    return {
+      kind: eventKind,
+      call: `${LOCAL_CALL_PREFIX}${eventKind}/${request.attempt.nonce}`,
+      from,
+      request,
+    } as Event;
   }
 
   /** Local requests go through the mailbox like remote ones, so they too wait until the state file is durable. */
-  private toSelf(event: Event): void {
+  private enqueueLocal(event: Event): void {
     this.mailbox.push(event);
   }
 
-  private answerSelf(effect: Reply): void {
+  private handleLocalReply(effect: Reply): void {
     const { election } = this.current.volatile;
     const peer = this.current.config.self;
     // Drop a response to an abandoned attempt.
     if (election.stage === "idle" || !effect.call.endsWith(election.attempt.nonce)) return;
     if (effect.kind === "answer_recruit" && election.stage === "recruiting") {
-      this.toSelf({
+      this.enqueueLocal({
         kind: "recruit_result",
         peer,
         request: { term: election.term, attempt: election.attempt, seen: null },
@@ -250,9 +255,9 @@ export class Loop {
       });
     }
     if (effect.kind === "answer_catch_up" && election.stage === "catching_up")
-      this.toSelf({ kind: "catch_up_result", peer, request: election.request, result: effect.result });
+      this.enqueueLocal({ kind: "catch_up_result", peer, request: election.request, result: effect.result });
     if (effect.kind === "answer_promote" && election.stage === "promoting") {
-      this.toSelf({ kind: "promote_result", peer, request: election.request, result: effect.result });
+      this.enqueueLocal({ kind: "promote_result", peer, request: election.request, result: effect.result });
     }
   }
 
@@ -263,7 +268,7 @@ export class Loop {
     const inMs = Math.max(1, nextTickMs(this.current) - nowMs);
     this.cancelTick = clock.after(inMs, () => {
       const lateMs = clock.nowMs() - nowMs - inMs;
-      this.deliver(lateMs < HELD_UP_MS ? { kind: "tick" } : { kind: "tick", lateMs });
+      this.deliver(lateMs < STALL_THRESHOLD_MS ? { kind: "tick" } : { kind: "tick", lateMs });
     });
   }
 
@@ -278,14 +283,14 @@ export class Loop {
  * Whether a primary on this node may be serving clients: the node is an established leader, or its last primary is not
  * confirmed to have exited. Backends can outlive their postmaster.
  */
-function mayServe(...states: readonly State[]): boolean {
+function mayBeServingClients(...states: readonly State[]): boolean {
   return states.some(({ durable, volatile: { leading, postgres } }) =>
     leading === null ? !postgres.primaryGone && durable.promotionStarted > TERM_NONE : leading.stage === "established",
   );
 }
 
 /** Prefix of the IDs of this node's calls to itself. They end with the nonce of the attempt. */
-const SELF = "self/";
+const LOCAL_CALL_PREFIX = "self/";
 
 export type PostgresEffect = Extract<Effect, { kind: "postgres" }>;
 
@@ -307,7 +312,7 @@ export function earlyOperation(persist: Durable, effects: readonly Effect[]): Po
  * Returns the credentials to send with `Follow`. A witness only replicates, so it never receives the superuser
  * password.
  */
-function passwordsFor({ volatile }: State, to: NodeId, known: Credentials | null): Credentials | null {
+function credentialsFor({ volatile }: State, to: NodeId, credentials: Credentials | null): Credentials | null {
   const isWitness = lookUp(volatile.peers, to)?.status?.witness !== undefined;
-  return known === null || !isWitness ? known : { ...known, superuserPassword: PASSWORD_NOT_KNOWN };
+  return credentials === null || !isWitness ? credentials : { ...credentials, superuserPassword: PASSWORD_NOT_KNOWN };
 }

@@ -1,6 +1,6 @@
 /** The interfaces through which the loop performs I/O. The sidecar and the simulator each implement them. */
 
-import type { Note, Reply, Request } from "../core/messages/effects.js";
+import type { LogEvent, Reply, Request } from "../core/messages/effects.js";
 import type { Event } from "../core/messages/events.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { OpId, PostgresAction } from "../core/messages/postgres.js";
@@ -21,19 +21,19 @@ export interface Credentials {
 }
 
 /** The passwords with which the bootstrap node creates the roles. */
-export interface MadeCredentials extends Credentials {
+export interface BootstrapCredentials extends Credentials {
   /** The sidecar generated the replication password randomly, so it does not need a slow hash. */
-  readonly replicationMade: boolean;
+  readonly replicationGenerated: boolean;
 }
 
 /** An incoming event: a call from a peer or an operator, or a notification about a peer. */
-export type Arrival = Extract<Event, { readonly call: string } | { readonly peer: NodeId }>;
+export type IncomingEvent = Extract<Event, { readonly call: string } | { readonly peer: NodeId }>;
 
 /**
  * Receives an incoming event and must not throw. Malformed messages and those of other clusters are rejected earlier.
  * Credentials accompany only `Follow`, and must be durable before it is handled.
  */
-export type Deliver = (arrival: Arrival, credentials?: Credentials | null) => void;
+export type Deliver = (event: IncomingEvent, credentials?: Credentials | null) => void;
 
 export interface TransportPort {
   /** Produces exactly one result, through `Deliver`. Credentials are sent only with `Follow`. */
@@ -60,7 +60,7 @@ export interface PostgresPort {
 }
 
 /** Stops PostgreSQL if the sidecar dies or hangs for too long (docs/development/protocol.md#fencing-watchdog). */
-export interface FusePort {
+export interface FencingWatchdogPort {
   /** Called after each step, before its effects. */
   update(state: State): void;
 }
@@ -79,17 +79,17 @@ export interface ClockPort {
   after(ms: number, callback: () => void): () => void;
 }
 
-export interface NotePort {
-  note(event: Note): void;
+export interface EventLogPort {
+  logEvent(event: LogEvent): void;
 }
 
 export interface Ports {
   readonly transport: TransportPort;
   readonly postgres: PostgresPort;
-  readonly fuse: FusePort;
+  readonly fencingWatchdog: FencingWatchdogPort;
   readonly store: StorePort;
   readonly clock: ClockPort;
-  readonly notes: NotePort;
+  readonly eventLog: EventLogPort;
   /** The credentials to send with `Follow`, or null while this node has none. */
   readonly credentials: () => Credentials | null;
   /**

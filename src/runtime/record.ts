@@ -59,7 +59,7 @@ export type RecordLine =
     }
   | { readonly line: "end" };
 
-const LINES: readonly string[] = [
+const LINE_KINDS: readonly string[] = [
   "begin",
   "step",
   "persisted",
@@ -77,10 +77,10 @@ export function repetitionKey(event: Event): string {
 }
 
 /** Summarizes an effect as a readable label followed by a hash of the whole effect. */
-export function effectWord(effect: Effect): string {
+export function effectDigest(effect: Effect): string {
   const digest = createHash("sha256").update(encodeBigintJson(effect)).digest("hex").slice(0, DIGEST_DIGITS);
-  const what = effect.kind === "note" ? effect.mark : effect.kind === "postgres" ? effect.action.kind : "";
-  return `${effect.kind}${what === "" ? "" : `:${what}`}#${digest}`;
+  const label = effect.kind === "note" ? effect.mark : effect.kind === "postgres" ? effect.action.kind : "";
+  return `${effect.kind}${label === "" ? "" : `:${label}`}#${digest}`;
 }
 
 export function encodeLine(line: RecordLine): string {
@@ -90,7 +90,7 @@ export function encodeLine(line: RecordLine): string {
 /** @throws SyntaxError for text that `encodeLine` cannot have produced. */
 export function decodeLine(text: string): RecordLine {
   const value = decodeBigintJson(text);
-  if (typeof value !== "object" || value === null || !("line" in value) || !LINES.includes(String(value.line)))
+  if (typeof value !== "object" || value === null || !("line" in value) || !LINE_KINDS.includes(String(value.line)))
     throw new SyntaxError("invalid line in recording");
   return value as RecordLine;
 }

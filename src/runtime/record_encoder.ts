@@ -2,10 +2,10 @@ import { encodeBigintJson } from "../core/bigint_json.js";
 import type { Event, Stamp } from "../core/messages/events.js";
 import type { State } from "../core/state/state.js";
 import type { Output } from "../core/step.js";
-import { effectWord, encodeLine, RECORD_FORMAT, type RecordedEvent, repetitionKey } from "./record.js";
+import { effectDigest, encodeLine, RECORD_FORMAT, type RecordedEvent, repetitionKey } from "./record.js";
 
 /** An entry to record, as reported by the loop. */
-export type Happening =
+export type RecordEntry =
   | {
       readonly kind: "step";
       readonly event: Event;
@@ -34,20 +34,26 @@ export class RecordEncoder {
     return encodeLine({ line: "begin", format: RECORD_FORMAT, continued, state: this.state });
   }
 
-  encode(what: Happening): string {
-    if (what.kind === "end") return encodeLine({ line: "end" });
-    if (what.kind === "persisted") return encodeLine({ line: "persisted", n: this.steps });
+  encode(entry: RecordEntry): string {
+    if (entry.kind === "end") return encodeLine({ line: "end" });
+    if (entry.kind === "persisted") return encodeLine({ line: "persisted", n: this.steps });
     this.steps += 1;
-    const { event, stamp } = what;
-    if (what.kind !== "step")
-      return encodeLine({ line: what.kind, n: this.steps, stamp, event: this.shortened(event), reason: what.reason });
-    this.state = what.state;
-    const { persist, after } = what.output;
-    const effects = after.map(effectWord);
-    return encodeLine({ line: "step", n: this.steps, stamp, event: this.shortened(event), persist, effects });
+    const { event, stamp } = entry;
+    if (entry.kind !== "step")
+      return encodeLine({
+        line: entry.kind,
+        n: this.steps,
+        stamp,
+        event: this.deduplicate(event),
+        reason: entry.reason,
+      });
+    this.state = entry.state;
+    const { persist, after } = entry.output;
+    const effects = after.map(effectDigest);
+    return encodeLine({ line: "step", n: this.steps, stamp, event: this.deduplicate(event), persist, effects });
   }
 
-  private shortened(event: Event): RecordedEvent {
+  private deduplicate(event: Event): RecordedEvent {
     const key = repetitionKey(event);
     const text = encodeBigintJson(event);
     if (this.last.get(key) === text) return { again: key };

@@ -3,7 +3,7 @@ import type { Event, Stamp } from "../core/messages/events.js";
 import type { State } from "../core/state/state.js";
 import type { Output } from "../core/step.js";
 import type { Recorder } from "./record.js";
-import { type Happening, RecordEncoder } from "./record_encoder.js";
+import { RecordEncoder, type RecordEntry } from "./record_encoder.js";
 
 /** Steps are encoded and written in batches after this delay, so that recording does not slow the loop. */
 const FLUSH_MS = 100;
@@ -11,7 +11,7 @@ const FLUSH_MS = 100;
  * Recording stops if more steps than this are pending, so that a hung disk cannot exhaust memory. The sidecar
  * continues.
  */
-const WAITING_MAX = 50_000;
+const PENDING_MAX = 50_000;
 /** A full file is renamed to FILE.1, replacing the previous one, so a recording uses about twice this size at most. */
 const BYTES_MAX = 256 * 1024 * 1024;
 
@@ -37,11 +37,11 @@ export class RecordFile implements Recorder {
   private readonly encoder: RecordEncoder;
   private file: FileHandle;
   private bytes: number;
-  private waiting: Happening[] = [];
+  private pending: RecordEntry[] = [];
   private timer: NodeJS.Timeout | null = null;
   private flushing: Promise<void> = Promise.resolve();
   private closing = false;
-  private over = false;
+  private stopped = false;
 
   private constructor(options: RecordFileOptions, file: FileHandle, bytes: number) {
     this.options = options;
@@ -85,7 +85,7 @@ export class RecordFile implements Recorder {
   }
 
   /** Like `close`, for a process that continues with another loop: a file handle passed in the options stays open. */
-  async leave(): Promise<void> {
+  async detach(): Promise<void> {
     await this.end();
     if (this.file !== this.options.file) await this.file.close();
   }
@@ -95,14 +95,14 @@ export class RecordFile implements Recorder {
     // Do not rotate after the `end` line, however large the file is.
     this.closing = true;
     await this.flush();
-    this.over = true;
+    this.stopped = true;
   }
 
-  private add(what: Happening): void {
-    if (this.over) return;
-    if (this.waiting.length >= WAITING_MAX)
-      return this.giveUp(new Error(`${WAITING_MAX} steps are waiting to be written`));
-    this.waiting.push(what);
+  private add(entry: RecordEntry): void {
+    if (this.stopped) return;
+    if (this.pending.length >= PENDING_MAX)
+      return this.abort(new Error(`${PENDING_MAX} steps are waiting to be written`));
+    this.pending.push(entry);
     this.timer ??= setTimeout(() => void this.flush(), FLUSH_MS).unref();
   }
 
@@ -110,19 +110,19 @@ export class RecordFile implements Recorder {
     if (this.timer !== null) clearTimeout(this.timer);
     this.timer = null;
     // Serialize writes to keep the lines in order.
-    this.flushing = this.flushing.then(() => this.writeWaiting()).catch((error: unknown) => this.giveUp(error));
+    this.flushing = this.flushing.then(() => this.writePending()).catch((error: unknown) => this.abort(error));
     return this.flushing;
   }
 
-  private async writeWaiting(): Promise<void> {
-    if (this.over || this.waiting.length === 0) return;
-    const lines = this.waiting.splice(0).map((what) => this.encoder.encode(what));
+  private async writePending(): Promise<void> {
+    if (this.stopped || this.pending.length === 0) return;
+    const lines = this.pending.splice(0).map((entry) => this.encoder.encode(entry));
     await this.write(lines.join(""));
-    if (this.bytes >= (this.options.bytesMax ?? BYTES_MAX) && !this.closing) await this.beginAnew();
+    if (this.bytes >= (this.options.bytesMax ?? BYTES_MAX) && !this.closing) await this.rotate();
   }
 
   /** Rotates the file between two batches. The `persisted` line of the last step can end up in the new file. */
-  private async beginAnew(): Promise<void> {
+  private async rotate(): Promise<void> {
     const { path } = this.options;
     try {
       await rename(path, `${path}.1`);
@@ -142,10 +142,10 @@ export class RecordFile implements Recorder {
     this.bytes += Buffer.byteLength(text);
   }
 
-  private giveUp(cause: unknown): void {
-    if (this.over) return;
-    this.over = true;
-    this.waiting = [];
+  private abort(cause: unknown): void {
+    if (this.stopped) return;
+    this.stopped = true;
+    this.pending = [];
     this.options.warn(
       `could not write to recording ${this.options.path}; the sidecar continues without recording`,
       cause,

@@ -1,36 +1,36 @@
 import type { PostgresReport } from "../core/messages/postgres.js";
-import type { Trouble } from "../core/messages/postgres_facts.js";
+import type { Problem } from "../core/messages/postgres_facts.js";
 
-type Told = Extract<PostgresReport, { kind: "troubles_seen" }>;
+type ProblemsReport = Extract<PostgresReport, { kind: "troubles_seen" }>;
 
 /**
  * Collects the problems detected by the sidecar's components, and reports the combined list to the core when it
  * changes.
  */
-export class TroubleBoard {
-  private readonly bySource = new Map<string, readonly Trouble[]>();
-  private deliver: ((told: Told) => void) | null = null;
-  private told = "[]";
+export class ProblemRegistry {
+  private readonly bySource = new Map<string, readonly Problem[]>();
+  private deliver: ((lastDelivered: ProblemsReport) => void) | null = null;
+  private lastDelivered = "[]";
 
   /** Replaces the problems previously reported by this source. An empty list clears them. */
-  readonly tell = (source: string, troubles: readonly Trouble[]): void => {
-    this.bySource.set(source, troubles);
-    this.pass();
+  readonly report = (source: string, problems: readonly Problem[]): void => {
+    this.bySource.set(source, problems);
+    this.deliverIfChanged();
   };
 
   /** Starts delivering reports to the core, including the problems collected so far. */
-  connect(deliver: (told: Told) => void): void {
+  connect(deliver: (lastDelivered: ProblemsReport) => void): void {
     this.deliver = deliver;
-    this.pass();
+    this.deliverIfChanged();
   }
 
-  private pass(): void {
+  private deliverIfChanged(): void {
     if (this.deliver === null) return;
     const sources = [...this.bySource].sort(([a], [b]) => (a < b ? -1 : 1));
-    const troubles = sources.flatMap(([, list]) => list);
-    const text = JSON.stringify(troubles);
-    if (text === this.told) return;
-    this.told = text;
-    this.deliver({ kind: "troubles_seen", troubles });
+    const problems = sources.flatMap(([, list]) => list);
+    const text = JSON.stringify(problems);
+    if (text === this.lastDelivered) return;
+    this.lastDelivered = text;
+    this.deliver({ kind: "troubles_seen", problems });
   }
 }

@@ -5,20 +5,20 @@
 
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
-import { firstRules } from "../core/proposal/decide.js";
+import { buildInitialRuleset } from "../core/proposal/decide.js";
 import { AdoptedPostgres } from "../postgres/adoption/adopted_postgres.js";
-import { runsForeign } from "../postgres/adoption/take_over.js";
-import type { FoundOnDisk } from "../postgres/local_options.js";
+import { isUnmanagedServerRunning } from "../postgres/adoption/take_over.js";
+import type { StartupInspection } from "../postgres/local_options.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import type { Log } from "../telemetry/log.js";
-import type { DataGround } from "./ground.js";
+import type { DataNodeEnvironment } from "./ground.js";
 import type { Link } from "./postgres.js";
-import { startOptionsOf } from "./start_options.js";
+import { buildStartOptions } from "./start_options.js";
 
 interface Wiring {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
-  readonly ground: DataGround;
+  readonly environment: DataNodeEnvironment;
   readonly link: Link;
   readonly log: Log;
   readonly behind: PostgresPort;
@@ -26,25 +26,25 @@ interface Wiring {
 }
 
 /** @param isUnknown true if the state file has no record of the data directory. */
-export async function adoptedPostgres(wiring: Wiring, isUnknown: boolean): Promise<AdoptedPostgres> {
-  const { config, node, ground, link, log, behind, takenOver } = wiring;
-  const start = startOptionsOf(node, { ...ground, binaries: () => ground.programs.binaries });
-  const durable = () => link.loop?.state.durable ?? ground.durable;
+export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boolean): Promise<AdoptedPostgres> {
+  const { config, node, environment, link, log, behind, takenOver } = wiring;
+  const start = buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries });
+  const durable = () => link.loop?.state.durable ?? environment.durable;
   const peers = () => Object.entries(link.loop?.state.volatile.peers ?? {});
   const { superuser, replication } = node.postgres;
   // A previous sidecar may have exited between the adopt request and the shutdown of the unmanaged server.
-  const untouched = isUnknown || (ground.durable.adopting != null && (await runsForeign(start)));
+  const untouched = isUnknownData || (environment.durable.adopting != null && (await isUnmanagedServerRunning(start)));
   return new AdoptedPostgres(
     {
       start,
-      behind,
-      takenOver,
+      adapter: behind,
+      onTakenOver: takenOver,
       password: superuser.password,
       replicationPassword: replication.password,
-      rules: () =>
-        firstRules(
+      initialRuleset: () =>
+        buildInitialRuleset(
           initialRuleset(config),
-          config.nodes.map(({ id }) => ({ id, incarnation: ground.durable.incarnation })),
+          config.nodes.map(({ id }) => ({ id, incarnation: environment.durable.incarnation })),
         ),
       samples: () =>
         peers().flatMap(([id, { status }]) => {
@@ -63,7 +63,7 @@ export async function adoptedPostgres(wiring: Wiring, isUnknown: boolean): Promi
 }
 
 /** Returns the initial on-disk state for a server that the sidecar does not manage yet. */
-export async function leftAlone(adopted: AdoptedPostgres, isUnknown: boolean): Promise<FoundOnDisk> {
+export async function inspectUnmanaged(adopted: AdoptedPostgres, isUnknownData: boolean): Promise<StartupInspection> {
   const common = { present: true, previousDataKept: false, running: null };
-  return isUnknown ? { ...common, unadopted: await adopted.first() } : common;
+  return isUnknownData ? { ...common, unadopted: await adopted.inspectInitial() } : common;
 }

@@ -1,34 +1,34 @@
 /** The sidecar's interfaces to monitoring, load balancers and systemd. The core does not depend on them. */
 
 import { performance } from "node:perf_hooks";
-import { snapshot } from "../api/status_snapshot.js";
+import { buildSnapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
-import { shownSettings } from "../config/shown.js";
+import { redactSettings } from "../config/shown.js";
 import { type LeadershipLog, leaderships } from "../core/status/leaderships.js";
-import { gaugesText } from "../http/gauges.js";
-import { type PostgresTimes, patroniText } from "../http/patroni_metrics.js";
-import { answer, type RouteOptions } from "../http/routes.js";
-import { KeptAnswers, Turns } from "../http/scheduling.js";
+import { renderGauges } from "../http/gauges.js";
+import { type PostgresTimes, renderPatroniMetrics } from "../http/patroni_metrics.js";
+import { type RouteOptions, routeRequest } from "../http/routes.js";
+import { RequestScheduler, ResponseCache } from "../http/scheduling.js";
 import { HttpServer } from "../http/server.js";
-import type { Look, View } from "../http/view.js";
+import type { View, ViewResult } from "../http/view.js";
 import { withTimeout } from "../platform/polling.js";
-import { ServiceManager, Watchdog } from "../platform/systemd/notify.js";
+import { ServiceManager, SystemdWatchdog } from "../platform/systemd/notify.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort, StorePort } from "../runtime/ports.js";
 import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { Callback } from "./callbacks/callback.js";
-import { callbacksOf } from "./callbacks/events.js";
-import type { Lately } from "./lately.js";
+import { createCallbacks } from "./callbacks/events.js";
+import type { RecentHistory } from "./lately.js";
 import type { OpenPorts } from "./privileges/open_ports.js";
 import { LoopSource, snapshotOptions } from "./status_source.js";
 
 /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
-interface AskedPostgres {
+interface PostgresQueries {
   /** Reads the leadership history stored on this node. */
   leadershipLog(): Promise<LeadershipLog>;
-  readonly times: { ask(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
+  readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
 }
 
 export interface EndpointsOptions {
@@ -40,15 +40,15 @@ export interface EndpointsOptions {
   readonly metrics: EventMetrics;
   /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
-  readonly postgres: AskedPostgres;
+  readonly postgres: PostgresQueries;
   readonly logger: Logger;
   /** Listening sockets opened as root, by port. */
   readonly openPorts: OpenPorts;
-  readonly lately: Lately;
+  readonly recentHistory: RecentHistory;
 }
 
 /** After this timeout, the metrics that require a PostgreSQL query are omitted. */
-const TIMES_WAIT_MS = 500;
+const TIMES_QUERY_TIMEOUT_MS = 500;
 
 export function httpHost({ host, http }: NodeConfig): string {
   return http.host ?? (isLoopback(host) ? host : "::");
@@ -57,9 +57,9 @@ export function httpHost({ host, http }: NodeConfig): string {
 export class Endpoints {
   private readonly options: EndpointsOptions;
   private readonly source: LoopSource;
-  private readonly kept: KeptAnswers;
+  private readonly responseCache: ResponseCache;
   private readonly manager: ServiceManager;
-  private readonly watchdog: Watchdog;
+  private readonly watchdog: SystemdWatchdog;
   /** Null if several nodes share this host and the default port, and no port is configured for this one. */
   private readonly http: HttpServer | null;
   private readonly callbacks: readonly Callback[];
@@ -68,16 +68,16 @@ export class Endpoints {
     this.options = options;
     const { logger, node, config } = options;
     const warn = (text: string) => logger.warn(text);
-    const turns = new Turns();
+    const turns = new RequestScheduler();
     this.source = new LoopSource({
       ...options,
       turns,
-      snapshot: (state) => snapshot(state, snapshotOptions(config), options.loop.replay),
+      snapshot: (state) => buildSnapshot(state, snapshotOptions(config), options.loop.replay),
     });
-    this.kept = new KeptAnswers({ turns, nowMs: () => options.clock.nowMs() });
+    this.responseCache = new ResponseCache({ scheduler: turns, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
-    this.watchdog = new Watchdog(this.manager, () => this.line(), warn);
-    this.callbacks = callbacksOf(options);
+    this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
+    this.callbacks = createCallbacks(options);
     const { port } = node.http;
     this.http =
       port === null
@@ -86,8 +86,8 @@ export class Endpoints {
             host: httpHost(node),
             port,
             open: options.openPorts.get(port) ?? null,
-            turns,
-            answer: (request) => answer(request, this.routes()),
+            scheduler: turns,
+            handleRequest: (request) => routeRequest(request, this.routes()),
             log: { warn, info: (text) => logger.info(text) },
           });
   }
@@ -97,7 +97,7 @@ export class Endpoints {
     await this.http?.start();
     await this.manager.send({ READY: "1", STATUS: "accepting connections from peers" });
     this.watchdog.start();
-    this.options.lately.start();
+    this.options.recentHistory.start();
     for (const callback of this.callbacks) callback.start();
   }
 
@@ -105,7 +105,7 @@ export class Endpoints {
    * Call before deciding whether PostgreSQL keeps running: a leader that prepares for a sidecar restart reports that it
    * is not leading, which must not trigger callbacks.
    */
-  mayLeave(): void {
+  pauseCallbacks(): void {
     for (const callback of this.callbacks) callback.pause();
   }
 
@@ -113,36 +113,37 @@ export class Endpoints {
    * Call before PostgreSQL is left running or fenced. Fencing can take longer than the systemd watchdog timeout.
    * @param again true if this process continues with a new sidecar. systemd would kill a process that reports STOPPING.
    */
-  async stopping(how: "fence" | "leave", again = false): Promise<void> {
+  async stopping(how: "fence" | "leave", isReload = false): Promise<void> {
     this.watchdog.stop();
     for (const callback of this.callbacks) {
-      if (how === "leave") callback.leave();
+      if (how === "leave") callback.detach();
       else callback.start();
     }
-    if (again) return this.manager.send({ STATUS: "reloading configuration" });
-    const doing = how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
-    await this.manager.send({ STOPPING: "1", STATUS: doing });
+    if (isReload) return this.manager.send({ STATUS: "reloading configuration" });
+    const statusText =
+      how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
+    await this.manager.send({ STOPPING: "1", STATUS: statusText });
   }
 
   async close(): Promise<void> {
-    this.options.lately.close();
+    this.options.recentHistory.close();
     for (const callback of this.callbacks) callback.close();
     await this.http?.close();
   }
 
   private routes(): RouteOptions {
-    const { config, node, version, postgres, logger, lately } = this.options;
+    const { config, node, version, postgres, logger, recentHistory } = this.options;
     return {
-      lately: () => lately.seen(),
+      recentActivity: () => recentHistory.current(),
       source: this.source,
-      kept: this.kept,
+      cache: this.responseCache,
       self: node.id,
       cluster: config.cluster,
       version,
       startedUnixSeconds: () => postgres.times.startedUnixSeconds(),
       apiUrlOf: (id) => apiUrl(config.nodes.find((n) => n.id === id)),
-      shownSettings: () => shownSettings(node.postgres.settings),
-      termsBegun: () =>
+      publicSettings: () => redactSettings(node.postgres.settings),
+      termStarts: () =>
         postgres.leadershipLog().then(
           (log) => leaderships(log, null),
           (error: unknown) => {
@@ -150,46 +151,50 @@ export class Endpoints {
             return [];
           },
         ),
-      metrics: (look, compat) => this.metricsText(look, compat),
+      metrics: (observation, compat) => this.metricsText(observation, compat),
     };
   }
 
-  private async metricsText(look: Look, compat: "patroni" | null) {
+  private async metricsText(observation: ViewResult, compat: "patroni" | null) {
     const { config, node, version, metrics } = this.options;
     const { user, system } = process.cpuUsage();
-    const figures = {
+    const processStats = {
       cpuSeconds: (user + system) / 1e6,
       residentBytes: process.memoryUsage.rss(),
       startedUnixSeconds: performance.timeOrigin / 1000,
     };
-    const gauges = await gaugesText(look, figures, {
+    const gauges = await renderGauges(observation, processStats, {
       cluster: config.cluster,
       node: node.id,
       version,
       nodeVersion: process.versions.node,
     });
-    const more = compat === "patroni" && look.kind === "seen" ? await this.patroniMetrics(look.view) : "";
-    return { type: metrics.registry.contentType, body: `${gauges}${await metrics.registry.metrics()}${more}` };
+    const patroniSection =
+      compat === "patroni" && observation.kind === "seen" ? await this.patroniMetrics(observation.view) : "";
+    return {
+      type: metrics.registry.contentType,
+      body: `${gauges}${await metrics.registry.metrics()}${patroniSection}`,
+    };
   }
 
   private async patroniMetrics(view: View): Promise<string> {
     const { config, postgres, logger } = this.options;
-    const answer = withTimeout(postgres.times.ask(), TIMES_WAIT_MS, () => null, { ref: false });
+    const answer = withTimeout(postgres.times.fetch(), TIMES_QUERY_TIMEOUT_MS, () => null, { ref: false });
     const times = await answer.catch((error: unknown) => {
       logger.debug({ err: error }, "could not query PostgreSQL for a metrics request");
       return null;
     });
-    return patroniText(view, { scope: config.cluster, nowUnixMs: Date.now(), times });
+    return renderPatroniMetrics(view, { scope: config.cluster, nowUnixMs: Date.now(), times });
   }
 
-  private async line(): Promise<string | null> {
-    const look = await this.source.look();
-    return look.kind === "seen" ? describe(look.view) : null;
+  private async statusLine(): Promise<string | null> {
+    const observation = await this.source.readView();
+    return observation.kind === "seen" ? formatSystemdStatus(observation.view) : null;
   }
 }
 
 /** Formats the status line for `systemctl status`. */
-function describe({ own: { status, leads, alive } }: View): string {
+function formatSystemdStatus({ local: { status, leads, alive } }: View): string {
   const postgres = alive ? "PostgreSQL is running" : `PostgreSQL is ${status.postgres}`;
   if (leads) return `leader in term ${status.term}, ${postgres}`;
   if (status.role === "leader") return `becoming leader in term ${status.term}, ${postgres}`;
@@ -212,7 +217,7 @@ export function timedStore(store: StorePort, metrics: EventMetrics): StorePort {
     persist: (durable, done) => {
       const startedMs = performance.now();
       store.persist(durable, (error) => {
-        metrics.persisted(performance.now() - startedMs);
+        metrics.recordStateWrite(performance.now() - startedMs);
         done(error);
       });
     },

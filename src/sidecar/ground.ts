@@ -3,12 +3,17 @@ import { basename, dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
 import type { OtherName } from "../core/state/state.js";
-import { tellSignalBy } from "../no_debugger.js";
+import { setSignalLogger } from "../no_debugger.js";
 import { chooseOsUser, type OsUser } from "../platform/os_user.js";
-import { type Fitting, findFitting, majorOfData, Programs } from "../postgres/programs/fitting.js";
-import { hasLocale, USUAL_LOCALE } from "../postgres/server/letters.js";
+import {
+  type BinarySelection,
+  BinarySelector,
+  readDataMajorVersion,
+  selectBinariesFor,
+} from "../postgres/programs/fitting.js";
+import { DEFAULT_LOCALE, hasLocale } from "../postgres/server/letters.js";
 import type { Credentials } from "../runtime/ports.js";
-import type { TroubleBoard } from "../runtime/trouble_board.js";
+import type { ProblemRegistry } from "../runtime/trouble_board.js";
 import { CredentialFile } from "../store/credential_file.js";
 import { durableCodec } from "../store/durable_codec.js";
 import { isLocked, lockData, lockDirectory } from "../store/lock.js";
@@ -19,30 +24,30 @@ import { stateReserve } from "./reserves.js";
 import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
 
 /** The resources that a sidecar needs first: directories, lock, state file, passwords and PostgreSQL binaries. */
-export type Ground = Awaited<ReturnType<typeof takeGround>>;
+export type NodeEnvironment = Awaited<ReturnType<typeof openEnvironment>>;
 
 /** The environment of a node with PostgreSQL. */
-export interface DataGround extends Ground {
-  readonly programs: Programs;
+export interface DataNodeEnvironment extends NodeEnvironment {
+  readonly programs: BinarySelector;
 }
 
-export async function takeGround(
+export async function openEnvironment(
   config: ClusterConfig,
   node: NodeConfig,
-  found: Fitting | null,
-  troubles: TroubleBoard["tell"],
+  knownBinaries: BinarySelection | null,
+  reportProblems: ProblemRegistry["report"],
 ) {
   const stateDir = join(node.data_dir, "state");
   const dataDir = await findDataDir(node);
   await mkdir(stateDir, { recursive: true, mode: 0o711 });
   const reserve = stateReserve(stateDir);
-  const locked = await reserve.whileFull(() => lockDirectory(stateDir));
+  const locked = await reserve.retryOnDiskFull(() => lockDirectory(stateDir));
   if (locked.kind === "refused") throw new StartRefused(locked.message);
-  const outside = dataDir === join(node.data_dir, "pgdata") ? null : await lockData(dataDir);
-  if (outside?.kind === "refused") throw new StartRefused(outside.message);
+  const dataLock = dataDir === join(node.data_dir, "pgdata") ? null : await lockData(dataDir);
+  if (dataLock?.kind === "refused") throw new StartRefused(dataLock.message);
   const lock = {
     release: async () => {
-      await outside?.lock.release();
+      await dataLock?.lock.release();
       await locked.lock.release();
     },
   };
@@ -51,20 +56,24 @@ export async function takeGround(
   // A witness has no PostgreSQL binaries.
   const programs = node.witness
     ? null
-    : new Programs(options, found ?? (await findFitting(options, majorOfData(dataDir))), troubles);
+    : new BinarySelector(
+        options,
+        knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
+        reportProblems,
+      );
   const { durable, persist, place } = await openState(config, node, stateDir, reserve);
   // An interrupted bootstrap leaves a data directory, and is repeated.
-  const mayBootstrap = majorOfData(dataDir) === null || durable.founding > 0n || !durable.hadData;
-  const locale = programs !== null && mayBootstrap ? await localeHere(node, user, programs) : {};
-  const credentials = await reserve.whileFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
-  const otherName = await otherNameOf(config, node, durable);
-  const known = { durable, persist, credentials, otherName, place, locale, sidecarStart: newIdentity() };
-  return { reserve, stateDir, dataDir, lock, user, programs, ...known };
+  const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.founding > 0n || !durable.hadData;
+  const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};
+  const credentials = await reserve.retryOnDiskFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
+  const otherName = await findDataUnderOtherName(config, node, durable);
+  const nodeState = { durable, persist, credentials, otherName, place, locale, sidecarStart: newIdentity() };
+  return { reserve, stateDir, dataDir, lock, user, programs, ...nodeState };
 }
 
 /** Returns the locale for a new cluster if it is available on this host. */
-async function localeHere({ postgres }: NodeConfig, user: OsUser, { binaries }: Programs) {
-  const locale = postgres.locale ?? USUAL_LOCALE;
+async function availableLocale({ postgres }: NodeConfig, user: OsUser, { binaries }: BinarySelector) {
+  const locale = postgres.locale ?? DEFAULT_LOCALE;
   return (await hasLocale(binaries, user, locale)) ? { locale } : {};
 }
 
@@ -76,13 +85,13 @@ function configuredPasswords(node: NodeConfig): Partial<Credentials> {
   };
 }
 
-export function logStart(node: NodeConfig, { programs, user }: Ground, log: Log): void {
+export function logStart(node: NodeConfig, { programs, user }: NodeEnvironment, log: Log): void {
   if (programs === null) {
     log.logger.info(
       { mark: "started", os_user: user.name, pid: process.pid },
       `sidecar started for witness ${node.id}`,
     );
-    tellSignalBy((text) => log.logger.info({ mark: "signal_ignored" }, text));
+    setSignalLogger((text) => log.logger.info({ mark: "signal_ignored" }, text));
     return;
   }
   const { binaries } = programs;
@@ -90,7 +99,7 @@ export function logStart(node: NodeConfig, { programs, user }: Ground, log: Log)
     { mark: "started", postgres: binaries.version, source: binaries.source, os_user: user.name, pid: process.pid },
     `sidecar started for node ${node.id} with PostgreSQL ${binaries.version} (${binaries.source})`,
   );
-  tellSignalBy((text) => log.logger.info({ mark: "signal_ignored" }, text));
+  setSignalLogger((text) => log.logger.info({ mark: "signal_ignored" }, text));
   if (binaries.source === "npm" && process.env.QUORATE_DEMO_HOME === undefined)
     log.logger.warn(
       { mark: "postgres_from_npm" },
@@ -105,7 +114,7 @@ export function logStart(node: NodeConfig, { programs, user }: Ground, log: Log)
  * new cluster next to its data. Returns null if a sidecar is running under the other names, or if the configuration
  * declares the cluster as new.
  */
-export async function otherNameOf(
+export async function findDataUnderOtherName(
   {
     cluster,
     declaredNew,
@@ -114,26 +123,27 @@ export async function otherNameOf(
   { id, data_dir }: Pick<NodeConfig, "id" | "data_dir">,
   { hadData }: Pick<Durable, "hadData">,
 ): Promise<OtherName | null> {
-  const folder = dirname(data_dir);
-  if (hadData || declaredNew || basename(data_dir) !== id || basename(folder) !== cluster) return null;
-  const root = dirname(folder);
-  for (const name of await namesIn(root))
-    if (name !== cluster && (await holdsData(join(root, name, id), id))) return { cluster: name, node: id };
+  const directory = dirname(data_dir);
+  if (hadData || declaredNew || basename(data_dir) !== id || basename(directory) !== cluster) return null;
+  const root = dirname(directory);
+  for (const name of await listDirectory(root))
+    if (name !== cluster && (await hasStoppedNodeData(join(root, name, id), id))) return { cluster: name, node: id };
   const ids: string[] = [];
-  for (const name of await namesIn(folder))
-    if (!nodes.some((node) => node.id === name) && (await holdsData(join(folder, name), name))) ids.push(name);
+  for (const name of await listDirectory(directory))
+    if (!nodes.some((node) => node.id === name) && (await hasStoppedNodeData(join(directory, name), name)))
+      ids.push(name);
   // If several nodes had data on this host, only the operator can determine which one this is.
   return ids.length === 0 ? null : { cluster, node: ids.join(" or ") };
 }
 
 /** Whether the directory belongs to a node that has data and no running sidecar. */
-async function holdsData(folder: string, node: string): Promise<boolean> {
-  const stateDir = join(folder, "state");
+async function hasStoppedNodeData(directory: string, node: string): Promise<boolean> {
+  const stateDir = join(directory, "state");
   const bytes = await readFile(join(stateDir, STATE_FILE_NAME)).catch(() => null);
   const parsed = bytes === null ? null : parseState(stateDir, bytes, durableCodec);
   return parsed?.kind === "ok" && parsed.identity.node === node && parsed.value.hadData && !(await isLocked(stateDir));
 }
 
-async function namesIn(folder: string): Promise<readonly string[]> {
-  return (await readdir(folder).catch(() => [])).sort();
+async function listDirectory(directory: string): Promise<readonly string[]> {
+  return (await readdir(directory).catch(() => [])).sort();
 }

@@ -2,12 +2,12 @@
 
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
-import type { FoundOnDisk } from "../postgres/local_options.js";
+import type { StartupInspection } from "../postgres/local_options.js";
 import type { Loop } from "../runtime/loop.js";
 import type { PostgresPort } from "../runtime/ports.js";
 
 /** What happens to PostgreSQL when its sidecar stops. */
-export type Ending =
+export type ShutdownMode =
   | "fence"
   | "hand_over"
   | "leave"
@@ -19,26 +19,26 @@ export interface Sidecar {
    * Stops the sidecar. PostgreSQL is fenced immediately, fenced after a switchover, or left running for the next
    * sidecar. Only the first call has an effect.
    */
-  stop(postgres: Ending): Promise<void>;
+  stop(postgres: ShutdownMode): Promise<void>;
   /** Resolves with the reason if the sidecar stops by itself, after a violated invariant or a disk failure. */
   readonly failed: Promise<string>;
 }
 
 export interface LocalNode {
   readonly port: PostgresPort;
-  readonly found: FoundOnDisk;
+  readonly onDisk: StartupInspection;
   /** Reads the leadership history stored on this node. Rejects if PostgreSQL is unavailable. */
   leadershipLog(): Promise<LeadershipLog>;
-  readonly times: { ask(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
+  readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
   /** Called when the address of a peer becomes known or changes. */
-  moved(peer: string): void;
+  onPeerAddressChanged(peer: string): void;
   /** Inspects the unmanaged server before an adopt request is handled. Never rejects. */
-  lookForOrder(): Promise<void>;
+  inspectForAdoption(): Promise<void>;
   /** Called after the core's first step. */
   begin(loop: Loop): Promise<void>;
   /**
    * Called before the core is notified of the shutdown. @returns whether the server may keep running without a sidecar.
    */
-  mayStay(asked: Ending): Promise<boolean>;
+  mayKeepRunning(mode: ShutdownMode): Promise<boolean>;
   end(how: "fence" | "leave", cleanly: boolean): Promise<void>;
 }

@@ -2,20 +2,20 @@ import { hostname } from "node:os";
 import { Document } from "yaml";
 import { isLoopback } from "../config/hosts.js";
 import { CLUSTER_NAME } from "../config/schema.js";
-import { type CarryPlan, isConnection, planFor } from "../postgres/adoption/plan.js";
+import { type AdoptionPlan, isConnection, readAdoptionPlan } from "../postgres/adoption/plan.js";
 import { redactText } from "../telemetry/redact.js";
-import { leaveRootForOwner } from "./privileges/command.js";
+import { dropPrivilegesToOwner } from "./privileges/command.js";
 
 /**
  * Generates a quorate.yaml for a running PostgreSQL server without modifying it. Root privileges are dropped before the
  * data directory is read. @throws with the reason and a hint.
  */
 export async function planAdoption(target: string): Promise<string> {
-  if (!isConnection(target)) await leaveRootForOwner(target);
-  return configFor(await planFor(target), hostname());
+  if (!isConnection(target)) await dropPrivilegesToOwner(target);
+  return formatAdoptionConfig(await readAdoptionPlan(target), hostname());
 }
 
-export function configFor(plan: CarryPlan, thisHost: string): string {
+export function formatAdoptionConfig(plan: AdoptionPlan, thisHost: string): string {
   const { version, host, dataDir, port, settings, left, hba, standbys, notes } = plan;
   // Debian's cluster names, such as `15/main`, are not valid here.
   const cluster = CLUSTER_NAME.test(plan.cluster) ? plan.cluster : null;

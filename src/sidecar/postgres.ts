@@ -13,31 +13,31 @@ import { termEvidence } from "../core/status/term_evidence.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
 import type { OsUser } from "../platform/os_user.js";
-import type { Fuse } from "../postgres/fuse/fuse.js";
+import type { FencingWatchdog } from "../postgres/fuse/fuse.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
-import type { Programs } from "../postgres/programs/fitting.js";
-import { type LocaleWanted, USUAL_LOCALE } from "../postgres/server/letters.js";
-import type { Place } from "../postgres/session/place.js";
+import type { BinarySelector } from "../postgres/programs/fitting.js";
+import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/letters.js";
+import type { ServerAddress } from "../postgres/session/place.js";
 import type { SystemClock } from "../runtime/clock.js";
 import type { Loop } from "../runtime/loop.js";
-import type { TroubleBoard } from "../runtime/trouble_board.js";
+import type { ProblemRegistry } from "../runtime/trouble_board.js";
 import type { CredentialFile } from "../store/credential_file.js";
 import type { Reserve } from "../store/reserve.js";
 import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
-import type { ClientsRoute } from "./clients_route.js";
+import type { ClientRouting } from "./clients_route.js";
 import { postgresReserve } from "./reserves.js";
-import { startOptionsOf } from "./start_options.js";
+import { buildStartOptions } from "./start_options.js";
 import { StartRefused } from "./state.js";
 
 /** Late-bound references to components that the PostgreSQL adapter uses but that are created after it. */
 export interface Link {
   loop: Loop | null;
   transport: Transport | null;
-  fuse: Fuse | null;
+  fencingWatchdog: FencingWatchdog | null;
   readonly clock: SystemClock;
-  readonly troubles: TroubleBoard;
-  readonly clients: ClientsRoute;
+  readonly problems: ProblemRegistry;
+  readonly clients: ClientRouting;
   /** When PostgreSQL last responded. */
   observedMs: number;
 }
@@ -45,9 +45,9 @@ export interface Link {
 interface Wiring {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
-  readonly ground: {
+  readonly environment: {
     readonly durable: Durable;
-    readonly programs: Programs;
+    readonly programs: BinarySelector;
     readonly user: OsUser;
     readonly dataDir: string;
     readonly stateDir: string;
@@ -58,17 +58,17 @@ interface Wiring {
   readonly log: Log;
 }
 
-export function localPostgres({ config, node, ground, link, log }: Wiring): LocalPostgres {
+export function createLocalPostgres({ config, node, environment, link, log }: Wiring): LocalPostgres {
   const { max_rate_kb_per_s, at_once } = node.rejoin;
   return new LocalPostgres({
     self: node.id,
-    incarnation: ground.durable.incarnation,
-    start: startOptionsOf(node, { ...ground, binaries: () => ground.programs.binaries }),
+    incarnation: environment.durable.incarnation,
+    start: buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries }),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
-    localeWanted: () => localeWanted(config, node, link.loop),
+    localeRequirement: () => localeRequirement(config, node, link.loop),
     reserve: postgresReserve({
-      ...ground,
-      state: ground.reserve,
+      ...environment,
+      state: environment.reserve,
       segmentBytes: node.postgres.wal_segment_kb * 1024,
       warn: (text, cause) => log.logger.warn({ err: cause }, text),
     }),
@@ -79,9 +79,9 @@ export function localPostgres({ config, node, ground, link, log }: Wiring): Loca
     timed: (what, ms) =>
       log.logger.debug({ mark: "operation", what, ms: Math.round(ms * 10) / 10 }, `${what} took ${Math.round(ms)} ms`),
     warn: (text, cause) => log.logger.warn({ err: cause }, text),
-    troubles: link.troubles.tell,
-    said: (text) => log.logger.info({ mark: "said" }, text),
-    fitPrograms: (major) => ground.programs.fit(major),
+    reportProblems: link.problems.report,
+    logLine: (text) => log.logger.info({ mark: "said" }, text),
+    selectBinaries: (major) => environment.programs.select(major),
     running: () => (link.loop === null ? [] : acceptingConnections(link.loop.state)),
     health: {
       probedAs: () => (link.loop === null ? null : probedAs(link.loop.state)),
@@ -96,21 +96,21 @@ export function localPostgres({ config, node, ground, link, log }: Wiring): Loca
     clones: { maxRateKbPerS: max_rate_kb_per_s, atOnce: at_once },
     slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
     evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),
-    credentials: ground.credentials,
-    heard: (isHeard) => {
-      link.clients.postgresHeard = isHeard;
+    credentials: environment.credentials,
+    onReachable: (isReachable) => {
+      link.clients.postgresReachable = isReachable;
       if (link.loop !== null) link.transport?.route(link.clients.route(link.loop.state));
     },
-    moving: (notes) => {
+    onMigration: (notes) => {
       const { clock, loop } = link;
       if (loop === null) return null;
-      const answer = link.clients.hear(notes, loop.state, clock.nowMs());
+      const pauseStatus = link.clients.updateMigration(notes, loop.state, clock.nowMs());
       link.transport?.route(link.clients.route(loop.state));
-      return answer;
+      return pauseStatus;
     },
     idAt: ({ host, port: at }) =>
       config.nodes.find((n) => n.id !== node.id && n.host === host && n.postgres.port === at)?.id ?? null,
-    placeOf: placeOf(config, link),
+    addressOf: peerAddressResolver(config, link),
   });
 }
 
@@ -120,14 +120,14 @@ function acceptingConnections(state: State): readonly string[] {
 }
 
 /** Returns a function that resolves the PostgreSQL address of a peer. */
-export function placeOf(config: ClusterConfig, link: Link): (id: string) => Place | null {
+export function peerAddressResolver(config: ClusterConfig, link: Link): (id: string) => ServerAddress | null {
   return (id) => {
     const peer = config.nodes.find((n) => n.id === id);
     const facts = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts;
     // A node that joined after this configuration was written, or was relocated, advertises its own address. For all
     // others, the configuration has the address that is reachable from this host.
     const at = (host: string, port: number) => ({ host, port, known: link.transport?.addressOf(id, host) ?? null });
-    if (facts !== undefined && (peer === undefined || link.transport?.isElsewhere(id) === true))
+    if (facts !== undefined && (peer === undefined || link.transport?.isUsingAlternate(id) === true))
       return at(facts.host, facts.postgresPort);
     return peer === undefined ? null : at(peer.host, peer.postgres.port);
   };
@@ -137,12 +137,12 @@ export function placeOf(config: ClusterConfig, link: Link): (id: string) => Plac
  * A node that reports no locale (unreachable, or an older version) counts as not having it. Witnesses need no
  * collation.
  */
-function localeWanted({ nodes }: ClusterConfig, self: NodeConfig, loop: Loop | null): LocaleWanted {
+function localeRequirement({ nodes }: ClusterConfig, self: NodeConfig, loop: Loop | null): LocaleRequirements {
   const configured = self.postgres.locale;
   const localeOf = (id: string) =>
     id === self.id ? loop?.state.config.locale : lookUp(loop?.state.volatile.peers, id)?.status?.facts.locale;
-  const sorting = nodes.filter(({ witness }) => !witness).map(({ id }) => id);
-  const lacking = sorting.filter((id) => localeOf(id) !== (configured ?? USUAL_LOCALE));
+  const dataNodes = nodes.filter(({ witness }) => !witness).map(({ id }) => id);
+  const lacking = dataNodes.filter((id) => localeOf(id) !== (configured ?? DEFAULT_LOCALE));
   return { configured, lacking };
 }
 

@@ -6,8 +6,8 @@ import { MB } from "../platform/format.js";
 import type { LocalPostgresOptions } from "../postgres/local_options.js";
 import { Reserve, SLICE_BYTES } from "../store/reserve.js";
 
-const OF_STATE = "quorate.reserve";
-const OF_POSTGRES = "postgres.reserve";
+const STATE_RESERVE_FILE = "quorate.reserve";
+const POSTGRES_RESERVE_FILE = "postgres.reserve";
 
 /** Enough for 16 writes of the state file on a full disk. Few elections need more attempts. */
 const STATE_BYTES = 4 * MB;
@@ -16,13 +16,13 @@ const SMALL_FILES_BYTES = 4 * MB;
 
 /** For the state file and the lock. Kept separate, because PostgreSQL consumes any other space that is freed. */
 export function stateReserve(stateDir: string): Reserve {
-  return new Reserve(join(stateDir, OF_STATE), STATE_BYTES);
+  return new Reserve(join(stateDir, STATE_RESERVE_FILE), STATE_BYTES);
 }
 
 /** For one start with replication stopped. */
 const START_BYTES = MB;
 
-interface Places {
+interface ReserveOptions {
   readonly stateDir: string;
   readonly dataDir: string;
   readonly state: Reserve;
@@ -31,27 +31,27 @@ interface Places {
 }
 
 /** For the next start and promotion of PostgreSQL, on the disk of the data directory. */
-export function postgresReserve(places: Places): NonNullable<LocalPostgresOptions["reserve"]> {
-  let made: ReturnType<typeof reserveAt> | null = null;
+export function postgresReserve(options: ReserveOptions): NonNullable<LocalPostgresOptions["reserve"]> {
+  let cached: ReturnType<typeof locateReserve> | null = null;
   let warned = false;
-  const ours = () => {
-    made ??= reserveAt(places);
-    return made;
+  const getReserve = () => {
+    cached ??= locateReserve(options);
+    return cached;
   };
   const hold = async () => {
-    await places.state.hold();
-    await (await ours()).reserve.hold();
+    await options.state.hold();
+    await (await getReserve()).reserve.hold();
   };
   return {
     hold: () =>
       void hold().catch((error: unknown) => {
-        if (!warned) places.warn("could not reserve emergency disk space", error);
+        if (!warned) options.warn("could not reserve emergency disk space", error);
         warned = true;
       }),
     free: async (all) => {
-      const { reserve, apart } = await ours();
+      const { reserve, isSeparateDisk } = await getReserve();
       // A start also writes to the state directory.
-      if (apart && !all) await places.state.free(SLICE_BYTES);
+      if (isSeparateDisk && !all) await options.state.free(SLICE_BYTES);
       return reserve.free(all ? undefined : START_BYTES);
     },
   };
@@ -59,18 +59,22 @@ export function postgresReserve(places: Places): NonNullable<LocalPostgresOption
 
 /** Removes the reserve files of a node that leaves the cluster. */
 export async function dropReserves(stateDir: string, dataDir: string): Promise<void> {
-  for (const path of [join(stateDir, OF_STATE), join(stateDir, OF_POSTGRES), besideData(dataDir)])
+  for (const path of [
+    join(stateDir, STATE_RESERVE_FILE),
+    join(stateDir, POSTGRES_RESERVE_FILE),
+    dataDiskReservePath(dataDir),
+  ])
     await rm(path, { force: true });
 }
 
 /** The path of the reserve file if the data directory is on a separate disk. */
-function besideData(dataDir: string): string {
+function dataDiskReservePath(dataDir: string): string {
   return `${dataDir}.quorate.reserve`;
 }
 
-async function reserveAt({ stateDir, dataDir, segmentBytes }: Places) {
+async function locateReserve({ stateDir, dataDir, segmentBytes }: ReserveOptions) {
   const [state, data] = await Promise.all([stat(stateDir), stat(dirname(dataDir))]);
-  const apart = state.dev !== data.dev;
-  const path = apart ? besideData(dataDir) : join(stateDir, OF_POSTGRES);
-  return { reserve: new Reserve(path, segmentBytes + SMALL_FILES_BYTES), apart };
+  const isSeparateDisk = state.dev !== data.dev;
+  const path = isSeparateDisk ? dataDiskReservePath(dataDir) : join(stateDir, POSTGRES_RESERVE_FILE);
+  return { reserve: new Reserve(path, segmentBytes + SMALL_FILES_BYTES), isSeparateDisk };
 }

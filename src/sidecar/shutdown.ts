@@ -5,25 +5,25 @@
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import { LEAVE_WITHIN_MS } from "../core/lease_bounds.js";
-import { leaveStageOf } from "../core/sidecar_restart/leave.js";
+import { EXTENDED_LEASE_TIMEOUT_MS } from "../core/lease_bounds.js";
+import { detachStageOf } from "../core/sidecar_restart/leave.js";
 import { restartRecordOf } from "../core/sidecar_restart/restart_record.js";
 import { mustFenceWithinMs } from "../core/term/lease_limits.js";
 import { hasSuccessor } from "../core/view/electability.js";
 import type { OsUser } from "../platform/os_user.js";
-import type { Fuse } from "../postgres/fuse/fuse.js";
+import type { FencingWatchdog } from "../postgres/fuse/fuse.js";
 import { writeRestartRecord } from "../postgres/fuse/restart_record.js";
 import type { SystemClock } from "../runtime/clock.js";
 import type { Loop } from "../runtime/loop.js";
 
 /** How often to check whether the core permits the sidecar to exit. */
-const LEAVE_LOOK_MS = 5;
+const LEAVE_POLL_MS = 5;
 
-interface Leaving {
+interface RestartContext {
   readonly loop: Loop;
   readonly clock: SystemClock;
-  readonly fuse: Fuse;
-  readonly ground: { readonly stateDir: string; readonly user: OsUser };
+  readonly watchdog: FencingWatchdog;
+  readonly environment: { readonly stateDir: string; readonly user: OsUser };
   readonly warn: (text: string, cause: unknown) => void;
 }
 
@@ -33,26 +33,26 @@ interface Leaving {
  * deadline.
  * @returns whether PostgreSQL may keep running.
  */
-export async function mayLeave({ loop, clock, fuse, ground, warn }: Leaving): Promise<boolean> {
+export async function prepareRestart({ loop, clock, watchdog, environment, warn }: RestartContext): Promise<boolean> {
   const { backWithinMs, detectMs, leaseFenceMs } = loop.state.config.timings;
   loop.deliver({ kind: "leave", backWithinMs });
-  const giveUpMs = clock.nowMs() + detectMs + LEAVE_WITHIN_MS;
-  while (!loop.settled || leaveStageOf(loop.state) === "waits") {
-    if (clock.nowMs() > giveUpMs) return false;
-    await delay(LEAVE_LOOK_MS);
+  const timeoutAtMs = clock.nowMs() + detectMs + EXTENDED_LEASE_TIMEOUT_MS;
+  while (!loop.settled || detachStageOf(loop.state) === "waits") {
+    if (clock.nowMs() > timeoutAtMs) return false;
+    await delay(LEAVE_POLL_MS);
   }
   const { leading } = loop.state.volatile;
   const leads = leading?.stage === "established" && loop.state.config.timings.leaseMs > 0;
-  if (leaveStageOf(loop.state) !== "leaves" || (leads && !fuse.running)) return false;
+  if (detachStageOf(loop.state) !== "leaves" || (leads && !watchdog.running)) return false;
   const nowMs = clock.nowMs();
   const untilMs = nowMs + Math.min(backWithinMs, mustFenceWithinMs(loop.state, nowMs));
-  const left = restartRecordOf(loop.state, untilMs);
+  const restartRecord = restartRecordOf(loop.state, untilMs);
   loop.end();
-  if (left !== null)
-    await writeRestartRecord(ground, left).catch((err: unknown) =>
+  if (restartRecord !== null)
+    await writeRestartRecord(environment, restartRecord).catch((err: unknown) =>
       warn("could not write the restart record; the next sidecar will restart PostgreSQL", err),
     );
-  fuse.leave(untilMs - leaseFenceMs);
+  watchdog.detach(untilMs - leaseFenceMs);
   return true;
 }
 
@@ -62,21 +62,21 @@ export async function mayLeave({ loop, clock, fuse, ground, warn }: Leaving): Pr
  * How long the target may take to receive all WAL. After that, PostgreSQL is fenced and the other nodes hold an
  * election.
  */
-const CAUGHT_UP_WITHIN_MS = 5_000;
-const LOOK_MS = 5;
+const CATCH_UP_TIMEOUT_MS = 5_000;
+const POLL_INTERVAL_MS = 5;
 /** How long the former primary may take to restart as a standby. After being killed, it has WAL to replay. */
-const STANDS_WITHIN_MS = 5_000;
+const STANDBY_START_TIMEOUT_MS = 5_000;
 /**
  * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes are being
  * stopped, as with `docker compose stop`. Polls are counted instead of time, because a stalled process receives no heartbeats.
  */
-const ALONE_POLLS = 60;
+const NO_SUCCESSOR_POLLS = 60;
 
 /**
  * Sends the core the same request as `quorate switchover`. If no other node can become leader, or the request times
  * out, the sidecar exits without a switchover and the core logs the reason.
  */
-export async function handOverFirst({
+export async function switchOverBeforeShutdown({
   loop,
   clock,
 }: {
@@ -92,29 +92,32 @@ export async function handOverFirst({
   const call = randomUUID();
   const request = {
     to: null,
-    deadlineMs: CAUGHT_UP_WITHIN_MS,
+    deadlineMs: CATCH_UP_TIMEOUT_MS,
     cause: shutdownCause(self),
     force: true,
   };
   loop.deliver({ kind: "switchover", call, request });
-  const giveUpMs = clock.nowMs() + CAUGHT_UP_WITHIN_MS + timings.establishMs;
+  const timeoutAtMs = clock.nowMs() + CATCH_UP_TIMEOUT_MS + timings.establishMs;
   // This also waits for a switchover that was already in progress. It ends when the next leader is established.
-  const isUnderWay = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
-  for (let alone = 0; isUnderWay() && clock.nowMs() < giveUpMs && alone < ALONE_POLLS; ) {
-    alone = hasSuccessor(loop.state) ? 0 : alone + 1;
-    await delay(LOOK_MS);
+  const isInProgress = () => !loop.settled || loop.state.volatile.leaderTransfer !== null;
+  for (
+    let pollsWithoutSuccessor = 0;
+    isInProgress() && clock.nowMs() < timeoutAtMs && pollsWithoutSuccessor < NO_SUCCESSOR_POLLS;
+  ) {
+    pollsWithoutSuccessor = hasSuccessor(loop.state) ? 0 : pollsWithoutSuccessor + 1;
+    await delay(POLL_INTERVAL_MS);
   }
-  if (loop.state.volatile.leading === null) await standsAgain(loop, clock);
+  if (loop.state.volatile.leading === null) await waitForStandby(loop, clock);
 }
 
 /** A switchover fences PostgreSQL, which can be shut down cleanly only after it has restarted as a standby. */
-async function standsAgain(loop: Loop, clock: SystemClock): Promise<void> {
-  const giveUpMs = clock.nowMs() + STANDS_WITHIN_MS;
-  const stands = () => {
+async function waitForStandby(loop: Loop, clock: SystemClock): Promise<void> {
+  const timeoutAtMs = clock.nowMs() + STANDBY_START_TIMEOUT_MS;
+  const isStandbyRunning = () => {
     const { process, op } = loop.state.volatile.postgres;
     return process === "running" && op === null;
   };
-  while (!stands() && clock.nowMs() < giveUpMs) await delay(LOOK_MS);
+  while (!isStandbyRunning() && clock.nowMs() < timeoutAtMs) await delay(POLL_INTERVAL_MS);
 }
 
 /** The cause of the next term, as `quorate history` reports it. */

@@ -2,46 +2,46 @@
  * The composition root of a sidecar: configuration → adapters → loop. Only this file and main.ts refer to all adapters.
  */
 import type { FileHandle } from "node:fs/promises";
-import { snapshot } from "../api/status_snapshot.js";
+import { buildSnapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { coreTimings } from "../config/derive.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
-import type { Note } from "../core/messages/effects.js";
+import type { LogEvent } from "../core/messages/effects.js";
 import type { State } from "../core/state/state.js";
 import { initialState } from "../core/state/state.js";
-import { standingOf } from "../core/status/lately.js";
+import { sampleTriggerKey } from "../core/status/lately.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import { isJournal } from "../platform/systemd/journal.js";
 import { SystemClock } from "../runtime/clock.js";
-import { historyAnswer } from "../runtime/history_answer.js";
+import { buildHistoryJson } from "../runtime/history_answer.js";
 import { Loop } from "../runtime/loop.js";
 import type { Ports } from "../runtime/ports.js";
 import { RecordFile } from "../runtime/record_file.js";
-import { TroubleBoard } from "../runtime/trouble_board.js";
+import { ProblemRegistry } from "../runtime/trouble_board.js";
 import { createLog, type Log } from "../telemetry/log.js";
 import { EventMetrics } from "../telemetry/prometheus.js";
 import { RecentLines } from "../telemetry/recent_lines.js";
-import { DISK } from "../tls/files.js";
-import type { ReloadedMaterial } from "../tls/reloaded.js";
+import { DISK_TLS_FILES } from "../tls/files.js";
+import type { CertificateReloader } from "../tls/reloaded.js";
 import type { Transport } from "../transport/transport.js";
-import { ClientsRoute } from "./clients_route.js";
-import { dataNode, renewFuse } from "./data_node.js";
+import { ClientRouting } from "./clients_route.js";
+import { createDataNode, renewFencingWatchdog } from "./data_node.js";
 import { Endpoints, timedStore } from "./endpoints.js";
-import { type Ground, logStart, takeGround } from "./ground.js";
-import { Lately } from "./lately.js";
-import type { Ending, LocalNode, Sidecar } from "./local_node.js";
-import { nodeReport } from "./node_report.js";
-import { refuseOthersPlace } from "./own_data.js";
+import { logStart, type NodeEnvironment, openEnvironment } from "./ground.js";
+import { RecentHistory } from "./lately.js";
+import type { LocalNode, ShutdownMode, Sidecar } from "./local_node.js";
+import { buildNodeReport } from "./node_report.js";
+import { checkDataDirLocation } from "./own_data.js";
 import { type Link, rewindFromBytes } from "./postgres.js";
-import { type FromRoot, forNext, leaveRoot } from "./privileges/drop_privileges.js";
+import { dropPrivileges, type PrivilegedResources, resourcesAfterReload } from "./privileges/drop_privileges.js";
 import type { OpenPorts } from "./privileges/open_ports.js";
-import { type Configured, readAgain } from "./reload/read_configuration.js";
-import { type Reading, type Reload, startReloadable } from "./reload/reloadable.js";
-import { handOverFirst } from "./shutdown.js";
-import { Slowness, timedPorts } from "./slowness.js";
+import { type NodeConfiguration, rereadConfiguration } from "./reload/read_configuration.js";
+import { type LoadStatus, type Reload, startReloadable } from "./reload/reloadable.js";
+import { switchOverBeforeShutdown } from "./shutdown.js";
+import { LatencyMonitor, timedPorts } from "./slowness.js";
 import { snapshotOptions } from "./status_source.js";
-import { openCertificates, transportOf } from "./transport.js";
-import { witnessNode } from "./witness_node.js";
+import { createNodeTransport, openCertificates } from "./transport.js";
+import { createWitnessNode } from "./witness_node.js";
 
 const STDERR = 2;
 
@@ -58,93 +58,101 @@ export async function prepareSidecar(
   node: NodeConfig,
   options: SidecarOptions,
 ): Promise<() => Promise<Sidecar>> {
-  await refuseOthersPlace(node);
-  const fromRoot = await leaveRoot(config, node, options.record);
-  let root = fromRoot;
+  await checkDataDirLocation(node);
+  const privileged = await dropPrivileges(config, node, options.record);
+  let available = privileged;
   return () =>
     startReloadable(
       { config, node },
       {
-        start: (of, reading, reload) => {
-          const sidecar = startSidecar({ ...of, reading, reload }, options, root);
-          root = root === null ? null : forNext(root);
+        start: (configuration, loadStatus, reload) => {
+          const sidecar = startSidecar({ ...configuration, loadStatus, reload }, options, available);
+          available = available === null ? null : resourcesAfterReload(available);
           return sidecar;
         },
-        readAgain: (now, { force }, seen) => readAgain({ now, fromRoot, seen, force }),
+        reread: (current, { force }, observed) => rereadConfiguration({ current, privileged, observed, force }),
       },
     );
 }
 
-interface Beginning extends Configured {
-  readonly reading: Reading;
+interface StartParameters extends NodeConfiguration {
+  readonly loadStatus: LoadStatus;
   readonly reload: Reload;
 }
 
 async function startSidecar(
-  { config, node, reading, reload }: Beginning,
+  { config, node, loadStatus, reload }: StartParameters,
   options: SidecarOptions,
-  fromRoot: FromRoot | null,
+  privileged: PrivilegedResources | null,
 ): Promise<Sidecar> {
   const { log, lines } = openLog(config, node);
-  const certificates = await openCertificates(config, node, log, fromRoot?.tlsFiles ?? DISK);
-  const troubles = new TroubleBoard();
-  const ground = await takeGround(config, node, fromRoot?.programs ?? null, troubles.tell);
+  const certificates = await openCertificates(config, node, log, privileged?.tlsFiles ?? DISK_TLS_FILES);
+  const problems = new ProblemRegistry();
+  const environment = await openEnvironment(config, node, privileged?.programs ?? null, problems.report);
   const clock = new SystemClock();
-  const clients = new ClientsRoute();
+  const clients = new ClientRouting();
   const never = Number.NEGATIVE_INFINITY;
-  const link: Link = { clock, troubles, clients, loop: null, transport: null, fuse: null, observedMs: never };
-  const { failed, fail } = failure();
-  const parts = { config, node, ground, link, log };
-  const { programs } = ground;
+  const link: Link = {
+    clock,
+    problems,
+    clients,
+    loop: null,
+    transport: null,
+    fencingWatchdog: null,
+    observedMs: never,
+  };
+  const { failed, fail } = createFailureSignal();
+  const parts = { config, node, environment, link, log };
+  const { programs } = environment;
   const local = await (programs === null
-    ? witnessNode(parts)
-    : dataNode({ ...parts, ground: { ...ground, programs } }));
-  const { found } = local;
-  const lately = latelyOf(link, config, () => local.leadershipLog());
-  const openPorts: OpenPorts = fromRoot?.openPorts ?? new Map();
-  const transport = transportOf({
+    ? createWitnessNode(parts)
+    : createDataNode({ ...parts, environment: { ...environment, programs } }));
+  const { onDisk } = local;
+  const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
+  const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
+  const transport = createNodeTransport({
     ...parts,
     openPorts,
     certificates,
     loop: () => link.loop,
-    snapshot: () => JSON.stringify(seenBy(link, config) ?? {}),
+    snapshot: () => JSON.stringify(currentSnapshot(link, config) ?? {}),
     history: async () => historyText(await local.leadershipLog(), link, config),
-    report: () => nodeReport({ config, node, version: options.version, ground, lately, lines }),
-    reading,
-    reload: (request) => reload(request, seenBy(link, config)),
-    moved: (peer) => local.moved(peer),
-    troubles: troubles.tell,
-    beforeAdoption: () => local.lookForOrder(),
+    report: () => buildNodeReport({ config, node, version: options.version, environment, recentHistory, lines }),
+    loadStatus,
+    reload: (request) => reload(request, currentSnapshot(link, config)),
+    onPeerAddressChanged: (peer) => local.onPeerAddressChanged(peer),
+    reportProblems: problems.report,
+    beforeAdoption: () => local.inspectForAdoption(),
   });
   link.transport = transport;
   const state = initialState(
-    coreConfig(config, node, ground, clock, options.version),
-    ground.durable,
-    found,
+    coreConfig(config, node, environment, clock, options.version),
+    environment.durable,
+    onDisk,
     clock.nowMs(),
   );
-  const record = await openRecord(options.record, fromRoot?.record ?? null, state, log);
+  const record = await openRecord(options.record, privileged?.record ?? null, state, log);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
   const ports: Ports = {
     transport,
     postgres: local.port,
     // Has no effect until the fencing watchdog starts, which reads the state at that time.
-    fuse: { update: (after) => tellOfStep(link, after) },
-    ...timedPorts(clock, timedStore({ persist: ground.persist }, metrics), slownessTo(troubles, config)),
-    notes: { note: (note) => tellNote(note, metrics, log) },
+    fencingWatchdog: { update: (after) => afterStep(link, after) },
+    ...timedPorts(clock, timedStore({ persist: environment.persist }, metrics), createLatencyMonitor(problems, config)),
+    eventLog: { logEvent: (event) => logCoreEvent(event, metrics, log) },
     // A witness does not have all passwords, so it must not overwrite those of other nodes.
-    credentials: () => (node.witness ? null : ground.credentials.current()),
+    credentials: () => (node.witness ? null : environment.credentials.current()),
     fatal: fail,
   };
   const loop = new Loop(state, ports, record);
-  logStart(node, ground, log);
+  logStart(node, environment, log);
   await transport.start();
   // The core must not send or receive anything before its first step, which decides whether to take over the running
   // server. Peers keep following an unresponsive leader, but not one that reports that it is no longer leading.
   link.loop = loop;
-  loop.start(found.running);
+  loop.start(onDisk.running);
   // From here on, problems detected by the sidecar's components reach the core.
-  troubles.connect((report) => loop.deliver({ kind: "postgres", report }));
+  problems.connect((report) => loop.deliver({ kind: "postgres", report }));
   await local.begin(loop);
   const endpoints = new Endpoints({
     ...parts,
@@ -156,12 +164,14 @@ async function startSidecar(
     observedMs: () => link.observedMs,
     postgres: local,
     openPorts,
-    lately,
+    recentHistory,
   });
   await endpoints.start();
   return {
     failed,
-    stop: once((how) => stopAll({ loop, local, transport, certificates, endpoints, clock, ground, log, record }, how)),
+    stop: once((how) =>
+      stopAll({ loop, local, transport, certificates, endpoints, clock, environment, log, record }, how),
+    ),
   };
 }
 
@@ -177,15 +187,15 @@ function once(stop: Sidecar["stop"]): Sidecar["stop"] {
 function openLog({ cluster }: ClusterConfig, { id: node, log: { level } }: NodeConfig) {
   const prefixed = isJournal(process.env.JOURNAL_STREAM, STDERR);
   const lines = new RecentLines();
-  return { lines, log: createLog({ level, base: { cluster, node }, prefixed, heard: lines.add }) };
+  return { lines, log: createLog({ level, base: { cluster, node }, prefixed, onLine: lines.add }) };
 }
 
-function seenBy({ loop }: Link, config: ClusterConfig) {
-  return loop === null ? null : snapshot(loop.state, snapshotOptions(config), loop.replay);
+function currentSnapshot({ loop }: Link, config: ClusterConfig) {
+  return loop === null ? null : buildSnapshot(loop.state, snapshotOptions(config), loop.replay);
 }
 
 /** Returns a promise that resolves with the first fatal error that any component reports. */
-function failure(): { readonly failed: Promise<string>; readonly fail: (reason: string) => void } {
+function createFailureSignal(): { readonly failed: Promise<string>; readonly fail: (reason: string) => void } {
   let fail: (reason: string) => void = () => undefined;
   const failed = new Promise<string>((resolve) => {
     fail = resolve;
@@ -193,14 +203,14 @@ function failure(): { readonly failed: Promise<string>; readonly fail: (reason: 
   return { failed, fail };
 }
 
-function tellNote(note: Note, metrics: EventMetrics, log: Log): void {
-  metrics.note(note);
-  log.logger[note.level]({ mark: note.mark, ...note.data }, note.text);
+function logCoreEvent(event: LogEvent, metrics: EventMetrics, log: Log): void {
+  metrics.recordEvent(event);
+  log.logger[event.level]({ mark: event.mark, ...event.data }, event.text);
 }
 
 /** Updates the fencing watchdog and the connected poolers after each step. */
-function tellOfStep(link: Link, after: State): void {
-  renewFuse(link, after);
+function afterStep(link: Link, after: State): void {
+  renewFencingWatchdog(link, after);
   link.transport?.route(link.clients.route(after));
 }
 
@@ -221,80 +231,88 @@ type Parts = {
   local: LocalNode;
   transport: Transport;
   endpoints: Endpoints;
-  certificates: ReloadedMaterial | null;
+  certificates: CertificateReloader | null;
   clock: SystemClock;
-  ground: Ground;
+  environment: NodeEnvironment;
   log: Log;
   record: RecordFile | null;
 };
 
-async function stopAll(parts: Parts, asked: Ending): Promise<void> {
-  const { loop, local, transport, certificates, endpoints, clock, ground, log, record } = parts;
-  if (asked === "hand_over") await handOverFirst({ loop, clock });
-  else if (isLeaving(asked)) endpoints.mayLeave();
-  const how = (await local.mayStay(asked)) ? "leave" : "fence";
+async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
+  const { loop, local, transport, certificates, endpoints, clock, environment, log, record } = parts;
+  if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock });
+  else if (keepsPostgresRunning(mode)) endpoints.pauseCallbacks();
+  const how = (await local.mayKeepRunning(mode)) ? "leave" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being
   // fenced.
   if (how === "fence") loop.deliver({ kind: "shutdown" });
-  const told = endpoints.stopping(how, asked === "reload");
+  const notified = endpoints.stopping(how, mode === "reload");
   try {
-    await local.end(how, asked === "hand_over");
+    await local.end(how, mode === "hand_over");
   } finally {
     loop.end();
-    await (asked === "reload" ? record?.leave() : record?.close());
-    await told;
+    await (mode === "reload" ? record?.detach() : record?.close());
+    await notified;
     await endpoints.close();
     await transport.close();
     certificates?.close();
     // The next sidecar recognizes a leftover lock as stale.
-    await ground.lock.release().catch((err: unknown) => log.logger.warn({ err }, "could not remove the lock file"));
+    await environment.lock
+      .release()
+      .catch((err: unknown) => log.logger.warn({ err }, "could not remove the lock file"));
     log.flush();
   }
 }
 
-function slownessTo({ tell }: TroubleBoard, { timings }: ClusterConfig): Slowness {
-  return new Slowness(timings.detect_ms, (found) => tell("slowness", found));
+function createLatencyMonitor({ report }: ProblemRegistry, { timings }: ClusterConfig): LatencyMonitor {
+  return new LatencyMonitor(timings.detect_ms, (detected) => report("slowness", detected));
 }
 
-function latelyOf(link: Link, config: ClusterConfig, log: () => Promise<LeadershipLog>): Lately {
-  return new Lately({
-    standing: () => (link.loop?.settled === true ? standingOf(link.loop.state) : null),
-    look: () => seenBy(link, config),
+function createRecentHistory(link: Link, config: ClusterConfig, log: () => Promise<LeadershipLog>): RecentHistory {
+  return new RecentHistory({
+    statusKey: () => (link.loop?.settled === true ? sampleTriggerKey(link.loop.state) : null),
+    snapshot: () => currentSnapshot(link, config),
     terms: async () => {
       const read = await log();
-      return link.loop === null ? [] : historyAnswer(link.loop.state, read, config.cluster).terms;
+      return link.loop === null ? [] : buildHistoryJson(link.loop.state, read, config.cluster).terms;
     },
     nowMs: () => Date.now(),
   });
 }
 
-function isLeaving(asked: Ending): boolean {
-  return asked === "leave" || asked === "reload";
+function keepsPostgresRunning(mode: ShutdownMode): boolean {
+  return mode === "leave" || mode === "reload";
 }
 
 /** @throws if the loop does not exist yet. */
 function historyText(log: LeadershipLog, { loop }: Link, { cluster }: ClusterConfig): string {
   if (loop === null) throw new Error("the sidecar is still starting");
-  return JSON.stringify(historyAnswer(loop.state, log, cluster));
+  return JSON.stringify(buildHistoryJson(loop.state, log, cluster));
 }
 
-function coreConfig(config: ClusterConfig, node: NodeConfig, ground: Ground, clock: SystemClock, version: string) {
+function coreConfig(
+  config: ClusterConfig,
+  node: NodeConfig,
+  environment: NodeEnvironment,
+  clock: SystemClock,
+  version: string,
+) {
   return {
     self: node.id,
-    sidecarStart: ground.sidecarStart,
+    sidecarStart: environment.sidecarStart,
     initial: initialRuleset(config),
     timings: coreTimings(config.timings.detect_ms),
     host: node.host,
     postgresPort: node.postgres.port,
-    postgresVersion: ground.programs?.binaries.version ?? null,
+    postgresVersion: environment.programs?.binaries.version ?? null,
     quorateVersion: version,
     dataDir: node.data_dir,
-    ...ground.locale,
+    ...environment.locale,
     sidecarPid: process.pid,
     unixOffsetMs: Date.now() - clock.nowMs(),
     admitObservers: true,
-    ...(ground.otherName === null ? {} : { dataUnder: ground.otherName }),
-    ...(ground.place === undefined ? {} : { place: ground.place }),
+    ...(environment.otherName === null ? {} : { dataUnder: environment.otherName }),
+    ...(environment.place === undefined ? {} : { place: environment.place }),
     ...(node.witness ? { witness: true } : {}),
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
     rewindFromBytes: rewindFromBytes(),

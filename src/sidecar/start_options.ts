@@ -5,12 +5,15 @@ import type { SafeStartOptions } from "../postgres/server/start_options.js";
 /** Crash recovery can take a long time, and fencing would only restart it. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;
 
-interface Ground extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir"> {
+interface StartEnvironment extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir"> {
   readonly binaries: () => SafeStartOptions["binaries"];
 }
 
 /** Derives the PostgreSQL start options from the node's configuration. */
-export function startOptionsOf(node: NodeConfig, { binaries, user, dataDir, stateDir }: Ground): SafeStartOptions {
+export function buildStartOptions(
+  node: NodeConfig,
+  { binaries, user, dataDir, stateDir }: StartEnvironment,
+): SafeStartOptions {
   const { superuser, replication, hba, settings, port } = node.postgres;
   return {
     // A getter, because a clone can bring data of another major version.

@@ -4,13 +4,13 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
-import { freshDurable } from "../core/state/durable.js";
+import { initialDurable } from "../core/state/durable.js";
 import { ONLY_COPY } from "../core/view/copied.js";
 import { realDataDir } from "../postgres/data_directory/data_dir.js";
 import { durableCodec } from "../store/durable_codec.js";
-import { placeOf } from "../store/place.js";
+import { directoryIdentity } from "../store/place.js";
 import type { Reserve } from "../store/reserve.js";
-import { RENAMED, StateFile, syncDirectory } from "../store/state_file.js";
+import { RENAMED_MARKER, StateFile, syncDirectory } from "../store/state_file.js";
 
 const IDENTITY_BYTES = 8;
 
@@ -34,11 +34,11 @@ export function newIdentity(): string {
 
 /** Reads the state file. Without one, the node is new: it generates its incarnation and writes its first state file. */
 export async function openState(config: ClusterConfig, node: NodeConfig, directory: string, reserve: Reserve) {
-  const onlyCopy = join(directory, ONLY_COPY);
+  const onlyCopyMarker = join(directory, ONLY_COPY);
   const { cluster } = config;
   const file = new StateFile<Durable>({ directory, cluster, node: node.id, codec: durableCodec });
   const write = (durable: Durable) =>
-    reserve.whileFull(() =>
+    reserve.retryOnDiskFull(() =>
       file.write(
         {
           cluster,
@@ -51,13 +51,13 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
     );
   const read = await file.read();
   if (read.kind === "refused") throw new StartRefused(read.refusal.message, read.refusal.code);
-  const place = await placeOf(directory);
-  const kept = read.kind === "ok" ? read.value : freshDurable(cluster, node.id, newIdentity());
-  const isHome = existsSync(onlyCopy) || kept.place === undefined || !kept.hadData;
-  const durable = { ...kept, cluster, ...(isHome && place !== undefined ? { place } : {}) };
-  if (read.kind !== "ok" || durable.place !== kept.place || kept.cluster !== cluster) await write(durable);
+  const place = await directoryIdentity(directory);
+  const stored = read.kind === "ok" ? read.value : initialDurable(cluster, node.id, newIdentity());
+  const acceptsLocation = existsSync(onlyCopyMarker) || stored.place === undefined || !stored.hadData;
+  const durable = { ...stored, cluster, ...(acceptsLocation && place !== undefined ? { place } : {}) };
+  if (read.kind !== "ok" || durable.place !== stored.place || stored.cluster !== cluster) await write(durable);
   // An operator's marker file applies only once.
-  for (const marker of [onlyCopy, join(directory, RENAMED)].filter((path) => existsSync(path))) {
+  for (const marker of [onlyCopyMarker, join(directory, RENAMED_MARKER)].filter((path) => existsSync(path))) {
     await rm(marker, { force: true });
     await syncDirectory(directory);
   }

@@ -1,8 +1,8 @@
 import type { Snapshot, SnapshotOptions } from "../api/status_snapshot.js";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import type { State } from "../core/state/state.js";
-import type { Turns } from "../http/scheduling.js";
-import { type Look, type StatusSource, viewOf } from "../http/view.js";
+import type { RequestScheduler } from "../http/scheduling.js";
+import { buildView, type StatusSource, type ViewResult } from "../http/view.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ClockPort } from "../runtime/ports.js";
 
@@ -10,12 +10,12 @@ import type { ClockPort } from "../runtime/ports.js";
 const FRESH_MS = 50;
 /** How long a probe waits for a state file write before it reports that the loop is stuck. */
 const WAIT_MS = 250;
-const LOOK_AGAIN_MS = 5;
+const RETRY_INTERVAL_MS = 5;
 
 export interface LoopSourceOptions {
   readonly loop: Pick<Loop, "state" | "settled" | "deliver">;
   readonly clock: Pick<ClockPort, "nowMs" | "after">;
-  readonly turns: Turns;
+  readonly turns: RequestScheduler;
   readonly snapshot: (state: State) => Snapshot;
   /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
@@ -28,36 +28,36 @@ export interface LoopSourceOptions {
 export class LoopSource implements StatusSource {
   private readonly options: LoopSourceOptions;
   /** The most recent snapshot and the state that it was built from. */
-  private seen: { readonly state: State; readonly cluster: Snapshot } | null = null;
+  private cached: { readonly state: State; readonly cluster: Snapshot } | null = null;
 
   constructor(options: LoopSourceOptions) {
     this.options = options;
   }
 
-  async look(): Promise<Look> {
+  async readView(): Promise<ViewResult> {
     const { loop, clock, turns, observedMs } = this.options;
-    const askedMs = clock.nowMs();
-    while (!this.turned()) {
-      const waitedMs = clock.nowMs() - askedMs;
+    const requestedMs = clock.nowMs();
+    while (!this.refreshState()) {
+      const waitedMs = clock.nowMs() - requestedMs;
       if (waitedMs >= WAIT_MS)
         return { kind: "stuck", reason: "main loop is unresponsive: the sidecar is shutting down or its disk is hung" };
-      await new Promise<void>((resolve) => clock.after(LOOK_AGAIN_MS, resolve));
+      await new Promise<void>((resolve) => clock.after(RETRY_INTERVAL_MS, resolve));
       // Waiting probes all wake up at once, so yield between them.
       await turns.next();
     }
     const { state } = loop;
     const nowMs = clock.nowMs();
-    const view = viewOf(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.clusterOf(state));
+    const view = buildView(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.snapshotFor(state));
     return { kind: "seen", view };
   }
 
   /** Builds at most one snapshot per state. */
-  private clusterOf(state: State): Snapshot {
-    if (this.seen?.state !== state) this.seen = { state, cluster: this.options.snapshot(state) };
-    return this.seen.cluster;
+  private snapshotFor(state: State): Snapshot {
+    if (this.cached?.state !== state) this.cached = { state, cluster: this.options.snapshot(state) };
+    return this.cached.cluster;
   }
 
-  private turned(): boolean {
+  private refreshState(): boolean {
     const { loop, clock } = this.options;
     if (!loop.settled) return false;
     if (clock.nowMs() - loop.state.volatile.nowMs > FRESH_MS) loop.deliver({ kind: "tick" });
@@ -69,7 +69,7 @@ export function snapshotOptions(config: ClusterConfig): SnapshotOptions {
   return {
     cluster: config.cluster,
     superuser: config.nodes[0]?.postgres.superuser.user ?? "postgres",
-    places: config.nodes.map((n) => ({
+    addresses: config.nodes.map((n) => ({
       id: n.id,
       host: n.host,
       postgresPort: n.postgres.port,

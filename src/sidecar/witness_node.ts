@@ -2,42 +2,42 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
-import { lowestCopy, streamingCopies } from "../core/view/lowest_copy.js";
-import { explain, hasCode } from "../platform/errors.js";
+import { lowestDataNodeLsn, streamingDataNodeLsns } from "../core/view/lowest_copy.js";
+import { errorMessage, hasCode } from "../platform/errors.js";
 import type { Log } from "../telemetry/log.js";
 import { Witness } from "../witness/witness.js";
-import type { Ground } from "./ground.js";
+import type { NodeEnvironment } from "./ground.js";
 import type { LocalNode } from "./local_node.js";
-import { type Link, placeOf } from "./postgres.js";
+import { type Link, peerAddressResolver } from "./postgres.js";
 import { StartRefused } from "./state.js";
 
 interface Parts {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
-  readonly ground: Pick<Ground, "credentials" | "durable" | "reserve" | "user">;
+  readonly environment: Pick<NodeEnvironment, "credentials" | "durable" | "reserve" | "user">;
   readonly link: Link;
   readonly log: Log;
 }
 
-export async function witnessNode({ config, node, ground, link, log }: Parts): Promise<LocalNode> {
+export async function createWitnessNode({ config, node, environment, link, log }: Parts): Promise<LocalNode> {
   const witness = new Witness({
     self: node.id,
-    incarnation: ground.durable.incarnation,
+    incarnation: environment.durable.incarnation,
     dir: join(node.data_dir, "wal"),
-    user: ground.user,
+    user: environment.user,
     listen: { host: isLoopback(node.host) ? node.host : "::", port: node.postgres.port },
     replicationUser: node.postgres.replication.user,
-    password: () => ground.credentials.current()?.replicationPassword ?? null,
-    placeOf: placeOf(config, link),
-    lowestCopy: () => (link.loop === null ? null : lowestCopy(link.loop.state)),
-    streamingCopies: () => (link.loop === null ? [] : streamingCopies(link.loop.state)),
+    password: () => environment.credentials.current()?.replicationPassword ?? null,
+    addressOf: peerAddressResolver(config, link),
+    lowestCopy: () => (link.loop === null ? null : lowestDataNodeLsn(link.loop.state)),
+    streamingCopies: () => (link.loop === null ? [] : streamingDataNodeLsns(link.loop.state)),
     keepBytes: node.rejoin.keep_wal_kb * 1024,
-    holdRoom: () => ground.reserve.hold(),
+    holdRoom: () => environment.reserve.hold(),
     report: (report) => {
       if (report.kind === "observed") link.observedMs = link.clock.nowMs();
       link.loop?.deliver({ kind: "postgres", report });
     },
-    troubles: link.troubles.tell,
+    troubles: link.problems.report,
     warn: (text, err) => log.logger.warn({ err }, text),
   });
   const found = await witness.inspect().catch((error: unknown) => {
@@ -49,28 +49,28 @@ export async function witnessNode({ config, node, ground, link, log }: Parts): P
     if (hasCode(error, "EACCES", "EADDRNOTAVAIL") && (error as NodeJS.ErrnoException).syscall === "listen")
       throw new StartRefused(
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
-          `candidates: ${explain(error)}. Hint: set another postgres.port or host for ${node.id}.`,
+          `candidates: ${errorMessage(error)}. Hint: set another postgres.port or host for ${node.id}.`,
       );
     const log = join(node.data_dir, "wal");
     throw new StartRefused(
-      `could not open the witness WAL in ${log}: ${explain(error)}. Hint: fix the error. Alternatively, and only ` +
+      `could not open the witness WAL in ${log}: ${errorMessage(error)}. Hint: fix the error. Alternatively, and only ` +
         `if all other nodes are healthy, remove ${node.data_dir}; the witness then joins as a new node.`,
     );
   });
   return {
     port: witness,
-    found: { ...found, running: null },
+    onDisk: { ...found, running: null },
     times: {
-      ask: () => Promise.reject(new Error("a witness has no PostgreSQL server")),
+      fetch: () => Promise.reject(new Error("a witness has no PostgreSQL server")),
       startedUnixSeconds: () => null,
     },
     leadershipLog: () =>
       Promise.reject(new Error("a witness does not store the leadership history; query a data node instead")),
-    moved: () => undefined,
-    lookForOrder: () => Promise.resolve(),
+    onPeerAddressChanged: () => undefined,
+    inspectForAdoption: () => Promise.resolve(),
     begin: () => Promise.resolve(),
     // A witness has no process that could outlive the sidecar. Its WAL stays on disk.
-    mayStay: () => Promise.resolve(false),
+    mayKeepRunning: () => Promise.resolve(false),
     end: () => witness.close(),
   };
 }

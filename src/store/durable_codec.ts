@@ -8,7 +8,7 @@ import type { StateCodec } from "./state_format.js";
 export const durableCodec: StateCodec<Durable> = {
   encode: (durable) => encodeBigintJson(toFile(durable)),
   decode: (text, format) => {
-    const value = upgraded(decodeBigintJson(text), format);
+    const value = upgradeFormat(decodeBigintJson(text), format);
     if (!isFileState(value)) throw new SyntaxError("payload is not a valid node state");
     return fromFile(value);
   },
@@ -23,30 +23,30 @@ type FileState = Omit<Durable, "hadData" | "promises"> & {
   readonly promises: readonly { readonly term: Term; readonly boot: string }[];
 };
 
-function toFile({ hadData, promises, ...same }: Durable): FileState {
-  return { ...same, held: hadData, promises: promises.map(({ term, sidecarStart }) => ({ term, boot: sidecarStart })) };
+function toFile({ hadData, promises, ...rest }: Durable): FileState {
+  return { ...rest, held: hadData, promises: promises.map(({ term, sidecarStart }) => ({ term, boot: sidecarStart })) };
 }
 
-function fromFile({ held, promises, ...same }: FileState): Durable {
-  return { ...same, hadData: held, promises: promises.map(({ term, boot }) => ({ term, sidecarStart: boot })) };
+function fromFile({ held, promises, ...rest }: FileState): Durable {
+  return { ...rest, hadData: held, promises: promises.map(({ term, boot }) => ({ term, sidecarStart: boot })) };
 }
 
-function upgraded(value: unknown, format: number): unknown {
+function upgradeFormat(value: unknown, format: number): unknown {
   if (!isRecord(value)) return value;
-  const since2 = format < 2 ? { ...value, ...KEPT_SINCE_2 } : value;
-  return format < 3 ? { ...since2, ...KEPT_SINCE_3 } : since2;
+  const since2 = format < 2 ? { ...value, ...DEFAULTS_FOR_FORMAT_2 } : value;
+  return format < 3 ? { ...since2, ...DEFAULTS_FOR_FORMAT_3 } : since2;
 }
 
 /** Format 1 did not store earlier promises. */
-const KEPT_SINCE_2 = Object.freeze({ promises: [], nonVoter: false });
+const DEFAULTS_FOR_FORMAT_2 = Object.freeze({ promises: [], nonVoter: false });
 
 /** Formats 1 and 2 did not store whether elections are paused. */
-const KEPT_SINCE_3 = Object.freeze({ pause: NEVER_PAUSED });
+const DEFAULTS_FOR_FORMAT_3 = Object.freeze({ pause: NEVER_PAUSED });
 
 function isFileState(value: unknown): value is FileState {
   if (!isRecord(value) || !isRecord(value.promise) || !Array.isArray(value.promises)) return false;
   const { attempt, term } = value.promise;
-  const attemptFits =
+  const isAttemptValid =
     attempt === null || (isRecord(attempt) && typeof attempt.node === "string" && typeof attempt.nonce === "string");
   return (
     typeof value.cluster === "string" &&
@@ -54,8 +54,10 @@ function isFileState(value: unknown): value is FileState {
     typeof value.incarnation === "string" &&
     (value.systemIdentifier === null || typeof value.systemIdentifier === "string") &&
     typeof term === "bigint" &&
-    attemptFits &&
-    value.promises.every((made) => isRecord(made) && typeof made.term === "bigint" && typeof made.boot === "string") &&
+    isAttemptValid &&
+    value.promises.every(
+      (promise) => isRecord(promise) && typeof promise.term === "bigint" && typeof promise.boot === "string",
+    ) &&
     typeof value.nonVoter === "boolean" &&
     typeof value.promotionStarted === "bigint" &&
     typeof value.founding === "bigint" &&
@@ -65,14 +67,14 @@ function isFileState(value: unknown): value is FileState {
     (value.sawCluster === undefined || typeof value.sawCluster === "boolean") &&
     (value.adopting == null || (isRecord(value.adopting) && typeof value.adopting.systemIdentifier === "string")) &&
     (value.place === undefined || typeof value.place === "string") &&
-    (value.moved === undefined || isMove(value.moved)) &&
-    (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isMoveOf))) &&
+    (value.moved === undefined || isRelocation(value.moved)) &&
+    (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
     isPause(value.pause)
   );
 }
 
-function isMove(value: unknown): value is Record<string, unknown> {
+function isRelocation(value: unknown): value is Record<string, unknown> {
   return (
     isRecord(value) &&
     Number.isSafeInteger(value.number) &&
@@ -82,8 +84,8 @@ function isMove(value: unknown): value is Record<string, unknown> {
   );
 }
 
-function isMoveOf(value: unknown): boolean {
-  return isMove(value) && typeof value.node === "string" && typeof value.incarnation === "string";
+function isPeerRelocation(value: unknown): boolean {
+  return isRelocation(value) && typeof value.node === "string" && typeof value.incarnation === "string";
 }
 
 function isPause(value: unknown): boolean {

@@ -59,12 +59,12 @@ export async function isLocked(directory: string): Promise<boolean> {
  * either, and the lock file is inside.
  */
 export async function lockData(dataDir: string): Promise<LockResult> {
-  const beside = `${dataDir}.${LOCK_FILE_NAME}`;
+  const siblingPath = `${dataDir}.${LOCK_FILE_NAME}`;
   const mayWrite = await access(dirname(dataDir), constants.W_OK).then(
     () => true,
     () => false,
   );
-  if (mayWrite) return lockAt(dataDir, beside);
+  if (mayWrite) return lockAt(dataDir, siblingPath);
   const holdsData = await stat(join(dataDir, "PG_VERSION")).then(
     () => true,
     () => false,
@@ -79,9 +79,9 @@ export async function lockData(dataDir: string): Promise<LockResult> {
 
 async function lockAt(directory: string, path: string): Promise<LockResult> {
   const token = randomBytes(12).toString("hex");
-  const mine: Owner = { pid: process.pid, startTicks: await startTicksOf(process.pid), bootId: await bootId(), token };
+  const self: Owner = { pid: process.pid, startTicks: await startTicksOf(process.pid), bootId: await bootId(), token };
   const draft = `${path}.${token}`;
-  await writeFile(draft, `${JSON.stringify(mine)}\n`, { mode: 0o600, flush: true });
+  await writeFile(draft, `${JSON.stringify(self)}\n`, { mode: 0o600, flush: true });
   try {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       const outcome = await tryTake(path, draft);
@@ -119,17 +119,17 @@ function refusedBy(directory: string, path: string, owner: Owner | "unreadable")
 async function tryTake(path: string, draft: string): Promise<"taken" | "again" | "unreadable" | Owner> {
   if (await tryLink(draft, path)) return "taken";
   const dead: (Owner | TornOwner)[] = [];
-  for (let place = path; dead.length < ROUNDS_MAX; ) {
-    const owner = await readOwner(place);
+  for (let currentPath = path; dead.length < ROUNDS_MAX; ) {
+    const owner = await readOwner(currentPath);
     if (owner === "gone") return "again";
     if (owner === "unreadable") return owner;
     if (owner.pid !== null && (await isAlive(owner))) return owner;
     dead.push(owner);
-    place = heirPath(path, owner);
-    if (!(await tryLink(draft, place))) continue;
+    currentPath = heirPath(path, owner);
+    if (!(await tryLink(draft, currentPath))) continue;
     // Since the lock was read, another process may have inherited it and removed the heir files.
     if (!(await isChain(path, dead))) {
-      await rm(place, { force: true });
+      await rm(currentPath, { force: true });
       return "again";
     }
     await rename(draft, path);
@@ -145,11 +145,11 @@ function heirPath(path: string, dead: Owner | TornOwner): string {
 
 /** Whether the lock file still identifies the first dead owner, and each owner's heir file the next one. */
 async function isChain(path: string, dead: readonly (Owner | TornOwner)[]): Promise<boolean> {
-  let place = path;
+  let currentPath = path;
   for (const expected of dead) {
-    const owner = await readOwner(place);
+    const owner = await readOwner(currentPath);
     if (typeof owner === "string" || owner.token !== expected.token) return false;
-    place = heirPath(path, expected);
+    currentPath = heirPath(path, expected);
   }
   return true;
 }

@@ -12,14 +12,15 @@ const PAUSE_MS = 50;
 export const SLICE_BYTES = 2 ** 18;
 
 /** Whether the error or its cause is `ENOSPC` or an exceeded quota. */
-function isFull(error: unknown): boolean {
+function isDiskFullError(error: unknown): boolean {
   return (
-    error instanceof Error && (/^(ENOSPC|EDQUOT)$/.test(String(Reflect.get(error, "code"))) || isFull(error.cause))
+    error instanceof Error &&
+    (/^(ENOSPC|EDQUOT)$/.test(String(Reflect.get(error, "code"))) || isDiskFullError(error.cause))
   );
 }
 
 export class Reserve {
-  private holding = false;
+  private isFilling = false;
 
   /** @param path the filler file, which is never read. */
   constructor(
@@ -29,15 +30,15 @@ export class Reserve {
 
   /** Refills the reserve. Call only while there is plenty of free space. */
   async hold(): Promise<void> {
-    if (this.holding) return;
-    this.holding = true;
+    if (this.isFilling) return;
+    this.isFilling = true;
     try {
       let size = await this.size();
       if (size >= this.bytes) return;
       // Write each chunk synchronously: syncing the state file may have to wait for all unwritten data.
       const file = await open(this.path, "as", 0o600);
       try {
-        for (; size < this.bytes && this.holding; size += CHUNK_BYTES) {
+        for (; size < this.bytes && this.isFilling; size += CHUNK_BYTES) {
           // Zeros may take no space on a compressing file system.
           await file.appendFile(randomBytes(CHUNK_BYTES));
           await delay(PAUSE_MS, undefined, { ref: false });
@@ -46,13 +47,13 @@ export class Reserve {
         await file.close();
       }
     } finally {
-      this.holding = false;
+      this.isFilling = false;
     }
   }
 
   /** Releases space for the next writer. Returns false if the reserve was already empty. */
   async free(bytes: number = this.bytes): Promise<boolean> {
-    this.holding = false;
+    this.isFilling = false;
     const size = await this.size();
     if (size === 0) return false;
     await truncate(this.path, Math.max(0, size - bytes));
@@ -60,12 +61,12 @@ export class Reserve {
   }
 
   /** Retries a small write that fails on a full disk, releasing more space each time until the reserve is empty. */
-  async whileFull<T>(write: () => Promise<T>): Promise<T> {
+  async retryOnDiskFull<T>(write: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await write();
       } catch (error) {
-        if (!isFull(error) || !(await this.free(SLICE_BYTES))) throw error;
+        if (!isDiskFullError(error) || !(await this.free(SLICE_BYTES))) throw error;
       }
     }
   }

@@ -2,7 +2,7 @@ import { constants, existsSync, fsync, open as openFile } from "node:fs";
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { explain } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
 import type { StateIdentity } from "./state_format.js";
 import { parseState, refuse, type StateCodec, type StateRefusal, serializeState } from "./state_format.js";
 
@@ -12,7 +12,7 @@ const syncDescriptor = promisify(fsync);
 export const STATE_FILE_NAME = "quorate.state";
 
 /** An operator creates this marker next to the state file to confirm that the cluster was renamed. */
-export const RENAMED = "renamed";
+export const RENAMED_MARKER = "renamed";
 
 const WRITE_THROUGH = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC;
 
@@ -62,8 +62,8 @@ export class StateFile<T> {
       bytes = await readFile(this.path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") {
-        const todo = "Hint: make it readable by the user that Quorate runs as.";
-        return refuse("unreadable", `could not read state file ${this.path}: ${explain(error)}. ${todo}`);
+        const hint = "Hint: make it readable by the user that Quorate runs as.";
+        return refuse("unreadable", `could not read state file ${this.path}: ${errorMessage(error)}. ${hint}`);
       }
       await this.#prepareDirectory();
       await syncParents(this.#options.directory);
@@ -72,18 +72,19 @@ export class StateFile<T> {
     const parsed = parseState(this.path, bytes, this.#options.codec);
     if (parsed.kind === "refused") return parsed;
     const { cluster, node } = parsed.identity;
-    const isOther = cluster !== this.#options.cluster && !existsSync(join(this.#options.directory, RENAMED));
-    if (isOther || node !== this.#options.node) {
+    const isOtherCluster =
+      cluster !== this.#options.cluster && !existsSync(join(this.#options.directory, RENAMED_MARKER));
+    if (isOtherCluster || node !== this.#options.node) {
       const message =
         `state file ${this.path} belongs to node ${node} of cluster ${cluster}, not to node ${this.#options.node} ` +
         `of cluster ${this.#options.cluster}`;
-      const rename =
+      const renameHint =
         node === this.#options.node
-          ? ` If the cluster was renamed, create the file ${join(this.#options.directory, RENAMED)}`
+          ? ` If the cluster was renamed, create the file ${join(this.#options.directory, RENAMED_MARKER)}`
           : "";
       return refuse(
         "foreign",
-        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside.${rename}`,
+        `${message}. Hint: correct data_dir, cluster or --node, or move that directory aside.${renameHint}`,
       );
     }
     await this.#prepareDirectory();

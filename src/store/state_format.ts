@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { lookUp } from "../core/look_up.js";
-import { explain } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
 
 /** Identifies the node that a state file belongs to. A file of another cluster or node is never modified. */
 export interface StateIdentity {
@@ -65,7 +65,7 @@ export function serializeState<T>(identity: StateIdentity, value: T, codec: Stat
 /** Parses a state file and verifies its integrity and format. The caller checks its identity. */
 export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>): Parsed<T> {
   const header = HEADER.exec(bytes.subarray(0, HEADER_BYTES_MAX).toString("latin1"));
-  if (header === null) return refuse("torn", `state file ${file} has an invalid header. ${RESTORE}`);
+  if (header === null) return refuse("torn", `state file ${file} has an invalid header. ${CORRUPTION_HINT}`);
   const format = Number(header[1]);
   if (format > STATE_FORMAT) {
     return refuse(
@@ -76,17 +76,20 @@ export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>)
   }
   const body = bytes.subarray(header[0].length);
   if (body.length !== Number(header[2])) {
-    return refuse("torn", `state file ${file} has ${body.length} bytes of content, expected ${header[2]}. ${RESTORE}`);
+    return refuse(
+      "torn",
+      `state file ${file} has ${body.length} bytes of content, expected ${header[2]}. ${CORRUPTION_HINT}`,
+    );
   }
   if (checksum(format, body) !== header[3])
-    return refuse("torn", `state file ${file} has an incorrect checksum. ${RESTORE}`);
+    return refuse("torn", `state file ${file} has an incorrect checksum. ${CORRUPTION_HINT}`);
   try {
     const end = body.indexOf("\n");
     const identity = decodeIdentity(body.subarray(0, end).toString("utf8"));
     return { kind: "ok", identity, value: codec.decode(body.subarray(end + 1).toString("utf8"), format) };
   } catch (error) {
     // The checksum matches, so this is not disk corruption: the file was written by an incompatible version.
-    const cause = explain(error);
+    const cause = errorMessage(error);
     return refuse(
       "unreadable",
       `could not decode state file ${file}, although its checksum is correct: ${cause}. Hint: install the ` +
@@ -98,7 +101,7 @@ export function parseState<T>(file: string, bytes: Buffer, codec: StateCodec<T>)
 /**
  * A promise may be lost with the file, so the operator must choose between restoring it and discarding the node's data.
  */
-const RESTORE =
+const CORRUPTION_HINT =
   "Hint: the file is corrupt. Restore the state directory exactly as it was. If that is impossible, remove this " +
   "node's entire data_dir and let the node join again.";
 
@@ -118,9 +121,9 @@ function checksum(format: number, body: Buffer): string {
 function decodeIdentity(line: string): StateIdentity {
   const value = JSON.parse(line) as Record<string, unknown>;
   const text = (key: string): string => {
-    const found = lookUp(value, key);
-    if (typeof found !== "string" || found === "") throw new TypeError(`${key} is missing`);
-    return found;
+    const field = lookUp(value, key);
+    if (typeof field !== "string" || field === "") throw new TypeError(`${key} is missing`);
+    return field;
   };
   const system = value.system_identifier;
   if (system !== null && !(typeof system === "string" && /^\d{1,20}$/.test(system))) {

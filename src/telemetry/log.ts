@@ -12,7 +12,7 @@ export interface LogOptions {
   /** Prefixes each line with its priority, which the systemd journal strips and uses for filtering (sd-daemon(3)). */
   readonly prefixed?: boolean;
   /** Called with each line that is written. */
-  readonly heard?: (line: string) => void;
+  readonly onLine?: (line: string) => void;
 }
 
 export interface Log {
@@ -28,7 +28,7 @@ export function createLog(options: LogOptions): Log {
   const destination = pino.destination({ dest: options.fd ?? STDERR, sync: false });
   // A closed pipe must not terminate the sidecar.
   destination.on("error", () => undefined);
-  const written = options.heard === undefined ? destination : heardBy(destination, options.heard);
+  const written = options.onLine === undefined ? destination : withLineListener(destination, options.onLine);
   const logger = pino(
     {
       level: options.level,
@@ -45,11 +45,11 @@ export function createLog(options: LogOptions): Log {
       serializers: { err: (value: unknown) => redact(value) },
       hooks: {
         logMethod(args, method) {
-          method.apply(this, cleanArguments(args) as Parameters<typeof method>);
+          method.apply(this, redactArguments(args) as Parameters<typeof method>);
         },
       },
     },
-    options.prefixed === true ? prefixing(written) : written,
+    options.prefixed === true ? withPriorityPrefix(written) : written,
   );
   return {
     logger,
@@ -71,16 +71,16 @@ function priorityOf(level: number): number {
   return level >= 30 ? 6 : 7;
 }
 
-function heardBy(destination: { write(line: string): unknown }, heard: (line: string) => void) {
+function withLineListener(destination: { write(line: string): unknown }, onLine: (line: string) => void) {
   return {
     write(line: string) {
       destination.write(line);
-      heard(line);
+      onLine(line);
     },
   };
 }
 
-function prefixing(destination: { write(line: string): unknown }) {
+function withPriorityPrefix(destination: { write(line: string): unknown }) {
   return {
     // This symbol makes pino set `lastLevel` before each write.
     [Symbol.for("pino.metadata")]: true,
@@ -92,7 +92,7 @@ function prefixing(destination: { write(line: string): unknown }) {
 }
 
 /** If an error is logged without a message, pino uses the error's unredacted message. Pass a redacted one instead. */
-function cleanArguments(args: readonly unknown[]): readonly unknown[] {
+function redactArguments(args: readonly unknown[]): readonly unknown[] {
   const [first, ...rest] = args.map((arg) => (typeof arg === "string" ? redactText(arg) : arg));
   const error = first instanceof Error ? first : errOf(first);
   if (error === undefined) return [first, ...rest];

@@ -2,7 +2,7 @@
 import { statfs } from "node:fs/promises";
 import { availableParallelism, cpus, freemem, loadavg, release, totalmem, type, uptime } from "node:os";
 
-export interface Machine {
+export interface HostInfo {
   readonly system: string;
   readonly processors: { readonly count: number; readonly model: string | null };
   /** Load averages over 1, 5 and 15 minutes. */
@@ -21,19 +21,19 @@ interface Disk {
   readonly free_bytes: number | null;
 }
 
-export async function machineOf(folders: readonly string[]): Promise<Machine> {
+export async function inspectHost(dirs: readonly string[]): Promise<HostInfo> {
   return {
     system: `${type()} ${release()} ${process.arch}`,
     processors: { count: availableParallelism(), model: cpus()[0]?.model.trim() || null },
     load: loadavg().map((load) => Math.round(load * 100) / 100),
     memory: { total_bytes: totalmem(), available_bytes: freemem() },
     up_s: Math.round(uptime()),
-    disks: await Promise.all([...new Set(folders)].map(diskOf)),
+    disks: await Promise.all([...new Set(dirs)].map(inspectDisk)),
     clock: new Date().toISOString(),
   };
 }
 
-async function diskOf(folder: string): Promise<Disk> {
+async function inspectDisk(folder: string): Promise<Disk> {
   try {
     const { bavail, bsize, blocks } = await statfs(folder);
     return { folder, total_bytes: blocks * bsize, free_bytes: bavail * bsize };

@@ -4,7 +4,7 @@
 
 import { Counter, Histogram, Registry } from "prom-client";
 import { lookUp } from "../core/look_up.js";
-import type { Note } from "../core/messages/effects.js";
+import type { LogEvent } from "../core/messages/effects.js";
 
 export interface EventMetricsOptions {
   readonly cluster: string;
@@ -29,7 +29,7 @@ const REJOINS: Readonly<Record<string, readonly [method: string, outcome: string
 
 export class EventMetrics {
   readonly registry = new Registry();
-  private readonly notes: Counter<"mark" | "level">;
+  private readonly events: Counter<"mark" | "level">;
   private readonly elections: Counter<"result" | "cause">;
   private readonly phases: Histogram<"phase">;
   private readonly rejoins: Counter<"method" | "outcome">;
@@ -40,7 +40,7 @@ export class EventMetrics {
   constructor({ cluster, node }: EventMetricsOptions) {
     const registers = [this.registry];
     this.registry.setDefaultLabels({ cluster, node });
-    this.notes = new Counter({
+    this.events = new Counter({
       name: "quorate_notes_total",
       help: "Number of log events of the consensus core, by event name (mark) and level",
       labelNames: ["mark", "level"],
@@ -81,8 +81,8 @@ export class EventMetrics {
     for (const [method, outcome] of Object.values(REJOINS)) this.rejoins.inc({ method, outcome }, 0);
   }
 
-  note({ mark, level, data }: Note): void {
-    this.notes.inc({ mark, level });
+  recordEvent({ mark, level, data }: LogEvent): void {
+    this.events.inc({ mark, level });
     if (mark === "recruiting") {
       this.cause = data.first_hand === true ? "first_hand" : "silence";
       this.elections.inc({ result: "begun", cause: this.cause });
@@ -99,7 +99,7 @@ export class EventMetrics {
   }
 
   /** Records a state file write. `ms` is the time from request to completion. */
-  persisted(ms: number): void {
+  recordStateWrite(ms: number): void {
     this.fsync.observe(ms / 1000);
   }
 }

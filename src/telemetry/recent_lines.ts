@@ -1,9 +1,9 @@
 /** Recent log lines are kept in memory, so that `quorate report` can collect them without a login on the host. */
 
-const KEPT_MS = 3_600_000;
-const KEPT_LETTERS = 400_000;
+const RETENTION_MS = 3_600_000;
+const MAX_TOTAL_CHARS = 400_000;
 /** Longer lines are truncated, or a stack trace or list of settings would evict all others. */
-const LINE_LETTERS = 4000;
+const MAX_LINE_CHARS = 4000;
 /** The prefix for the systemd journal. */
 const PRIORITY = /^<\d>/;
 
@@ -17,36 +17,36 @@ export interface LogLine {
 
 export class RecentLines {
   private readonly lines: { readonly atMs: number; readonly line: string }[] = [];
-  private letters = 0;
+  private totalChars = 0;
   private dropped = false;
 
   constructor(private readonly nowMs: () => number = Date.now) {}
 
   readonly add = (line: string): void => {
-    const kept = line.length > LINE_LETTERS ? shortened(line) : line;
+    const kept = line.length > MAX_LINE_CHARS ? truncateLine(line) : line;
     this.lines.push({ atMs: this.nowMs(), line: kept });
-    this.letters += kept.length;
-    while (this.letters > KEPT_LETTERS) this.drop();
+    this.totalChars += kept.length;
+    while (this.totalChars > MAX_TOTAL_CHARS) this.drop();
   };
 
   /** Oldest first. `whole` is true if the size limit evicted no line of the last hour. */
   read(): { readonly whole: boolean; readonly lines: readonly LogLine[] } {
-    const fromMs = this.nowMs() - KEPT_MS;
+    const fromMs = this.nowMs() - RETENTION_MS;
     const lines = this.lines.filter(({ atMs }) => atMs >= fromMs);
     return { whole: !this.dropped || lines.length < this.lines.length, lines: lines.map(({ line }) => readLine(line)) };
   }
 
   private drop(): void {
-    this.letters -= this.lines.shift()?.line.length ?? this.letters;
+    this.totalChars -= this.lines.shift()?.line.length ?? this.totalChars;
     this.dropped = true;
   }
 }
 
 /** Truncates only the message, so that the line remains valid JSON. */
-function shortened(line: string): string {
+function truncateLine(line: string): string {
   const { at, level, mark, text } = readLine(line);
-  const { event, role } = parsed(line.replace(PRIORITY, "")) ?? {};
-  return JSON.stringify({ time: at, level, mark, event, role, msg: `${text.slice(0, LINE_LETTERS / 4)} ...` });
+  const { event, role } = parseJsonLine(line.replace(PRIORITY, "")) ?? {};
+  return JSON.stringify({ time: at, level, mark, event, role, msg: `${text.slice(0, MAX_LINE_CHARS / 4)} ...` });
 }
 
 /**
@@ -55,16 +55,21 @@ function shortened(line: string): string {
  */
 export function readLine(line: string): LogLine {
   const text = line.replace(PRIORITY, "").trimEnd();
-  const read = parsed(text);
+  const read = parseJsonLine(text);
   if (read === null) return { at: null, level: null, mark: null, text };
   const { time, level, mark, msg, err } = read;
   const reason = typeof err === "object" && err !== null && "message" in err ? err.message : null;
-  const said = typeof msg === "string" ? msg : "";
-  const why = typeof reason !== "string" || said.includes(reason) ? "" : `: ${reason}`;
-  return { at: word(time), level: word(level), mark: word(mark), text: callbackFailure(read) ?? `${said}${why}` };
+  const message = typeof msg === "string" ? msg : "";
+  const reasonSuffix = typeof reason !== "string" || message.includes(reason) ? "" : `: ${reason}`;
+  return {
+    at: stringOrNull(time),
+    level: stringOrNull(level),
+    mark: stringOrNull(mark),
+    text: callbackFailure(read) ?? `${message}${reasonSuffix}`,
+  };
 }
 
-function parsed(text: string): Readonly<Record<string, unknown>> | null {
+function parseJsonLine(text: string): Readonly<Record<string, unknown>> | null {
   if (!text.startsWith("{")) return null;
   try {
     return JSON.parse(text) as Readonly<Record<string, unknown>>;
@@ -73,7 +78,7 @@ function parsed(text: string): Readonly<Record<string, unknown>> | null {
   }
 }
 
-function word(value: unknown): string | null {
+function stringOrNull(value: unknown): string | null {
   return typeof value === "string" ? value : null;
 }
 
@@ -82,7 +87,8 @@ const LEGACY_CALLBACK_FAILURE = /^callbacks\.(?<event>\w+) failed for (?<role>\w
 
 /** Replaces the message of a failed callback, which contains its command and output. Null for any other line. */
 function callbackFailure(line: Readonly<Record<string, unknown>>): string | null {
-  const failed = line.mark === "callback_failed" ? line : LEGACY_CALLBACK_FAILURE.exec(word(line.msg) ?? "")?.groups;
+  const failed =
+    line.mark === "callback_failed" ? line : LEGACY_CALLBACK_FAILURE.exec(stringOrNull(line.msg) ?? "")?.groups;
   if (failed === undefined) return null;
-  return `callbacks.${word(failed.event)} failed for ${word(failed.role)}; see the sidecar log for details`;
+  return `callbacks.${stringOrNull(failed.event)} failed for ${stringOrNull(failed.role)}; see the sidecar log for details`;
 }

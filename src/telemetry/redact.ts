@@ -38,8 +38,8 @@ export function redact(value: unknown, depth = 0): unknown {
   if (!(value instanceof Error)) return Object.fromEntries(entries);
   // The message and the stack of an error are not enumerable.
   const { name, message, stack, cause } = value;
-  const said = { name, message: redactText(message), stack: redactText(stack ?? ""), ...Object.fromEntries(entries) };
-  return cause === undefined ? said : { ...said, cause: redact(cause, depth + 1) };
+  const fields = { name, message: redactText(message), stack: redactText(stack ?? ""), ...Object.fromEntries(entries) };
+  return cause === undefined ? fields : { ...fields, cause: redact(cause, depth + 1) };
 }
 
 export interface Secrets {
@@ -47,20 +47,20 @@ export interface Secrets {
   /** Values that must not be shown, such as commands. */
   readonly withheld: readonly string[];
   /** Public words. A password equal to one of them is left in place, because masking a known word would reveal it. */
-  readonly open: readonly string[];
+  readonly publicWords: readonly string[];
 }
 
 /** Shorter words are too common to mask. */
 const WORD_MIN = 6;
-const BETWEEN_WORDS = /[\s'"`=,;|&<>(){}[\]]+|%[a-z]/;
+const WORD_SEPARATOR = /[\s'"`=,;|&<>(){}[\]]+|%[a-z]/;
 
 /**
  * Returns a function that masks known secrets in text. Each word of a withheld value is masked separately, because logs
  * quote failed commands and PostgreSQL does so with file names substituted.
  */
-export function blotter({ passwords, withheld, open }: Secrets): (text: string) => string {
-  const known = new Set(open.flatMap((value) => [value, ...value.split(BETWEEN_WORDS)]));
-  const words = withheld.flatMap((value) => value.split(BETWEEN_WORDS)).filter((word) => word.length >= WORD_MIN);
+export function createMasker({ passwords, withheld, publicWords }: Secrets): (text: string) => string {
+  const known = new Set(publicWords.flatMap((value) => [value, ...value.split(WORD_SEPARATOR)]));
+  const words = withheld.flatMap((value) => value.split(WORD_SEPARATOR)).filter((word) => word.length >= WORD_MIN);
   // Absolute paths are not secret, and are needed to diagnose a command that cannot find a directory.
   const parts = words.filter((word) => !/^\/[\w./-]*$/.test(word));
   const secrets = [...new Set([...passwords, ...parts])].filter((word) => word !== "" && !known.has(word));
@@ -72,14 +72,14 @@ export function blotter({ passwords, withheld, open }: Secrets): (text: string) 
 
 /** A short secret is masked only as a whole word. */
 function asPattern(secret: string): string {
-  const plain = secret.replace(/[.*+?^${}()|[\]\\/-]/g, "\\$&");
-  return secret.length >= WORD_MIN ? plain : `(?<!\\w)${plain}(?!\\w)`;
+  const escaped = secret.replace(/[.*+?^${}()|[\]\\/-]/g, "\\$&");
+  return secret.length >= WORD_MIN ? escaped : `(?<!\\w)${escaped}(?!\\w)`;
 }
 
 /** Applies the mask to every string in a value, including keys. */
-export function blotted(value: unknown, blot: (text: string) => string): unknown {
-  if (typeof value === "string") return blot(value);
+export function maskDeep(value: unknown, mask: (text: string) => string): unknown {
+  if (typeof value === "string") return mask(value);
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map((item) => blotted(item, blot));
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [blot(key), blotted(item, blot)]));
+  if (Array.isArray(value)) return value.map((item) => maskDeep(item, mask));
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [mask(key), maskDeep(item, mask)]));
 }

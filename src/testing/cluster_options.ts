@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { parseDuration } from "../config/units.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import type { DemoHome } from "../local_cluster/home.js";
-import { type ClusterPlan, parsePolicy, planNodes, SMALL } from "../local_cluster/plan.js";
+import type { ClusterPaths } from "../local_cluster/home.js";
+import { type ClusterPlan, LOW_MEMORY_SETTINGS, parsePolicy, planNodes } from "../local_cluster/plan.js";
 import { chooseOsUser } from "../platform/os_user.js";
 import { type FindBinariesOptions, findBinaries, MAJOR_MAX, MAJOR_MIN } from "../postgres/programs/binaries.js";
 import type { ClusterOptions } from "./api.js";
@@ -25,34 +25,34 @@ export interface CheckedOptions {
 
 /** @throws Error with the accepted values if an option is invalid. */
 export async function checkOptions(options: ClusterOptions): Promise<CheckedOptions> {
-  const { nodes = NODES_MIN, policy: written = "majority", detect } = options;
+  const { nodes = NODES_MIN, policy: policyOption = "majority", detect } = options;
   if (!Number.isInteger(nodes) || nodes < NODES_MIN || nodes > NODES_MAX)
     throw new Error(
       `invalid value for nodes: ${nodes}. Hint: use ${NODES_MIN} to ${NODES_MAX} nodes, so that one can fail.`,
     );
-  const policy = parsePolicy(written);
+  const policy = parsePolicy(policyOption);
   if (policy === null)
-    throw new Error(`invalid value for policy: ${written}. Hint: use majority, at_least:2 or zones:2.`);
+    throw new Error(`invalid value for policy: ${policyOption}. Hint: use majority, at_least:2 or zones:2.`);
   if (detect !== undefined && parseDuration(detect) === undefined)
     throw new Error(`invalid value for detect: ${detect}. Hint: use a duration such as 500ms or 2s.`);
-  const settings = Object.entries(options.settings ?? {}).map(([name, value]) => [name, inConfiguration(value)]);
+  const settings = Object.entries(options.settings ?? {}).map(([name, value]) => [name, toSettingValue(value)]);
   return {
     nodes,
     policy,
     detect,
-    settings: { ...SMALL, ...Object.fromEntries(settings) },
+    settings: { ...LOW_MEMORY_SETTINGS, ...Object.fromEntries(settings) },
     binDir: await binDirOf(options.postgres),
     bouncer: options.pooler === true ? findBouncer() : null,
   };
 }
 
-function inConfiguration(value: string | number | boolean): string | number {
+function toSettingValue(value: string | number | boolean): string | number {
   return typeof value === "boolean" ? (value ? "on" : "off") : value;
 }
 
 async function binDirOf(postgres: ClusterOptions["postgres"]): Promise<string | null> {
   if (postgres === undefined) return null;
-  const { binDir } = await findBinaries({ ...whichPostgres(postgres), user: await chooseOsUser({}) }).catch(
+  const { binDir } = await findBinaries({ ...binarySearchOptions(postgres), user: await chooseOsUser({}) }).catch(
     (error: Error) => {
       throw new Error(`could not use postgres: ${postgres}: ${error.message}`);
     },
@@ -60,7 +60,7 @@ async function binDirOf(postgres: ClusterOptions["postgres"]): Promise<string | 
   return binDir;
 }
 
-function whichPostgres(postgres: number | string): FindBinariesOptions {
+function binarySearchOptions(postgres: number | string): FindBinariesOptions {
   if (postgres === "system") return { sources: ["path", "distribution"] };
   if (postgres === "npm") return { sources: ["npm"] };
   if (typeof postgres === "string" && postgres.startsWith("/")) return { configured: postgres };
@@ -73,14 +73,14 @@ function whichPostgres(postgres: number | string): FindBinariesOptions {
 }
 
 /** @param ports as many as `portsNeeded` returns. */
-export function planOf(home: DemoHome, options: CheckedOptions, ports: readonly number[]): ClusterPlan {
+export function buildPlan(paths: ClusterPaths, options: CheckedOptions, ports: readonly number[]): ClusterPlan {
   const { nodes, policy, settings, binDir, detect } = options;
   return {
     cluster: "test",
     policy,
     settings,
     binDir,
-    nodes: planNodes(home, nodes, ports, policy),
+    nodes: planNodes(paths, nodes, ports, policy),
     password: randomBytes(18).toString("base64url"),
     ...(detect === undefined ? {} : { detect }),
   };

@@ -3,12 +3,12 @@ import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
-import type { DemoHome } from "../local_cluster/home.js";
-import { programNamed } from "../local_cluster/pgbouncer.js";
-import { HOME_VARIABLE } from "../local_cluster/processes.js";
+import type { ClusterPaths } from "../local_cluster/home.js";
+import { findBinary } from "../local_cluster/pgbouncer.js";
+import { CLUSTER_DIR_VARIABLE } from "../local_cluster/processes.js";
 import { logFile } from "../local_cluster/sidecars.js";
 import { chooseOsUser } from "../platform/os_user.js";
-import { builtProgram } from "./built_program.js";
+import { builtScriptPath } from "./built_program.js";
 
 /** Name of the pooler's directory and log file. */
 export const POOLER = "pooler";
@@ -16,7 +16,7 @@ export const POOLER = "pooler";
 const SOCKET_PATH_MAX = 107;
 
 /** The argument passed to the pooler's child process. */
-export interface FrontDoorTask {
+export interface PoolerTask {
   /** Path of the PgBouncer binary. */
   readonly program: string;
   /** Directory for PgBouncer's socket and files. */
@@ -33,7 +33,7 @@ export interface FrontDoorTask {
 }
 
 /** @throws if PgBouncer is not installed. */
-export function findBouncer(found = programNamed("pgbouncer")): string {
+export function findBouncer(found = findBinary("pgbouncer")): string {
   if (found !== null) return found;
   throw new Error(
     "could not start the pooler: PgBouncer is not installed. Hint: install the `pgbouncer` package, or remove " +
@@ -42,8 +42,8 @@ export function findBouncer(found = programNamed("pgbouncer")): string {
 }
 
 /** Starts PgBouncer and its agent without waiting for them. They are stopped with the rest of the cluster. */
-export async function openFrontDoor(home: DemoHome, program: string, port: number): Promise<void> {
-  const folder = join(home.dir, POOLER);
+export async function startPooler(paths: ClusterPaths, program: string, port: number): Promise<void> {
+  const folder = join(paths.dir, POOLER);
   if (join(folder, `.s.PGSQL.${port}`).length > SOCKET_PATH_MAX)
     throw new Error(
       `could not start the pooler: path ${folder} is too long for a Unix-domain socket. Hint: set TMPDIR to a ` +
@@ -51,16 +51,16 @@ export async function openFrontDoor(home: DemoHome, program: string, port: numbe
     );
   const { uid, gid } = await chooseOsUser({});
   await mkdir(folder, { mode: 0o700 });
-  const made = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  await made.chown(uid, gid).finally(() => made.close());
-  const task: FrontDoorTask = { program, folder, port, config: home.config, uid, gid };
-  const log = openSync(logFile(home, POOLER), "a");
+  const handle = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  await handle.chown(uid, gid).finally(() => handle.close());
+  const task: PoolerTask = { program, folder, port, config: paths.config, uid, gid };
+  const log = openSync(logFile(paths, POOLER), "a");
   try {
-    const child = spawn(process.execPath, [builtProgram("front_door_main"), JSON.stringify(task)], {
-      cwd: home.dir,
+    const child = spawn(process.execPath, [builtScriptPath("front_door_main"), JSON.stringify(task)], {
+      cwd: paths.dir,
       detached: true,
       stdio: ["ignore", log, log],
-      env: { ...process.env, [HOME_VARIABLE]: home.dir },
+      env: { ...process.env, [CLUSTER_DIR_VARIABLE]: paths.dir },
     });
     // A failed start is reported when the first client cannot connect.
     child.on("error", () => undefined);

@@ -10,12 +10,12 @@ import { loadConfig } from "../config/load.js";
 import { bouncerConfig, hostsFile } from "../local_cluster/pgbouncer.js";
 import { PASSWORD_FILE } from "../local_cluster/plan.js";
 import { Agent } from "../pooler/agent.js";
-import { type FrontDoorTask, POOLER } from "./front_door.js";
+import { POOLER, type PoolerTask } from "./front_door.js";
 
 const HOLD_MS = 60_000;
 
-const { program, folder, port, config: file, uid, gid } = JSON.parse(process.argv[2] ?? "") as FrontDoorTask;
-const say = (text: string): void => void process.stderr.write(`${text}\n`);
+const { program, folder, port, config: file, uid, gid } = JSON.parse(process.argv[2] ?? "") as PoolerTask;
+const logLine = (text: string): void => void process.stderr.write(`${text}\n`);
 
 const loaded = await loadConfig({ file, env: {}, secrets: "skip" });
 if (loaded.kind === "refused") throw new Error(`invalid configuration file ${file}`);
@@ -27,22 +27,22 @@ if (process.geteuid?.() === 0) {
 }
 
 const files = {
-  "pgbouncer.ini": bouncerConfig({ folder, port }, "scram-sha-256"),
+  "pgbouncer.ini": bouncerConfig({ directory: folder, port }, "scram-sha-256"),
   users: `"postgres" "${password}"\n`,
   "quorate.ini": "",
 };
 for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text, { mode: 0o600 });
 spawn(program, ["-q", join(folder, "pgbouncer.ini")], { cwd: folder, stdio: "inherit" }).on("exit", (code, signal) => {
-  say(`PgBouncer exited: ${signal ?? `exit code ${code}`}`);
+  logLine(`PgBouncer exited: ${signal ?? `exit code ${code}`}`);
   process.exit(1);
 });
 new Agent({
   config: loaded.config,
   name: POOLER,
   tls: () => null,
-  console: { folder, port },
-  file: hostsFile({ folder }),
+  console: { directory: folder, port },
+  file: hostsFile({ directory: folder }),
   reads: [],
   holdMs: HOLD_MS,
-  log: { info: say, warn: say },
+  log: { info: logLine, warn: logLine },
 });

@@ -4,12 +4,12 @@
  * clean up.
  */
 import "../no_debugger.js";
-import { endDemo } from "../local_cluster/ending.js";
-import { homeAt } from "../local_cluster/home.js";
-import type { GuardianTask } from "./guardian.js";
-import { LeaderAddress } from "./leader_address.js";
+import { destroyLocalCluster } from "../local_cluster/ending.js";
+import { clusterPathsAt } from "../local_cluster/home.js";
+import type { SupervisorTask } from "./guardian.js";
+import { LeaderProxy } from "./leader_address.js";
 
-const { dir, port, backends } = JSON.parse(process.argv[2] ?? "") as GuardianTask;
+const { dir, port, backends } = JSON.parse(process.argv[2] ?? "") as SupervisorTask;
 
 // The test run may have exited by the time this process writes.
 process.stdout.on("error", () => undefined);
@@ -20,12 +20,14 @@ const ended = new Promise<void>((resolve) => {
   for (const name of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(name, () => resolve());
 });
 
-const address = new LeaderAddress(backends);
-const refused = await address.listen(port).then(
+const proxy = new LeaderProxy(backends);
+const refused = await proxy.listen(port).then(
   () => null,
   (error: Error) => error.message,
 );
 process.stdout.write(`${JSON.stringify({ refused })}\n`);
 await ended;
-address.close();
-process.stdout.write(`${JSON.stringify({ left: await endDemo(homeAt(dir)) })}\n`, () => process.exit());
+proxy.close();
+process.stdout.write(`${JSON.stringify({ left: await destroyLocalCluster(clusterPathsAt(dir)) })}\n`, () =>
+  process.exit(),
+);

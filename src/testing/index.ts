@@ -1,10 +1,10 @@
 import { freePorts } from "../local_cluster/free_ports.js";
-import { makeHome, removeHome } from "../local_cluster/home.js";
+import { createClusterDir, removeClusterDir } from "../local_cluster/home.js";
 import { portsNeeded } from "../local_cluster/plan.js";
 import type { ClusterOptions, TestCluster } from "./api.js";
-import { awake } from "./awake.js";
-import { checkOptions, planOf } from "./cluster_options.js";
-import { Guardian } from "./guardian.js";
+import { withKeepAlive } from "./awake.js";
+import { buildPlan, checkOptions } from "./cluster_options.js";
+import { Supervisor } from "./guardian.js";
 import { RunningCluster } from "./running_cluster.js";
 
 export type { ClusterNode, ClusterOptions, Failover, TestCluster } from "./api.js";
@@ -22,48 +22,48 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   options.signal?.throwIfAborted();
   const checked = await checkOptions(options);
   const [port = 0, poolerPort = 0, ...ports] = await freePorts(2 + portsNeeded(checked.nodes));
-  const home = await makeHome(undefined);
-  const plan = planOf(home, checked, ports);
-  let guardian: Guardian;
+  const paths = await createClusterDir(undefined);
+  const plan = buildPlan(paths, checked, ports);
+  let supervisor: Supervisor;
   try {
-    guardian = new Guardian(home, { port, backends: plan.nodes });
+    supervisor = new Supervisor(paths, { port, backends: plan.nodes });
   } catch (error) {
-    await removeHome(home);
+    await removeClusterDir(paths);
     throw error;
   }
   const pooler = checked.bouncer === null ? null : { program: checked.bouncer, port: poolerPort };
-  const cluster = new RunningCluster({ home, plan, port, pooler, guardian, signal: options.signal });
-  const told = tellWhileItStarts(checked.nodes, home.dir, options.tell);
+  const cluster = new RunningCluster({ home: paths, plan, port, pooler, supervisor, signal: options.signal });
+  const progress = reportStartupProgress(checked.nodes, paths.dir, options.tell);
   try {
-    await guardian.ready();
-    await awake(() => cluster.form());
+    await supervisor.ready();
+    await withKeepAlive(() => cluster.bootstrap());
     return cluster;
   } catch (error) {
     await cluster.stop();
     throw error;
   } finally {
-    told.end();
+    progress.end();
   }
 }
 
 /** Report progress during a slow startup, which would otherwise look like a hang. */
 
 const FIRST_MS = 2_000;
-const AGAIN_MS = 10_000;
+const REPEAT_MS = 10_000;
 
-const toStderr = (sentence: string): void => void process.stderr.write(`quorate/testing: ${sentence}\n`);
+const toStderr = (message: string): void => void process.stderr.write(`quorate/testing: ${message}\n`);
 
-export function tellWhileItStarts(
+export function reportStartupProgress(
   nodes: number,
-  home: string,
-  tell: (sentence: string) => void = toStderr,
+  paths: string,
+  tell: (message: string) => void = toStderr,
 ): { readonly end: () => void } {
   const startedMs = performance.now();
-  const say = (): void => {
+  const report = (): void => {
     const seconds = Math.round((performance.now() - startedMs) / 1000);
-    tell(`still bootstrapping a cluster of ${nodes} nodes after ${seconds} s; logs are in ${home}`);
-    timer = setTimeout(say, AGAIN_MS).unref();
+    tell(`still bootstrapping a cluster of ${nodes} nodes after ${seconds} s; logs are in ${paths}`);
+    timer = setTimeout(report, REPEAT_MS).unref();
   };
-  let timer = setTimeout(say, FIRST_MS).unref();
+  let timer = setTimeout(report, FIRST_MS).unref();
   return { end: () => clearTimeout(timer) };
 }

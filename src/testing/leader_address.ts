@@ -22,7 +22,7 @@ interface Session {
  * A TCP proxy to the primary that uses the same health checks as a load balancer. Without a leader, it closes new
  * connections immediately.
  */
-export class LeaderAddress {
+export class LeaderProxy {
   readonly #backends: readonly Backend[];
   readonly #server: Server;
   readonly #sessions = new Set<Session>();
@@ -71,7 +71,7 @@ export class LeaderAddress {
   /** Closes the sessions of a node that is no longer the leader. A hung node would keep them open. */
   async #check(): Promise<void> {
     for (const backend of new Set([...this.#sessions].map((session) => session.backend))) {
-      const failed = (await leads(backend)) ? 0 : (this.#failed.get(backend) ?? 0) + 1;
+      const failed = (await isPrimary(backend)) ? 0 : (this.#failed.get(backend) ?? 0) + 1;
       this.#failed.set(backend, failed);
       if (failed < FALL) continue;
       for (const session of this.#sessions) if (session.backend === backend) session.end();
@@ -81,26 +81,26 @@ export class LeaderAddress {
 
 /** The first node that reports being the primary, without waiting for unresponsive nodes. */
 async function firstLeader(backends: readonly Backend[]): Promise<Backend | null> {
-  const answers = backends.map(async (backend) => {
-    if (await leads(backend)) return backend;
+  const checks = backends.map(async (backend) => {
+    if (await isPrimary(backend)) return backend;
     throw new Error("node is not the leader");
   });
-  return Promise.any(answers).catch(() => null);
+  return Promise.any(checks).catch(() => null);
 }
 
-function leads({ httpPort }: Backend): Promise<boolean> {
+function isPrimary({ httpPort }: Backend): Promise<boolean> {
   return new Promise((resolve) => {
-    const question = request({ host: HOST, port: httpPort, method: "OPTIONS", path: "/primary", agent: false });
-    const timer = setTimeout(() => question.destroy(new Error("health check timed out")), CHECK_MS);
-    const answered = (yes: boolean) => {
+    const check = request({ host: HOST, port: httpPort, method: "OPTIONS", path: "/primary", agent: false });
+    const timer = setTimeout(() => check.destroy(new Error("health check timed out")), CHECK_MS);
+    const finish = (result: boolean) => {
       clearTimeout(timer);
-      resolve(yes);
+      resolve(result);
     };
-    question.once("error", () => answered(false));
-    question.once("response", (response) => {
+    check.once("error", () => finish(false));
+    check.once("response", (response) => {
       response.resume();
-      answered(response.statusCode === 200);
+      finish(response.statusCode === 200);
     });
-    question.end();
+    check.end();
   });
 }

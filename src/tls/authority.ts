@@ -7,12 +7,12 @@ import type { Identity } from "./identity.js";
 import { uriOf } from "./identity.js";
 
 /** A certificate and its private key in PEM format. */
-export interface Pair {
+export interface CertificatePair {
   readonly cert: string;
   readonly key: string;
 }
 
-export interface Wanted {
+export interface CertificateRequest {
   readonly cluster: string;
   readonly identity: Identity;
   /** The node's host names and addresses, for other software. Quorate does not verify them. */
@@ -31,7 +31,7 @@ const SERIAL_BYTES = 16;
 x509.cryptoProvider.set(webcrypto);
 
 /** Creates a CA for one cluster. Anyone who has its key can impersonate any node. */
-export async function newAuthority(cluster: string, nowMs: number): Promise<Pair> {
+export async function newAuthority(cluster: string, nowMs: number): Promise<CertificatePair> {
   const keys = await newKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: newSerial(),
@@ -46,7 +46,7 @@ export async function newAuthority(cluster: string, nowMs: number): Promise<Pair
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  return { cert: cert.toString("pem"), key: await exported(keys.privateKey) };
+  return { cert: cert.toString("pem"), key: await exportPrivateKey(keys.privateKey) };
 }
 
 /**
@@ -54,12 +54,15 @@ export async function newAuthority(cluster: string, nowMs: number): Promise<Pair
  * authentication, any other only for client authentication.
  * @throws Error if the CA key was not created by `newAuthority`.
  */
-export async function issue(authority: Pair, { cluster, identity, hosts, days, nowMs }: Wanted): Promise<Pair> {
+export async function issue(
+  authority: CertificatePair,
+  { cluster, identity, hosts, days, nowMs }: CertificateRequest,
+): Promise<CertificatePair> {
   const issuer = new x509.X509Certificate(authority.cert);
-  const signingKey = await imported(authority.key);
+  const signingKey = await importPrivateKey(authority.key);
   const keys = await newKeys();
-  const uses = [x509.ExtendedKeyUsage.clientAuth];
-  if (identity.kind === "node") uses.push(x509.ExtendedKeyUsage.serverAuth);
+  const usages = [x509.ExtendedKeyUsage.clientAuth];
+  if (identity.kind === "node") usages.push(x509.ExtendedKeyUsage.serverAuth);
   const names: x509.JsonGeneralNames = [
     { type: "url", value: uriOf(cluster, identity) },
     ...hosts.map((value) => ({ type: isIP(value) === 0 ? ("dns" as const) : ("ip" as const), value })),
@@ -76,13 +79,13 @@ export async function issue(authority: Pair, { cluster, identity, hosts, days, n
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension(uses),
+      new x509.ExtendedKeyUsageExtension(usages),
       new x509.SubjectAlternativeNameExtension(names),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(issuer),
     ],
   });
-  return { cert: cert.toString("pem"), key: await exported(keys.privateKey) };
+  return { cert: cert.toString("pem"), key: await exportPrivateKey(keys.privateKey) };
 }
 
 function newKeys(): Promise<webcrypto.CryptoKeyPair> {
@@ -96,11 +99,11 @@ function newSerial(): string {
   return bytes.toString("hex");
 }
 
-async function exported(key: webcrypto.CryptoKey): Promise<string> {
+async function exportPrivateKey(key: webcrypto.CryptoKey): Promise<string> {
   return `${x509.PemConverter.encode(await webcrypto.subtle.exportKey("pkcs8", key), "PRIVATE KEY")}\n`;
 }
 
-async function imported(pem: string): Promise<webcrypto.CryptoKey> {
+async function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
   try {
     const [der] = x509.PemConverter.decode(pem);
     if (der === undefined) throw new Error("no PEM block found");

@@ -16,7 +16,7 @@ export interface TlsFiles {
   read(path: string): Promise<TlsFile>;
 }
 
-export const DISK: TlsFiles = {
+export const DISK_TLS_FILES: TlsFiles = {
   async read(path) {
     const bytes = await readAtMost(path, BYTES_MAX);
     if (bytes === null) throw new Error("file is too large to be a certificate or key");

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { explain } from "../platform/errors.js";
-import { issue, newAuthority, type Pair } from "./authority.js";
+import { errorMessage } from "../platform/errors.js";
+import { type CertificatePair, issue, newAuthority } from "./authority.js";
 import type { Identity } from "./identity.js";
 
 /**
@@ -11,11 +11,11 @@ import type { Identity } from "./identity.js";
  * contains ca.crt, tls.crt and tls.key, the file names that Kubernetes uses.
  */
 
-const SECRET = 0o600;
-const PUBLIC = 0o644;
-const PRIVATE_FOLDER = 0o700;
+const KEY_FILE_MODE = 0o600;
+const CERT_FILE_MODE = 0o644;
+const DIRECTORY_MODE = 0o700;
 
-export interface FolderOptions {
+export interface CertificateDirOptions {
   readonly dir: string;
   readonly cluster: string;
   /** The identities that need certificates. */
@@ -26,7 +26,7 @@ export interface FolderOptions {
   readonly nowMs: number;
 }
 
-export interface Written {
+export interface IssuedCertificate {
   readonly identity: Identity;
   readonly folder: string;
   /** False if an existing certificate was kept. */
@@ -34,99 +34,99 @@ export interface Written {
   readonly notAfterMs: number;
 }
 
-export interface FolderResult {
+export interface CertificateDirResult {
   readonly authority: {
     readonly cert: string;
     readonly key: string;
     readonly written: boolean;
     readonly notAfterMs: number;
   };
-  readonly members: readonly Written[];
+  readonly members: readonly IssuedCertificate[];
 }
 
 /** Existing files are incomplete or unreadable. Nothing was overwritten. */
-export class FolderRefused extends Error {
-  override readonly name = "FolderRefused";
+export class CertificateDirError extends Error {
+  override readonly name = "CertificateDirError";
 }
 
 /**
  * Creates the CA if there is none, and any missing certificates.
  * @throws FolderRefused, or a file system error.
  */
-export async function writeFolder(options: FolderOptions): Promise<FolderResult> {
+export async function writeCertificateDir(options: CertificateDirOptions): Promise<CertificateDirResult> {
   const { dir, cluster, nowMs } = options;
-  const created = await mkdir(dir, { recursive: true, mode: PRIVATE_FOLDER });
+  const created = await mkdir(dir, { recursive: true, mode: DIRECTORY_MODE });
   const paths = { cert: join(dir, "ca.crt"), key: join(dir, "ca.key") };
-  const found = await readPair(paths);
-  const authority = found ?? (await newAuthority(cluster, nowMs));
-  if (found === null) await writePair(paths, authority, "wx");
-  const members: Written[] = [];
+  const existing = await readPair(paths);
+  const authority = existing ?? (await newAuthority(cluster, nowMs));
+  if (existing === null) await writePair(paths, authority, "wx");
+  const members: IssuedCertificate[] = [];
   for (const member of options.members) members.push(await writeMember(options, authority, member));
   for (const written of new Set([...members.map(({ folder }) => dirname(folder)), dir])) await syncDirectory(written);
   if (created !== undefined) await syncDirectory(dirname(created));
-  return { authority: { ...paths, written: found === null, notAfterMs: endOf(authority) }, members };
+  return { authority: { ...paths, written: existing === null, notAfterMs: expiryMs(authority) }, members };
 }
 
-export function folderOf(dir: string, identity: Identity): string {
+export function identityDir(dir: string, identity: Identity): string {
   return identity.kind === "node" ? join(dir, "nodes", identity.node) : join(dir, identity.kind);
 }
 
 async function writeMember(
-  { dir, cluster, renew, days, nowMs }: FolderOptions,
-  authority: Pair,
-  { identity, hosts }: FolderOptions["members"][number],
-): Promise<Written> {
-  const folder = folderOf(dir, identity);
+  { dir, cluster, renew, days, nowMs }: CertificateDirOptions,
+  authority: CertificatePair,
+  { identity, hosts }: CertificateDirOptions["members"][number],
+): Promise<IssuedCertificate> {
+  const folder = identityDir(dir, identity);
   const paths = { cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
-  const found = await readPair(paths);
-  if (found !== null && !renew) return { identity, folder, written: false, notAfterMs: endOf(found) };
+  const existing = await readPair(paths);
+  if (existing !== null && !renew) return { identity, folder, written: false, notAfterMs: expiryMs(existing) };
   const pair = await issue(authority, { cluster, identity, hosts, days, nowMs });
-  await mkdir(folder, { recursive: true, mode: PRIVATE_FOLDER });
-  await replaceFile(join(folder, "ca.crt"), authority.cert, PUBLIC);
-  if (found === null) await writePair(paths, pair, "wx");
+  await mkdir(folder, { recursive: true, mode: DIRECTORY_MODE });
+  await replaceFile(join(folder, "ca.crt"), authority.cert, CERT_FILE_MODE);
+  if (existing === null) await writePair(paths, pair, "wx");
   else {
-    await replaceFile(paths.key, pair.key, SECRET);
-    await replaceFile(paths.cert, pair.cert, PUBLIC);
+    await replaceFile(paths.key, pair.key, KEY_FILE_MODE);
+    await replaceFile(paths.cert, pair.cert, CERT_FILE_MODE);
   }
   await syncDirectory(folder);
-  return { identity, folder, written: true, notAfterMs: endOf(pair) };
+  return { identity, folder, written: true, notAfterMs: expiryMs(pair) };
 }
 
 /**
  * Reads both files, or returns null if neither exists. Rejects a single file: the other may have been moved
  * deliberately.
  */
-async function readPair({ cert, key }: Pair): Promise<Pair | null> {
-  const [certText, keyText] = [await textOf(cert), await textOf(key)];
+async function readPair({ cert, key }: CertificatePair): Promise<CertificatePair | null> {
+  const [certText, keyText] = [await readIfExists(cert), await readIfExists(key)];
   if (certText === null && keyText === null) return null;
   if (keyText === null)
-    throw new FolderRefused(
+    throw new CertificateDirError(
       `private key ${key} is missing for certificate ${cert}. Hint: restore the key, or use another directory.`,
     );
   if (certText === null)
-    throw new FolderRefused(
+    throw new CertificateDirError(
       `certificate ${cert} is missing for private key ${key}. Hint: restore the certificate, or move the key aside.`,
     );
   return { cert: certText, key: keyText };
 }
 
-async function textOf(path: string): Promise<string | null> {
+async function readIfExists(path: string): Promise<string | null> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-    throw new FolderRefused(`could not read file ${path}: ${explain(error)}`);
+    throw new CertificateDirError(`could not read file ${path}: ${errorMessage(error)}`);
   }
 }
 
-function endOf({ cert }: Pair): number {
+function expiryMs({ cert }: CertificatePair): number {
   return Date.parse(new X509Certificate(cert).validTo);
 }
 
 /** Writes the key first, so that a certificate never exists without its key. */
-async function writePair(paths: Pair, pair: Pair, flags: "wx"): Promise<void> {
-  await writeNew(paths.key, pair.key, SECRET, flags);
-  await writeNew(paths.cert, pair.cert, PUBLIC, flags);
+async function writePair(paths: CertificatePair, pair: CertificatePair, flags: "wx"): Promise<void> {
+  await writeNew(paths.key, pair.key, KEY_FILE_MODE, flags);
+  await writeNew(paths.cert, pair.cert, CERT_FILE_MODE, flags);
 }
 
 async function replaceFile(path: string, text: string, mode: number): Promise<void> {

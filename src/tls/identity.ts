@@ -36,8 +36,8 @@ export function urisOf(subjectAltName: string | undefined): readonly string[] {
 
 /** Returns null unless the certificate has exactly one identity for this cluster. */
 export function identityOf(subjectAltName: string | undefined, cluster: string): Identity | null {
-  const ours = urisOf(subjectAltName).filter((uri) => uri.startsWith(`quorate://${cluster}/`));
-  const [uri, another] = ours;
+  const clusterUris = urisOf(subjectAltName).filter((uri) => uri.startsWith(`quorate://${cluster}/`));
+  const [uri, another] = clusterUris;
   if (uri === undefined || another !== undefined) return null;
   for (const kind of ["admin", "pooler"] as const) if (uri === uriOf(cluster, { kind })) return { kind };
   const node = /^[^/]+\/\/[^/]+\/node\/([A-Za-z][A-Za-z0-9_.-]{0,39})$/.exec(uri)?.[1];
@@ -48,12 +48,12 @@ export function identityOf(subjectAltName: string | undefined, cluster: string):
  * Describes why a certificate does not belong to this cluster, as a phrase that follows "the certificate". Undefined if
  * it does.
  */
-export function notOfCluster(subjectAltName: string | undefined, cluster: string): string | undefined {
+export function describeClusterMismatch(subjectAltName: string | undefined, cluster: string): string | undefined {
   if (identityOf(subjectAltName, cluster) !== null) return undefined;
-  const says = subjectAltName === undefined || subjectAltName === "" ? "none" : subjectAltName;
+  const actualNames = subjectAltName === undefined || subjectAltName === "" ? "none" : subjectAltName;
   return (
     `does not identify a member of cluster ${cluster} (expected exactly one subject alternative name such as ` +
-    `${uriOf(cluster, { kind: "node", node: "NODE" })}, found ${says})`
+    `${uriOf(cluster, { kind: "node", node: "NODE" })}, found ${actualNames})`
   );
 }
 
@@ -61,9 +61,13 @@ export function notOfCluster(subjectAltName: string | undefined, cluster: string
  * Describes why a certificate does not belong to this node, as a phrase that follows "the certificate". Undefined if it
  * does.
  */
-export function notNode(subjectAltName: string | undefined, cluster: string, node: string): string | undefined {
+export function describeNodeMismatch(
+  subjectAltName: string | undefined,
+  cluster: string,
+  node: string,
+): string | undefined {
   const identity = identityOf(subjectAltName, cluster);
-  if (identity === null) return notOfCluster(subjectAltName, cluster);
+  if (identity === null) return describeClusterMismatch(subjectAltName, cluster);
   if (identity.kind === "admin") return `was issued to an administrator, not to node ${node}`;
   if (identity.kind === "pooler") return `was issued to a pooler, not to node ${node}`;
   return identity.node === node ? undefined : `was issued to node ${identity.node}, not to node ${node}`;

@@ -1,8 +1,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { explain } from "../platform/errors.js";
-import { DISK, type TlsFile, type TlsFiles } from "./files.js";
-import { type Identity, identityOf, notNode, notOfCluster } from "./identity.js";
+import { errorMessage } from "../platform/errors.js";
+import { DISK_TLS_FILES, type TlsFile, type TlsFiles } from "./files.js";
+import { describeClusterMismatch, describeNodeMismatch, type Identity, identityOf } from "./identity.js";
 
 /** Absolute paths of the TLS files. */
 export interface TlsPaths {
@@ -48,13 +48,13 @@ export interface TlsProblem {
   readonly message: string;
 }
 
-type Fault = Omit<TlsProblem, "file">;
+type ProblemDetail = Omit<TlsProblem, "file">;
 
 export type MaterialRead =
   | { readonly kind: "read"; readonly material: TlsMaterial }
   | { readonly kind: "refused"; readonly problems: readonly TlsProblem[] };
 
-export interface Expected {
+export interface ExpectedIdentity {
   readonly cluster: string;
   /** The node that the certificate must identify. Null for the CLI, which may use any certificate of this cluster. */
   readonly node: string | null;
@@ -67,42 +67,54 @@ const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 /** Reads the TLS files and rejects certificates that a peer would reject. */
-export async function readMaterial(paths: TlsPaths, expected: Expected, files: TlsFiles = DISK): Promise<MaterialRead> {
+export async function readMaterial(
+  paths: TlsPaths,
+  expected: ExpectedIdentity,
+  files: TlsFiles = DISK_TLS_FILES,
+): Promise<MaterialRead> {
   const problems: TlsProblem[] = [];
   const read = async (file: keyof TlsPaths) => {
-    const found = await files.read(paths[file]).catch((error: unknown) => unreadable(paths[file], error));
-    if (!("code" in found)) return found;
-    problems.push({ file, ...found });
+    const result = await files.read(paths[file]).catch((error: unknown) => readFailure(paths[file], error));
+    if (!("code" in result)) return result;
+    problems.push({ file, ...result });
     return null;
   };
   const [ca, cert, key] = [await read("ca"), await read("cert"), await read("key")];
-  const loose = key === null ? undefined : looseMode(paths.key, key);
-  if (loose !== undefined) problems.push({ file: "key", code: "key_permissions", message: loose });
+  const permissionProblem = key === null ? undefined : checkKeyPermissions(paths.key, key);
+  if (permissionProblem !== undefined)
+    problems.push({ file: "key", code: "key_permissions", message: permissionProblem });
   if (ca === null || cert === null || key === null) return { kind: "refused", problems };
-  return judge({ paths, ca: ca.text, cert: cert.text, key: key.text, expected, problems });
+  return validateMaterial({ paths, ca: ca.text, cert: cert.text, key: key.text, expected, problems });
 }
 
-interface Texts {
+interface ValidationInput {
   readonly paths: TlsPaths;
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
-  readonly expected: Expected;
+  readonly expected: ExpectedIdentity;
   readonly problems: readonly TlsProblem[];
 }
 
-function judge({ paths, ca, cert, key, expected, problems: found }: Texts): MaterialRead {
-  const authorities = certificates(ca);
-  const chain = certificates(cert);
-  const own = chain[0];
-  const problems = [...found];
+function validateMaterial({
+  paths,
+  ca,
+  cert,
+  key,
+  expected,
+  problems: earlierProblems,
+}: ValidationInput): MaterialRead {
+  const authorities = parseCertificates(ca);
+  const chain = parseCertificates(cert);
+  const leaf = chain[0];
+  const problems = [...earlierProblems];
   if (authorities.length === 0 || authorities.some((a) => !a.ca))
     problems.push({
       file: "ca",
       code: "no_authority",
       message: `${paths.ca} is not a valid CA certificate file; specify a PEM file that contains only CA certificates`,
     });
-  if (own === undefined) {
+  if (leaf === undefined) {
     problems.push({
       file: "cert",
       code: "no_certificate",
@@ -110,26 +122,27 @@ function judge({ paths, ca, cert, key, expected, problems: found }: Texts): Mate
     });
     return { kind: "refused", problems };
   }
-  const wrong = wrongKey(own, key);
-  if (wrong !== undefined) problems.push({ file: "key", code: wrong.code, message: `${paths.key} ${wrong.message}` });
-  if (authorities.length > 0 && !isIssued(own, chain.slice(1), authorities))
+  const keyProblem = checkPrivateKey(leaf, key);
+  if (keyProblem !== undefined)
+    problems.push({ file: "key", code: keyProblem.code, message: `${paths.key} ${keyProblem.message}` });
+  if (authorities.length > 0 && !chainsToAuthority(leaf, chain.slice(1), authorities))
     problems.push({
       file: "cert",
       code: "unknown_issuer",
       message: `${paths.cert} is not signed by a CA in ${paths.ca}; use a certificate and a CA file that belong together`,
     });
-  for (const { code, message } of unfit(own, expected))
+  for (const { code, message } of checkCertificate(leaf, expected))
     problems.push({ file: "cert", code, message: `${paths.cert} ${message}` });
-  const unusable = problems.length === 0 ? refusedByLibrary({ ca, cert, key }) : undefined;
+  const unusable = problems.length === 0 ? checkWithOpenssl({ ca, cert, key }) : undefined;
   if (unusable !== undefined)
     problems.push({ file: "cert", code: "rejected_by_openssl", message: `${paths.cert} ${unusable}` });
-  const identity = identityOf(own.subjectAltName, expected.cluster);
+  const identity = identityOf(leaf.subjectAltName, expected.cluster);
   if (problems.length > 0 || identity === null) return { kind: "refused", problems };
-  return { kind: "read", material: hidden({ ca, cert, identity, notAfterMs: Date.parse(own.validTo) }, key) };
+  return { kind: "read", material: withHiddenKey({ ca, cert, identity, notAfterMs: Date.parse(leaf.validTo) }, key) };
 }
 
 /** Applies OpenSSL's own checks, such as the minimum key length, now instead of at the first connection. */
-function refusedByLibrary(pem: {
+function checkWithOpenssl(pem: {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -138,34 +151,36 @@ function refusedByLibrary(pem: {
     createSecureContext(pem);
     return undefined;
   } catch (error) {
-    return `was rejected by OpenSSL (${explain(error)}); issue a certificate with a stronger key`;
+    return `was rejected by OpenSSL (${errorMessage(error)}); issue a certificate with a stronger key`;
   }
 }
 
 /** Lists the reasons, other than its signature, for which a peer would reject this certificate. */
-function unfit(own: X509Certificate, { cluster, node, nowMs }: Expected): readonly Fault[] {
-  const wrong: Fault[] = [];
-  const add = (code: TlsProblemCode, message: string) => wrong.push({ code, message });
-  const stranger =
-    node === null ? notOfCluster(own.subjectAltName, cluster) : notNode(own.subjectAltName, cluster, node);
-  if (stranger !== undefined)
-    add("wrong_identity", `${stranger}; issue a certificate for ${node ?? "an administrator"}`);
-  if (Date.parse(own.validTo) <= nowMs)
-    add("expired", `${expirySoon(Date.parse(own.validTo), nowMs)}; renew the certificate`);
-  if (Date.parse(own.validFrom) > nowMs)
-    add("not_yet_valid", `is not valid before ${new Date(own.validFrom).toISOString()}; check the clock of this host`);
+function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: ExpectedIdentity): readonly ProblemDetail[] {
+  const problems: ProblemDetail[] = [];
+  const add = (code: TlsProblemCode, message: string) => problems.push({ code, message });
+  const mismatch =
+    node === null
+      ? describeClusterMismatch(leaf.subjectAltName, cluster)
+      : describeNodeMismatch(leaf.subjectAltName, cluster, node);
+  if (mismatch !== undefined)
+    add("wrong_identity", `${mismatch}; issue a certificate for ${node ?? "an administrator"}`);
+  if (Date.parse(leaf.validTo) <= nowMs)
+    add("expired", `${describeUpcomingExpiry(Date.parse(leaf.validTo), nowMs)}; renew the certificate`);
+  if (Date.parse(leaf.validFrom) > nowMs)
+    add("not_yet_valid", `is not valid before ${new Date(leaf.validFrom).toISOString()}; check the clock of this host`);
   const needed = node === null ? [CLIENT_AUTH] : [CLIENT_AUTH, SERVER_AUTH];
-  const uses = own.keyUsage as readonly string[] | undefined;
-  if (uses !== undefined && needed.some((use) => !uses.includes(use)))
+  const usages = leaf.keyUsage as readonly string[] | undefined;
+  if (usages !== undefined && needed.some((use) => !usages.includes(use)))
     add(
       "wrong_key_usage",
       "lacks a required extended key usage; issue the certificate with both clientAuth and serverAuth",
     );
-  return wrong;
+  return problems;
 }
 
 /** Parses all certificates in a PEM text. Returns none if any of them is invalid. */
-function certificates(pem: string): readonly X509Certificate[] {
+function parseCertificates(pem: string): readonly X509Certificate[] {
   try {
     return (pem.match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
   } catch {
@@ -173,24 +188,24 @@ function certificates(pem: string): readonly X509Certificate[] {
   }
 }
 
-function isIssued(
-  own: X509Certificate,
-  between: readonly X509Certificate[],
+function chainsToAuthority(
+  leaf: X509Certificate,
+  intermediates: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
 ): boolean {
-  const by = (subject: X509Certificate) => (issuer: X509Certificate) =>
+  const isIssuerOf = (subject: X509Certificate) => (issuer: X509Certificate) =>
     issuer.ca && subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
-  let subject = own;
+  let subject = leaf;
   for (let depth = 0; depth < CHAIN_MAX; depth += 1) {
-    if (authorities.some(by(subject))) return true;
-    const next = between.find(by(subject));
+    if (authorities.some(isIssuerOf(subject))) return true;
+    const next = intermediates.find(isIssuerOf(subject));
     if (next === undefined) return false;
     subject = next;
   }
   return false;
 }
 
-function wrongKey(own: X509Certificate, pem: string): Fault | undefined {
+function checkPrivateKey(leaf: X509Certificate, pem: string): ProblemDetail | undefined {
   let key: KeyObject;
   try {
     key = createPrivateKey(pem);
@@ -200,32 +215,32 @@ function wrongKey(own: X509Certificate, pem: string): Fault | undefined {
       message: "contains no readable private key; specify a key file in PEM format without a passphrase",
     };
   }
-  if (own.checkPrivateKey(key)) return undefined;
+  if (leaf.checkPrivateKey(key)) return undefined;
   return {
     code: "key_mismatch",
     message: "does not match the certificate; use the key and the certificate from the same directory",
   };
 }
 
-function unreadable(path: string, error: unknown): Fault {
+function readFailure(path: string, error: unknown): ProblemDetail {
   const { code, message } = error as NodeJS.ErrnoException;
-  const wrong =
+  const detail =
     code === "ENOENT"
       ? "does not exist; create certificates with `quorate tls init` and copy the node's directory to its host"
       : `could not be read (${message}); run as the owner of the file, or specify another file`;
-  return { code: code === "ENOENT" ? "file_missing" : "file_unreadable", message: `${path} ${wrong}` };
+  return { code: code === "ENOENT" ? "file_missing" : "file_unreadable", message: `${path} ${detail}` };
 }
 
 /** Applies PostgreSQL's rule for its key file: mode 0600, or 0640 if root owns it. */
-function looseMode(path: string, { uid, mode }: TlsFile): string | undefined {
+function checkKeyPermissions(path: string, { uid, mode }: TlsFile): string | undefined {
   const allowed = uid === 0 ? 0o640 : 0o600;
   return (mode & 0o077 & ~allowed) === 0
     ? undefined
     : `${path} has group or world access (mode ${mode.toString(8)}); run \`chmod 600 ${path}\``;
 }
 
-function hidden(shown: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
-  return Object.freeze(Object.defineProperty({ ...shown }, "key", { value: key, enumerable: false })) as TlsMaterial;
+function withHiddenKey(visible: Omit<TlsMaterial, "key">, key: string): TlsMaterial {
+  return Object.freeze(Object.defineProperty({ ...visible }, "key", { value: key, enumerable: false })) as TlsMaterial;
 }
 
 const DAY_MS = 86_400_000;
@@ -236,11 +251,11 @@ const EXPIRY_WARNING_MS = 30 * DAY_MS;
  * Returns a phrase that follows "the certificate", such as "expires in 12 days (2027-01-31)". Null if expiry is not
  * near.
  */
-export function expirySoon(notAfterMs: number, nowMs: number): string | null {
-  const leftMs = notAfterMs - nowMs;
-  if (leftMs >= EXPIRY_WARNING_MS) return null;
+export function describeUpcomingExpiry(notAfterMs: number, nowMs: number): string | null {
+  const remainingMs = notAfterMs - nowMs;
+  if (remainingMs >= EXPIRY_WARNING_MS) return null;
   const day = new Date(notAfterMs).toISOString().slice(0, 10);
-  if (leftMs <= 0) return `expired on ${day}`;
-  const days = Math.floor(leftMs / DAY_MS);
+  if (remainingMs <= 0) return `expired on ${day}`;
+  const days = Math.floor(remainingMs / DAY_MS);
   return `expires ${days === 0 ? "within a day" : `in ${days} ${days === 1 ? "day" : "days"}`} (${day})`;
 }

@@ -1,7 +1,7 @@
-import { explain } from "../platform/errors.js";
+import { errorMessage } from "../platform/errors.js";
 import type { TlsFiles } from "./files.js";
-import type { Expected, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
-import { expirySoon, readMaterial } from "./material.js";
+import type { ExpectedIdentity, TlsMaterial, TlsPaths, TlsProblem } from "./material.js";
+import { describeUpcomingExpiry, readMaterial } from "./material.js";
 
 /** Provides the current certificates of an endpoint, which change when the operator renews them. */
 export interface TlsSource {
@@ -12,14 +12,14 @@ export interface TlsSource {
 
 /** A logger with pino's signature: fields first, then the message. */
 export interface TlsLog {
-  info(fields: object, sentence: string): void;
-  warn(fields: object, sentence: string): void;
-  error(fields: object, sentence: string): void;
+  info(fields: object, message: string): void;
+  warn(fields: object, message: string): void;
+  error(fields: object, message: string): void;
 }
 
-export interface ReloadedOptions {
+export interface CertificateReloaderOptions {
   readonly paths: TlsPaths;
-  readonly expected: Omit<Expected, "nowMs">;
+  readonly expected: Omit<ExpectedIdentity, "nowMs">;
   readonly nowMs: () => number;
   readonly log: TlsLog;
   /** Defaults to reading from disk. */
@@ -28,41 +28,41 @@ export interface ReloadedOptions {
   readonly everyMs?: number;
 }
 
-export type Opened =
-  | { readonly kind: "opened"; readonly source: ReloadedMaterial }
+export type OpenResult =
+  | { readonly kind: "opened"; readonly source: CertificateReloader }
   | { readonly kind: "refused"; readonly problems: readonly TlsProblem[] };
 
 /** Polling is cheap for three small cached files, and no file watcher detects every way of replacing a file. */
-const LOOK_MS = 10_000;
-const REMIND_MS = 86_400_000;
+const POLL_INTERVAL_MS = 10_000;
+const EXPIRY_WARNING_INTERVAL_MS = 86_400_000;
 
 /**
  * Reloads certificates when their files change. Existing connections are kept and new ones use the new certificates.
  * While the files are inconsistent, as during a renewal, the old certificates remain in use.
  */
-export class ReloadedMaterial implements TlsSource {
+export class CertificateReloader implements TlsSource {
   private readonly listeners: (() => void)[] = [];
   private readonly timer: NodeJS.Timeout;
-  private trouble = "";
-  private remindedMs = Number.NEGATIVE_INFINITY;
-  private looking = false;
+  private problem = "";
+  private lastExpiryWarningMs = Number.NEGATIVE_INFINITY;
+  private isReloading = false;
 
   private constructor(
-    private readonly options: ReloadedOptions,
+    private readonly options: CertificateReloaderOptions,
     private material: TlsMaterial,
   ) {
-    this.remind();
-    const again = (): void => {
+    this.warnOfExpiry();
+    const onTimer = (): void => {
       // An unexpected error is logged like any other and must not stop the sidecar.
-      this.look().catch((error: unknown) => this.complain(explain(error)));
+      this.reload().catch((error: unknown) => this.warnOnce(errorMessage(error)));
     };
-    this.timer = setInterval(again, options.everyMs ?? LOOK_MS).unref();
+    this.timer = setInterval(onTimer, options.everyMs ?? POLL_INTERVAL_MS).unref();
   }
 
-  static async open(options: ReloadedOptions): Promise<Opened> {
+  static async open(options: CertificateReloaderOptions): Promise<OpenResult> {
     const read = await readMaterial(options.paths, { ...options.expected, nowMs: options.nowMs() }, options.files);
     if (read.kind === "refused") return read;
-    return { kind: "opened", source: new ReloadedMaterial(options, read.material) };
+    return { kind: "opened", source: new CertificateReloader(options, read.material) };
   }
 
   current(): TlsMaterial {
@@ -77,26 +77,26 @@ export class ReloadedMaterial implements TlsSource {
     clearInterval(this.timer);
   }
 
-  private async look(): Promise<void> {
-    if (this.looking) return;
-    this.looking = true;
+  private async reload(): Promise<void> {
+    if (this.isReloading) return;
+    this.isReloading = true;
     try {
       const { paths, expected, nowMs, files } = this.options;
       const read = await readMaterial(paths, { ...expected, nowMs: nowMs() }, files);
-      if (read.kind === "refused") this.complain(read.problems.map(({ message }) => message).join("; "));
-      else this.take(read.material);
-      this.remind();
+      if (read.kind === "refused") this.warnOnce(read.problems.map(({ message }) => message).join("; "));
+      else this.apply(read.material);
+      this.warnOfExpiry();
     } finally {
-      this.looking = false;
+      this.isReloading = false;
     }
   }
 
-  private take(read: TlsMaterial): void {
-    this.trouble = "";
+  private apply(read: TlsMaterial): void {
+    this.problem = "";
     const { ca, cert, key } = this.material;
     if (read.ca === ca && read.cert === cert && read.key === key) return;
     this.material = read;
-    this.remindedMs = Number.NEGATIVE_INFINITY;
+    this.lastExpiryWarningMs = Number.NEGATIVE_INFINITY;
     const until = new Date(read.notAfterMs).toISOString();
     this.options.log.info(
       { mark: "tls_reloaded", until },
@@ -106,23 +106,23 @@ export class ReloadedMaterial implements TlsSource {
   }
 
   /** Logs each problem once, not on every poll. */
-  private complain(trouble: string): void {
-    if (trouble === this.trouble) return;
-    this.trouble = trouble;
+  private warnOnce(problem: string): void {
+    if (problem === this.problem) return;
+    this.problem = problem;
     this.options.log.warn(
       { mark: "tls_not_reloaded" },
-      `could not reload the TLS certificate, so the old one remains in use: ${trouble}`,
+      `could not reload the TLS certificate, so the old one remains in use: ${problem}`,
     );
   }
 
-  private remind(): void {
+  private warnOfExpiry(): void {
     const nowMs = this.options.nowMs();
-    const soon = expirySoon(this.material.notAfterMs, nowMs);
-    if (soon === null || nowMs - this.remindedMs < REMIND_MS) return;
-    this.remindedMs = nowMs;
+    const expiry = describeUpcomingExpiry(this.material.notAfterMs, nowMs);
+    if (expiry === null || nowMs - this.lastExpiryWarningMs < EXPIRY_WARNING_INTERVAL_MS) return;
+    this.lastExpiryWarningMs = nowMs;
     const fields = { mark: "tls_expires", until: new Date(this.material.notAfterMs).toISOString() };
     const text =
-      `TLS certificate ${this.options.paths.cert} ${soon}. Hint: renew the certificate; it is reloaded without a ` +
+      `TLS certificate ${this.options.paths.cert} ${expiry}. Hint: renew the certificate; it is reloaded without a ` +
       "restart.";
     if (this.material.notAfterMs <= nowMs) this.options.log.error(fields, text);
     else this.options.log.warn(fields, text);

@@ -21,7 +21,7 @@ export interface Envelope {
   readonly to: NodeId | null;
 }
 
-export interface Belonging {
+export interface ClusterIdentity {
   readonly cluster: string;
   readonly protocol: ProtocolRange;
 }
@@ -31,25 +31,25 @@ export interface Belonging {
  * and incarnations are checked by the core: a node whose bootstrap failed halfway has its own data, and the others must
  * still be able to recruit it.
  */
-export function strangeness(envelope: Envelope, here: Belonging): string | undefined {
-  if (envelope.cluster !== here.cluster) {
+export function checkCompatibility(envelope: Envelope, local: ClusterIdentity): string | undefined {
+  if (envelope.cluster !== local.cluster) {
     return (
-      `cluster name mismatch: the receiver belongs to cluster ${here.cluster}, the sender to cluster ` +
+      `cluster name mismatch: the receiver belongs to cluster ${local.cluster}, the sender to cluster ` +
       `${envelope.cluster}. Hint: check the node addresses in both configurations.`
     );
   }
   const { min, max } = envelope.protocol;
-  if (max < here.protocol.min || min > here.protocol.max) {
+  if (max < local.protocol.min || min > local.protocol.max) {
     return (
-      `protocol version mismatch: the receiver supports ${range(here.protocol)}, the sender ` +
-      `${range(envelope.protocol)}. Hint: upgrade the older of the two.`
+      `protocol version mismatch: the receiver supports ${formatRange(local.protocol)}, the sender ` +
+      `${formatRange(envelope.protocol)}. Hint: upgrade the older of the two.`
     );
   }
   return undefined;
 }
 
 /** Returns an error if a request is not addressed to `self`, or claims to come from it. */
-export function misdelivery(envelope: Envelope, self: NodeId): string | undefined {
+export function checkRecipient(envelope: Envelope, self: NodeId): string | undefined {
   const { sender, to } = envelope;
   if (to !== self) {
     return (
@@ -63,6 +63,6 @@ export function misdelivery(envelope: Envelope, self: NodeId): string | undefine
   return undefined;
 }
 
-function range({ min, max }: ProtocolRange): string {
+function formatRange({ min, max }: ProtocolRange): string {
   return min === max ? `${min}` : `${min} to ${max}`;
 }

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import type { Server } from "node:net";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import { authority, type Place } from "./channel.js";
+import { authority, type ChannelTarget } from "./channel.js";
 
 /**
  * A loopback host binds only that address, so that a single-host cluster is not reachable from outside. Any other host
@@ -13,7 +13,7 @@ export function listenAddresses(host: string): string[] {
   return ["::", "0.0.0.0"];
 }
 
-export interface ListenPlace {
+export interface ListenAddress {
   readonly host: string;
   readonly port: number;
   /** An already listening server whose socket is taken over, for example one opened as root. */
@@ -21,7 +21,7 @@ export interface ListenPlace {
 }
 
 /** Resolves with the bound port, which differs from the requested one only if that is 0. */
-export function listenOn(server: Server, { host, port, open }: ListenPlace): Promise<number> {
+export function listenOn(server: Server, { host, port, open }: ListenAddress): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     const listening = () => {
@@ -36,20 +36,20 @@ export function listenOn(server: Server, { host, port, open }: ListenPlace): Pro
 
 /** Listens on the first of the host's listen addresses that is available. */
 export async function listenFirst(
-  { host, port, open = null }: ListenPlace,
-  listen: (place: ListenPlace) => Promise<number>,
+  { host, port, open = null }: ListenAddress,
+  listen: (target: ListenAddress) => Promise<number>,
 ): Promise<number> {
-  let fault: unknown;
+  let failure: unknown;
   for (const address of listenAddresses(host)) {
     try {
       return await listen({ host: address, port, open });
     } catch (error) {
-      fault = error;
+      failure = error;
       // Try the next address only if IPv6 is unavailable.
       if (!/EAFNOSUPPORT|EADDRNOTAVAIL/.test(String(error))) break;
     }
   }
-  throw fault;
+  throw failure;
 }
 
 /** Whether a server for this host is reachable only over loopback. */
@@ -58,32 +58,32 @@ export function isLocal(host: string): boolean {
 }
 
 /** Converts a failure to listen into an error with a hint. */
-export function listenError(fault: unknown, host: string, port: number, self: NodeId): Error {
-  const cause = fault instanceof Error ? fault.message : String(fault);
+export function listenError(failure: unknown, host: string, port: number, self: NodeId): Error {
+  const cause = failure instanceof Error ? failure.message : String(failure);
   if (cause.includes("EADDRINUSE")) {
     return new Error(
       `could not listen on port ${port} for ${self}: address already in use. Hint: stop the process that uses ` +
         `the port (possibly another sidecar of ${self}), or set another \`port\`.`,
-      { cause: fault },
+      { cause: failure },
     );
   }
   if (cause.includes("EACCES")) {
     return new Error(
       `could not listen on port ${port} for ${self}: permission denied. Hint: set a \`port\` above 1023.`,
-      { cause: fault },
+      { cause: failure },
     );
   }
   return new Error(
     `could not listen on ${authority(host, port)} for ${self}: ${cause}. Hint: check the node's \`host\` and ` +
       `\`port\`.`,
     {
-      cause: fault,
+      cause: failure,
     },
   );
 }
 
 /** Where a command connects to a sidecar. */
-export interface SidecarPlace {
+export interface SidecarLocation {
   readonly host: string;
   /** The node's `data_dir`, used to verify the owner of the listening process. */
   readonly dataDir?: string;
@@ -94,7 +94,10 @@ export interface SidecarPlace {
  * stopped sidecar and direct clients to their own servers. A sidecar's user is the owner of its `data_dir`. If that
  * directory is inaccessible, any user is trusted.
  */
-export function whoMayTake(host: string, dataDir: string | undefined): Pick<Place, "fromOwnUser" | "sidecarUser"> {
+export function trustedServerUsers(
+  host: string,
+  dataDir: string | undefined,
+): Pick<ChannelTarget, "fromOwnUser" | "sidecarUser"> {
   if (dataDir === undefined || !isLocal(host)) return {};
   try {
     const sidecarUser = statSync(dataDir, { throwIfNoEntry: false })?.uid;

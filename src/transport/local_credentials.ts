@@ -1,14 +1,14 @@
 import type { Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { ChannelCredentials } from "@grpc/grpc-js";
-import { distrustOf, GONE } from "./local_user.js";
-import { STRANGER } from "./tls.js";
+import { checkPeerUser, GONE } from "./local_user.js";
+import { UNTRUSTED_MARKER } from "./tls.js";
 
 type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
 type ConnectorArguments = Parameters<ChannelCredentials["_createSecureConnector"]>;
 
 /** A running sidecar accepts a connection within about a millisecond. A frozen one may take minutes. */
-const LOOK_AGAIN_MS = { first: 1, last: 200 };
+const POLL_MS = { first: 1, last: 200 };
 /** Matches the message of grpc-js for this case. */
 const ENDED = "Failed to connect";
 
@@ -40,10 +40,10 @@ export class LocalCredentials extends ChannelCredentials {
       ...connector,
       connect: async (socket) => {
         waiting = socket;
-        const distrust = await distrustOnceTaken(socket, this.sidecarUser);
+        const rejection = await checkUserOnceAccepted(socket, this.sidecarUser);
         waiting = null;
-        if (distrust === GONE) throw new Error(ENDED);
-        if (distrust !== undefined) throw new Error(`${STRANGER}${distrust}`);
+        if (rejection === GONE) throw new Error(ENDED);
+        if (rejection !== undefined) throw new Error(`${UNTRUSTED_MARKER}${rejection}`);
         return connector.connect(socket);
       },
       destroy: () => waiting?.destroy(),
@@ -52,13 +52,13 @@ export class LocalCredentials extends ChannelCredentials {
 }
 
 /** Polls, because until the server accepts the connection, /proc shows no process for it, just as for a closed one. */
-async function distrustOnceTaken(socket: Socket, sidecarUser?: number): Promise<string | undefined> {
+async function checkUserOnceAccepted(socket: Socket, sidecarUser?: number): Promise<string | undefined> {
   // An unhandled error event would terminate the process.
   socket.on("error", () => undefined);
-  for (let waitMs = LOOK_AGAIN_MS.first; ; waitMs = Math.min(2 * waitMs, LOOK_AGAIN_MS.last)) {
-    const distrust = distrustOf(socket, sidecarUser);
+  for (let waitMs = POLL_MS.first; ; waitMs = Math.min(2 * waitMs, POLL_MS.last)) {
+    const rejection = checkPeerUser(socket, sidecarUser);
     // If data has arrived, the connection has been accepted.
-    if (distrust !== GONE || socket.destroyed || socket.readableLength > 0) return distrust;
+    if (rejection !== GONE || socket.destroyed || socket.readableLength > 0) return rejection;
     await delay(waitMs, undefined, { ref: false });
   }
 }

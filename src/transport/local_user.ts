@@ -17,26 +17,26 @@ const PAGE_BYTES = 4096;
 
 /** A line of /proc/net/tcp: https://docs.kernel.org/networking/proc_net_tcp.html */
 interface Socket {
-  readonly own: string;
-  readonly other: string;
+  readonly local: string;
+  readonly remote: string;
   readonly uid: number;
   readonly inode: string;
 }
 
 /** The values shown for a socket that no process owns, or none yet. */
-const NOBODYS = { uid: 0, inode: "0" };
+const UNOWNED = { uid: 0, inode: "0" };
 
 /** Finds the peer's socket. Undefined if the connection is closed. */
-function otherEnd(socket: NetSocket): Socket | undefined {
-  const own = inTable(socket.localAddress, socket.localPort);
-  const other = inTable(socket.remoteAddress, socket.remotePort);
-  if (own === null || other === null) return undefined;
+function findPeerSocket(socket: NetSocket): Socket | undefined {
+  const local = formatEndpoint(socket.localAddress, socket.localPort);
+  const remote = formatEndpoint(socket.remoteAddress, socket.remotePort);
+  if (local === null || remote === null) return undefined;
   // Generating a table takes the kernel milliseconds even with few sockets, so read the second one only if needed.
   for (const path of TABLES) {
     for (const line of linesOf(path)) {
-      if (!line.includes(`${other} `)) continue;
-      const found = socketOf(line);
-      if (found.own.endsWith(other) && found.other.endsWith(own)) return found;
+      if (!line.includes(`${remote} `)) continue;
+      const entry = socketOf(line);
+      if (entry.local.endsWith(remote) && entry.remote.endsWith(local)) return entry;
     }
   }
   return undefined;
@@ -52,15 +52,15 @@ function* linesOf(path: string): Generator<string, void, undefined> {
   }
   try {
     const part = Buffer.allocUnsafe(PAGE_BYTES);
-    let isTitle = true;
+    let isHeader = true;
     for (let rest = ""; ; ) {
       const bytes = readSync(table, part, 0, PAGE_BYTES, null);
       if (bytes === 0) return;
       const lines = `${rest}${part.toString("latin1", 0, bytes)}`.split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) {
-        if (!isTitle) yield line;
-        isTitle = false;
+        if (!isHeader) yield line;
+        isHeader = false;
       }
     }
   } finally {
@@ -69,15 +69,15 @@ function* linesOf(path: string): Generator<string, void, undefined> {
 }
 
 function socketOf(line: string): Socket {
-  const [, own = "", other = "", , , , , uid = "", , inode = ""] = line.trim().split(/\s+/);
-  return { own, other, uid: Number(uid), inode };
+  const [, local = "", remote = "", , , , , uid = "", , inode = ""] = line.trim().split(/\s+/);
+  return { local, remote, uid: Number(uid), inode };
 }
 
 /**
  * Formats an endpoint as in /proc/net/tcp. For IPv4 this is the suffix that both tables have in common. The kernel
  * prints each group of four bytes in host byte order, which is assumed to be little-endian.
  */
-function inTable(address: string | undefined, port: number | undefined): string | null {
+function formatEndpoint(address: string | undefined, port: number | undefined): string | null {
   if (address === undefined || port === undefined) return null;
   const bytes = /(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(address)?.slice(1).reverse();
   const hex = (value: number, digits: number) => value.toString(16).toUpperCase().padStart(digits, "0");
@@ -86,7 +86,7 @@ function inTable(address: string | undefined, port: number | undefined): string 
 }
 
 /** Whether this platform exposes the owner of a connection. */
-const tellsUsers = process.platform === "linux";
+const canIdentifyUsers = process.platform === "linux";
 
 export const GONE = "connection was closed";
 
@@ -94,10 +94,10 @@ export const GONE = "connection was closed";
  * Returns an error if the process at the other end belongs to an untrusted user. Root is trusted, because it can do
  * anything anyway.
  */
-export function distrustOf(socket: NetSocket, sidecarUser = process.geteuid?.()): string | undefined {
-  if (!tellsUsers) return undefined;
-  const { uid, inode } = otherEnd(socket) ?? NOBODYS;
-  if (inode === NOBODYS.inode) return GONE;
+export function checkPeerUser(socket: NetSocket, sidecarUser = process.geteuid?.()): string | undefined {
+  if (!canIdentifyUsers) return undefined;
+  const { uid, inode } = findPeerSocket(socket) ?? UNOWNED;
+  if (inode === UNOWNED.inode) return GONE;
   if (uid === 0 || uid === process.geteuid?.() || uid === sidecarUser) return undefined;
   return (
     `the peer process belongs to user ID ${uid}; without \`tls\`, sidecars on loopback trust only their own user ` +

@@ -1,7 +1,7 @@
 import type { NodeId } from "../core/ruleset/ruleset.js";
 
 /** A node with more than one running sidecar. */
-export interface Doubled {
+export interface DuplicateNode {
   readonly node: NodeId;
   readonly places: readonly string[];
 }
@@ -13,20 +13,20 @@ export interface Doubled {
 const BOTH_OPEN_MS = 20_000;
 
 /** Detects duplicate instances of a node, which subscribe to this node from different addresses. */
-export class Places {
-  private readonly open = new Map<string, { readonly node: NodeId; readonly place: string; settled: boolean }>();
+export class DuplicateDetector {
+  private readonly open = new Map<string, { readonly node: NodeId; readonly address: string; settled: boolean }>();
   private readonly timers = new Map<string, NodeJS.Timeout>();
-  private told = "[]";
+  private lastReported = "[]";
 
-  constructor(private readonly tell: (doubled: readonly Doubled[]) => void) {}
+  constructor(private readonly onChange: (duplicates: readonly DuplicateNode[]) => void) {}
 
-  opened(key: string, node: NodeId, place: string): void {
-    const stream = { node, place, settled: false };
+  opened(key: string, node: NodeId, address: string): void {
+    const stream = { node, address, settled: false };
     this.open.set(key, stream);
     clearTimeout(this.timers.get(key));
     const settle = () => {
       stream.settled = true;
-      this.look();
+      this.check();
     };
     this.timers.set(key, setTimeout(settle, BOTH_OPEN_MS).unref());
   }
@@ -35,18 +35,18 @@ export class Places {
     clearTimeout(this.timers.get(key));
     this.timers.delete(key);
     this.open.delete(key);
-    this.look();
+    this.check();
   }
 
-  private look(): void {
+  private check(): void {
     const settled = [...this.open.values()].filter((stream) => stream.settled);
-    const doubled = [...new Set(settled.map(({ node }) => node))].sort().flatMap((node) => {
-      const places = new Set(settled.filter((stream) => stream.node === node).map(({ place }) => place));
+    const duplicates = [...new Set(settled.map(({ node }) => node))].sort().flatMap((node) => {
+      const places = new Set(settled.filter((stream) => stream.node === node).map(({ address }) => address));
       return places.size > 1 ? [{ node, places: [...places].sort() }] : [];
     });
-    const text = JSON.stringify(doubled);
-    if (text === this.told) return;
-    this.told = text;
-    this.tell(doubled);
+    const text = JSON.stringify(duplicates);
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    this.onChange(duplicates);
   }
 }

@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { ConnectionInjector } from "@grpc/grpc-js";
-import { type ListenPlace, listenOn } from "./listening.js";
-import { distrustOf, GONE } from "./local_user.js";
+import { type ListenAddress, listenOn } from "./listening.js";
+import { checkPeerUser, GONE } from "./local_user.js";
 
 /** Keeps clients from exhausting the sidecar's file descriptors. 64 nodes and a few CLI commands need fewer. */
 const CONNECTIONS_MAX = 256;
@@ -13,7 +13,7 @@ const UNKNOWN = "unknown";
  * Returns an error if the client is limited to queries, and may neither act as a node nor run administrative commands.
  * @param peer the client address reported by grpc-js, as set by `label`.
  */
-export function distrustOfPeer(peer = UNKNOWN): string | undefined {
+export function checkPeerLabel(peer = UNKNOWN): string | undefined {
   if (peer === TRUSTED) return undefined;
   return peer === UNKNOWN ? GONE : peer;
 }
@@ -31,12 +31,12 @@ export class PlainListener {
     private readonly injector: ConnectionInjector,
     private readonly local: boolean,
   ) {
-    this.server = createServer({ noDelay: true }, (socket) => this.welcome(socket));
+    this.server = createServer({ noDelay: true }, (socket) => this.accept(socket));
   }
 
   /** Resolves with the bound port, which differs from the requested one only if that is 0. */
-  async listen(place: ListenPlace): Promise<number> {
-    const port = await listenOn(this.server, place);
+  async listen(listenAddress: ListenAddress): Promise<number> {
+    const port = await listenOn(this.server, listenAddress);
     // Accept errors such as EMFILE are transient.
     this.server.on("error", () => undefined);
     return port;
@@ -47,30 +47,30 @@ export class PlainListener {
     this.server.close();
   }
 
-  cut(): void {
+  destroyConnections(): void {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  private welcome(socket: Socket): void {
+  private accept(socket: Socket): void {
     // An unhandled error event would terminate the process.
     socket.on("error", () => undefined);
-    if (this.local) label(socket);
+    if (this.local) labelWithUserCheck(socket);
     this.sockets.add(socket);
     socket.on("close", () => this.sockets.delete(socket));
-    if (this.sockets.size > CONNECTIONS_MAX) longestOfMost(this.sockets)?.destroy();
+    if (this.sockets.size > CONNECTIONS_MAX) connectionToEvict(this.sockets)?.destroy();
     this.injector.injectConnection(socket);
   }
 }
 
 /** Selects the oldest connection of the client (on loopback, the user) that has the most connections. */
-function longestOfMost(sockets: Iterable<Socket>): Socket | undefined {
+function connectionToEvict(sockets: Iterable<Socket>): Socket | undefined {
   const byClient = new Map<string | undefined, Socket[]>();
   for (const socket of sockets) {
-    const own = byClient.get(socket.remoteAddress);
-    if (own === undefined) byClient.set(socket.remoteAddress, [socket]);
-    else own.push(socket);
+    const group = byClient.get(socket.remoteAddress);
+    if (group === undefined) byClient.set(socket.remoteAddress, [socket]);
+    else group.push(socket);
   }
-  return [...byClient.values()].reduce((most, own) => (own.length > most.length ? own : most), [])[0];
+  return [...byClient.values()].reduce((largest, group) => (group.length > largest.length ? group : largest), [])[0];
 }
 
 /**
@@ -78,7 +78,7 @@ function longestOfMost(sockets: Iterable<Socket>): Socket | undefined {
  * exposes about a call's connection. The real address is not a safe key: a disconnected client has none, and a new
  * client can reuse it.
  */
-function label(socket: Socket): void {
-  const verdict = distrustOf(socket) ?? TRUSTED;
-  Object.defineProperties(socket, { remoteAddress: { value: verdict }, remotePort: { value: undefined } });
+function labelWithUserCheck(socket: Socket): void {
+  const result = checkPeerUser(socket) ?? TRUSTED;
+  Object.defineProperties(socket, { remoteAddress: { value: result }, remotePort: { value: undefined } });
 }

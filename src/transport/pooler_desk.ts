@@ -4,14 +4,14 @@ import type { Pooler } from "../core/messages/poolers.js";
 import type { Route } from "../core/view/route.js";
 import type { Caller } from "./callers.js";
 import { HELD, ROUTE } from "./calls.js";
-import { ipIn } from "./channel.js";
+import { parsePeerIp } from "./channel.js";
 import type { Envelope } from "./envelope.js";
 import { Watchers } from "./watchers.js";
-import type { Codec, Parcel } from "./wire/codec.js";
-import { EDGE_LIMITS } from "./wire/edge_limits.js";
+import type { Codec, Enveloped } from "./wire/codec.js";
+import { WIRE_LIMITS } from "./wire/edge_limits.js";
 import type { Decoded } from "./wire/malformed.js";
 
-export interface PoolerDeskOptions {
+export interface PoolerRegistryOptions {
   /** Returns an error if the caller must be rejected. */
   readonly refusal: (call: Caller, envelope: Envelope) => string | undefined;
   readonly envelope: () => Envelope;
@@ -33,14 +33,17 @@ function printable<T>(value: T): T {
 }
 
 /** Tracks the pooler agents subscribed to this node and their latest responses. */
-export class PoolerDesk {
+export class PoolerRegistry {
   private readonly watchers: Watchers;
-  private readonly known = new Map<string, Pooler>();
+  private readonly poolers = new Map<string, Pooler>();
   private readonly streams = new Map<string, { readonly stream: Stream; readonly address: string }>();
-  private told: Route | null = null;
+  private published: Route | null = null;
 
-  constructor(private readonly options: PoolerDeskOptions) {
-    this.watchers = new Watchers(ROUTE_HEARTBEAT_MS, { most: EDGE_LIMITS.poolers, gone: (id) => this.forget(id) });
+  constructor(private readonly options: PoolerRegistryOptions) {
+    this.watchers = new Watchers(ROUTE_HEARTBEAT_MS, {
+      maxWatchers: WIRE_LIMITS.poolers,
+      onClosed: (id) => this.remove(id),
+    });
   }
 
   serve(server: Server): void {
@@ -50,22 +53,22 @@ export class PoolerDesk {
 
   /** Called after each step of the core. Usually the route is unchanged. */
   publish(route: Route): void {
-    const { told } = this;
-    const known =
-      told?.state === route.state &&
-      told.term === route.term &&
-      told.askedMs === route.askedMs &&
-      told.port === route.port &&
-      told.part?.serves === route.part?.serves &&
-      told.part?.turn === route.part?.turn;
-    if (known) return;
-    this.told = route;
+    const { published } = this;
+    const poolers =
+      published?.state === route.state &&
+      published.term === route.term &&
+      published.askedMs === route.askedMs &&
+      published.port === route.port &&
+      published.part?.serves === route.part?.serves &&
+      published.part?.turn === route.part?.turn;
+    if (poolers) return;
+    this.published = route;
     // Authorize again: the node may have been removed since it subscribed, and a switchover must not wait for it.
     for (const { stream } of [...this.streams.values()]) {
       const read = this.admit(stream, ROUTE.request, stream.request);
       if (!read.ok) stream.emit("error", read.fault);
     }
-    this.watchers.publish(ROUTE.answer.encode(this.options.envelope(), route));
+    this.watchers.publish(ROUTE.response.encode(this.options.envelope(), route));
   }
 
   close(): void {
@@ -76,29 +79,29 @@ export class PoolerDesk {
     const read = this.admit(stream, ROUTE.request, stream.request);
     if (!read.ok) return void stream.emit("error", read.fault);
     const { id, name } = read.body;
-    const address = ipIn(stream.getPeer()) ?? stream.getPeer();
+    const address = parsePeerIp(stream.getPeer()) ?? stream.getPeer();
     const others = [...this.streams].filter(([other, each]) => other !== id && each.address === address);
-    if (others.length >= EDGE_LIMITS.poolersPerAddress || !this.watchers.add({ node: id, incarnation: id }, stream))
+    if (others.length >= WIRE_LIMITS.poolersPerAddress || !this.watchers.add({ node: id, incarnation: id }, stream))
       return void stream.emit("error", { code: status.RESOURCE_EXHAUSTED, details: "too many poolers are connected" });
     this.streams.set(id, { stream, address });
-    this.known.set(id, { name, answer: null });
-    this.tell();
+    this.poolers.set(id, { name, answer: null });
+    this.notifyChanged();
   }
 
   private readonly held: handleUnaryCall<Buffer, Buffer> = (call, answer) => {
     const read = this.admit(call, HELD.request, call.request);
     if (!read.ok) return answer(read.fault);
-    const { id, name, answer: said, problems = [] } = read.body;
+    const { id, name, answer: response, problems = [] } = read.body;
     // Ignore the response of an unsubscribed agent. If it subscribes again, it receives the request again.
-    if (this.known.has(id)) {
-      this.known.set(id, { name, answer: said, ...(problems.length === 0 ? {} : { problems }) });
-      this.tell();
+    if (this.poolers.has(id)) {
+      this.poolers.set(id, { name, answer: response, ...(problems.length === 0 ? {} : { problems }) });
+      this.notifyChanged();
     }
-    answer(null, HELD.answer.encode(this.options.envelope(), null));
+    answer(null, HELD.response.encode(this.options.envelope(), null));
   };
 
   private admit<T>(call: Caller, codec: Codec<T>, bytes: Buffer) {
-    const decoded: Decoded<Parcel<T>> = codec.decode(bytes);
+    const decoded: Decoded<Enveloped<T>> = codec.decode(bytes);
     if (!decoded.ok) return { ok: false, fault: { code: status.INVALID_ARGUMENT, details: decoded.reason } } as const;
     const reason = this.options.refusal(call, decoded.value.envelope);
     if (reason !== undefined)
@@ -106,12 +109,12 @@ export class PoolerDesk {
     return { ok: true, body: printable(decoded.value.body) } as const;
   }
 
-  private forget(id: string): void {
+  private remove(id: string): void {
     this.streams.delete(id);
-    if (this.known.delete(id)) this.tell();
+    if (this.poolers.delete(id)) this.notifyChanged();
   }
 
-  private tell(): void {
-    this.options.changed([...this.known.values()]);
+  private notifyChanged(): void {
+    this.options.changed([...this.poolers.values()]);
   }
 }

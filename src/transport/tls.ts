@@ -2,7 +2,7 @@ import { constants } from "node:crypto";
 import { createSecureContext, type PeerCertificate, type SecureContext, type SecureContextOptions } from "node:tls";
 import { type ChannelCredentials, ChannelCredentials as Credentials } from "@grpc/grpc-js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import { notNode } from "../tls/identity.js";
+import { describeNodeMismatch } from "../tls/identity.js";
 import type { TlsMaterial } from "../tls/material.js";
 
 /** TLS parameters for connecting to a node. */
@@ -16,7 +16,7 @@ export interface DialTls {
 /** Both ends are Quorate, so older TLS versions are not needed. */
 const VERSION = "TLSv1.3";
 /** Prefix that identifies our own messages inside the errors of grpc-js. */
-export const STRANGER = "stranger: ";
+export const UNTRUSTED_MARKER = "stranger: ";
 
 export const NO_TLS = "the peer does not use TLS; set `tls` in its configuration too";
 
@@ -36,8 +36,8 @@ export function dialCredentials({ cluster, expected, material }: DialTls): Chann
   return Credentials.createFromSecureContext(context, {
     // Verify the node name instead of the host name, because a node can be reached at any address.
     checkServerIdentity: (_host: string, { subjectaltname }: PeerCertificate) => {
-      const stranger = notNode(subjectaltname, cluster, expected);
-      return stranger === undefined ? undefined : new Error(`${STRANGER}the peer certificate ${stranger}`);
+      const mismatch = describeNodeMismatch(subjectaltname, cluster, expected);
+      return mismatch === undefined ? undefined : new Error(`${UNTRUSTED_MARKER}the peer certificate ${mismatch}`);
     },
   });
 }
@@ -48,7 +48,7 @@ export function serverName({ cluster, expected }: DialTls): string {
 }
 
 /** OpenSSL's verification errors. Node.js reports a code for incoming connections and a message for outgoing ones. */
-const VERDICTS: readonly (readonly [RegExp, string])[] = [
+const VERIFY_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/CERT_HAS_EXPIRED|certificate has expired/, "has expired; renew it"],
   [/CERT_NOT_YET_VALID|certificate is not yet valid/, "is not yet valid; check the clocks on both hosts"],
   [
@@ -63,16 +63,16 @@ const VERDICTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Completes a sentence that begins with "the peer certificate". */
-export function verdictOn(error: string): string | undefined {
-  return VERDICTS.find(([pattern]) => pattern.test(error))?.[1];
+export function describeVerifyError(error: string): string | undefined {
+  return VERIFY_ERRORS.find(([pattern]) => pattern.test(error))?.[1];
 }
 
 /** Explains the details of a failed gRPC connection if the peer is untrusted. Undefined for any other failure. */
-export function dialFault(details: string): string | undefined {
-  const stranger = details.split(STRANGER)[1];
-  if (stranger !== undefined) return `peer not trusted: ${stranger.replace(/\. Resolution note: *$/, "")}`;
-  const verdict = verdictOn(details);
-  if (verdict !== undefined) return `peer not trusted: the peer certificate ${verdict}`;
+export function describeUntrustedPeer(details: string): string | undefined {
+  const mismatch = details.split(UNTRUSTED_MARKER)[1];
+  if (mismatch !== undefined) return `peer not trusted: ${mismatch.replace(/\. Resolution note: *$/, "")}`;
+  const verifyError = describeVerifyError(details);
+  if (verifyError !== undefined) return `peer not trusted: the peer certificate ${verifyError}`;
   if (/wrong version number|packet length too long/i.test(details))
     return `peer not trusted: ${NO_TLS}, and restart it`;
   if (/\balert\b/.test(details))

@@ -2,10 +2,10 @@ import { createServer as createHttp2Server } from "node:http2";
 import type { Socket } from "node:net";
 import { createServer, type PeerCertificate, type Server, type TLSSocket } from "node:tls";
 import { type ConnectionInjector, status } from "@grpc/grpc-js";
-import { notOfCluster } from "../tls/identity.js";
+import { describeClusterMismatch } from "../tls/identity.js";
 import type { TlsSource } from "../tls/reloaded.js";
-import { type ListenPlace, listenOn } from "./listening.js";
-import { contextOptions, NO_TLS, verdictOn } from "./tls.js";
+import { type ListenAddress, listenOn } from "./listening.js";
+import { contextOptions, describeVerifyError, NO_TLS } from "./tls.js";
 
 export interface TlsListenerOptions {
   readonly self: string;
@@ -19,7 +19,7 @@ export interface TlsListenerOptions {
 
 const HANDSHAKE_MS = 5_000;
 /** Keeps unauthenticated clients from exhausting the sidecar's file descriptors. */
-const UNPROVEN_MAX = 64;
+const UNAUTHENTICATED_MAX = 64;
 /** Time allowed for a rejected client to read the reason. */
 const REFUSAL_MS = 1_000;
 
@@ -31,14 +31,14 @@ export class TlsListener {
   private readonly server: Server;
   private readonly sockets = new Set<Socket>();
   /** Clients that have not yet presented a valid certificate, keyed by address and port, oldest first. */
-  private readonly unproven = new Map<string, Socket>();
+  private readonly unauthenticated = new Map<string, Socket>();
 
   constructor(private readonly options: TlsListenerOptions) {
     const { source } = options;
     this.server = createServer({
       ...contextOptions(source.current()),
       requestCert: true,
-      // `welcome` verifies the certificate instead, because Node.js would close the connection without a reason.
+      // `accept` verifies the certificate instead, because Node.js would close the connection without a reason.
       rejectUnauthorized: false,
       ALPNProtocols: ["h2"],
       handshakeTimeout: HANDSHAKE_MS,
@@ -46,24 +46,24 @@ export class TlsListener {
     });
     source.changed(() => this.server.setSecureContext(contextOptions(source.current())));
     this.server.on("connection", (socket: Socket) => {
-      const client = placeOf(socket);
+      const client = remoteEndpoint(socket);
       this.sockets.add(socket);
-      this.unproven.set(client, socket);
+      this.unauthenticated.set(client, socket);
       socket.on("close", () => {
         this.sockets.delete(socket);
-        if (this.unproven.get(client) === socket) this.unproven.delete(client);
+        if (this.unauthenticated.get(client) === socket) this.unauthenticated.delete(client);
       });
       // A node completes its handshake within milliseconds, so the oldest connection is unlikely to be one.
-      const [longest] = this.unproven.values();
-      if (this.unproven.size > UNPROVEN_MAX) longest?.destroy();
+      const [oldest] = this.unauthenticated.values();
+      if (this.unauthenticated.size > UNAUTHENTICATED_MAX) oldest?.destroy();
     });
-    this.server.on("secureConnection", (socket) => this.welcome(socket));
+    this.server.on("secureConnection", (socket) => this.accept(socket));
     this.server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => this.failed(error, socket));
   }
 
   /** Resolves with the bound port, which differs from the requested one only if that is 0. */
-  async listen(place: ListenPlace): Promise<number> {
-    const port = await listenOn(this.server, place);
+  async listen(listenAddress: ListenAddress): Promise<number> {
+    const port = await listenOn(this.server, listenAddress);
     // Accept errors such as EMFILE are transient.
     this.server.on("error", ({ message }) =>
       this.options.refused("an unknown client", `could not accept the connection: ${message}`),
@@ -77,40 +77,40 @@ export class TlsListener {
   }
 
   /** Destroys all remaining connections, including those still in the handshake. */
-  cut(): void {
+  destroyConnections(): void {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  private welcome(socket: TLSSocket): void {
+  private accept(socket: TLSSocket): void {
     // An unhandled error event would terminate the process.
     socket.on("error", () => {});
-    const reason = this.judge(socket);
+    const reason = this.verifyClient(socket);
     if (reason !== undefined) return this.refuse(socket, reason);
-    this.unproven.delete(placeOf(socket));
+    this.unauthenticated.delete(remoteEndpoint(socket));
     this.options.injector.injectConnection(socket);
   }
 
-  private judge(socket: TLSSocket): string | undefined {
+  private verifyClient(socket: TLSSocket): string | undefined {
     // Despite its type, this is null if the connection has already closed.
-    const shown: Partial<PeerCertificate> | null = socket.getPeerCertificate();
-    const { subjectaltname, raw } = shown ?? {};
+    const certificate: Partial<PeerCertificate> | null = socket.getPeerCertificate();
+    const { subjectaltname, raw } = certificate ?? {};
     if (raw === undefined) return "the client presented no certificate; set `tls` in its configuration too";
     if (!socket.authorized) {
       const code = String(socket.authorizationError);
-      return `the client certificate ${verdictOn(code) ?? `was rejected (${code})`}`;
+      return `the client certificate ${describeVerifyError(code) ?? `was rejected (${code})`}`;
     }
-    const stranger = notOfCluster(subjectaltname, this.options.cluster);
-    return stranger === undefined ? undefined : `the client certificate ${stranger}`;
+    const mismatch = describeClusterMismatch(subjectaltname, this.options.cluster);
+    return mismatch === undefined ? undefined : `the client certificate ${mismatch}`;
   }
 
   /** Responds to every request with the reason, as a gRPC trailers-only response. */
   private refuse(socket: TLSSocket, reason: string): void {
     this.options.refused(socket.remoteAddress ?? "an unknown address", reason);
-    const cut = setTimeout(() => socket.destroy(), REFUSAL_MS).unref();
-    socket.on("close", () => clearTimeout(cut));
-    const answers = createHttp2Server();
-    answers.on("sessionError", () => socket.destroy());
-    answers.on("stream", (stream) => {
+    const destroyConnections = setTimeout(() => socket.destroy(), REFUSAL_MS).unref();
+    socket.on("close", () => clearTimeout(destroyConnections));
+    const responder = createHttp2Server();
+    responder.on("sessionError", () => socket.destroy());
+    responder.on("stream", (stream) => {
       stream.on("error", () => socket.destroy());
       stream.respond(
         {
@@ -122,7 +122,7 @@ export class TlsListener {
         { endStream: true },
       );
     });
-    answers.emit("connection", socket);
+    responder.emit("connection", socket);
   }
 
   private failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {
@@ -137,10 +137,10 @@ export class TlsListener {
   }
 }
 
-function placeOf({ remoteAddress, remotePort }: Socket): string {
+function remoteEndpoint({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress}:${remotePort}`;
 }
 
 function percentEncoded(text: string): string {
-  return text.replace(/[^\x20-\x24\x26-\x7e]/gu, (letter) => encodeURIComponent(letter));
+  return text.replace(/[^\x20-\x24\x26-\x7e]/gu, (char) => encodeURIComponent(char));
 }

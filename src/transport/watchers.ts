@@ -2,9 +2,9 @@ import type { ServerWritableStream } from "@grpc/grpc-js";
 import type { NodeStatus, Sender } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { sameItems } from "../core/same_items.js";
-import { type Doubled, Places } from "./places.js";
-import { EDGE_LIMITS } from "./wire/edge_limits.js";
-import type { Told } from "./wire/nodes.js";
+import { DuplicateDetector, type DuplicateNode } from "./places.js";
+import { WIRE_LIMITS } from "./wire/edge_limits.js";
+import type { StatusUpdate } from "./wire/nodes.js";
 
 type Stream = ServerWritableStream<Buffer, Buffer>;
 
@@ -22,11 +22,11 @@ interface Watcher {
 }
 
 export interface WatchersOptions {
-  readonly most?: number;
+  readonly maxWatchers?: number;
   /** Called with the nodes that have duplicate instances. */
-  readonly doubled?: (nodes: readonly Doubled[]) => void;
+  readonly onDuplicates?: (nodes: readonly DuplicateNode[]) => void;
   /** Called when a watcher's stream ends or fails. */
-  readonly gone?: (node: NodeId) => void;
+  readonly onClosed?: (node: NodeId) => void;
 }
 
 /** A wiped node can subscribe with its new incarnation while the old incarnation's stream is still half-open. */
@@ -40,13 +40,13 @@ export class Watchers {
   private readonly watchers = new Map<string, Watcher>();
   private newest: Buffer | null = null;
 
-  private readonly places: Places;
+  private readonly duplicates: DuplicateDetector;
 
   constructor(
     private readonly heartbeatMs: number,
     private readonly options: WatchersOptions = {},
   ) {
-    this.places = new Places((nodes) => options.doubled?.(nodes));
+    this.duplicates = new DuplicateDetector((nodes) => options.onDuplicates?.(nodes));
   }
 
   /**
@@ -55,14 +55,16 @@ export class Watchers {
    * @param place the subscriber's address. Duplicate instances get separate streams, or they would keep ending each
    * other's.
    */
-  add({ node, incarnation }: Pick<Sender, "node" | "incarnation">, stream: Stream, place = ""): boolean {
-    const key = `${node}/${incarnation}/${place}`;
-    const own = [...this.watchers].filter(([, watcher]) => watcher.node === node);
-    const replaced = own.find(([known]) => known === key) ?? (own.length >= STREAMS_PER_NODE ? own[0] : undefined);
-    if (replaced === undefined && this.watchers.size >= (this.options.most ?? EDGE_LIMITS.watchers)) return false;
+  add({ node, incarnation }: Pick<Sender, "node" | "incarnation">, stream: Stream, origin = ""): boolean {
+    const key = `${node}/${incarnation}/${origin}`;
+    const ofNode = [...this.watchers].filter(([, watcher]) => watcher.node === node);
+    const replaced =
+      ofNode.find(([known]) => known === key) ?? (ofNode.length >= STREAMS_PER_NODE ? ofNode[0] : undefined);
+    if (replaced === undefined && this.watchers.size >= (this.options.maxWatchers ?? WIRE_LIMITS.watchers))
+      return false;
     if (replaced !== undefined) {
       this.watchers.delete(replaced[0]);
-      this.places.closed(replaced[0]);
+      this.duplicates.closed(replaced[0]);
       end(replaced[1]);
     }
     const heartbeat = setInterval(() => repeat(watcher), this.heartbeatMs).unref();
@@ -76,25 +78,25 @@ export class Watchers {
       heartbeat,
     };
     this.watchers.set(key, watcher);
-    this.places.opened(key, node, place);
-    const gone = (): void => {
+    this.duplicates.opened(key, node, origin);
+    const onClosed = (): void => {
       clearInterval(heartbeat);
       if (this.watchers.get(key) !== watcher) return;
       this.watchers.delete(key);
-      this.places.closed(key);
-      this.options.gone?.(node);
+      this.duplicates.closed(key);
+      this.options.onClosed?.(node);
     };
-    stream.on("cancelled", gone);
-    stream.on("error", gone);
+    stream.on("cancelled", onClosed);
+    stream.on("error", onClosed);
     repeat(watcher);
     return true;
   }
 
   /** @param newsFor the only node that needs this status, or null if all do. */
-  publish(bytes: Buffer, newsFor: NodeId | null = null): void {
+  publish(bytes: Buffer, recipient: NodeId | null = null): void {
     this.newest = bytes;
     for (const watcher of this.watchers.values()) {
-      if (newsFor !== null && watcher.node !== newsFor) continue;
+      if (recipient !== null && watcher.node !== recipient) continue;
       watcher.last = bytes;
       watcher.heartbeat.refresh();
       push(watcher, bytes);
@@ -108,7 +110,7 @@ export class Watchers {
   close(): void {
     for (const [key, watcher] of this.watchers) {
       end(watcher);
-      this.places.closed(key);
+      this.duplicates.closed(key);
     }
     this.watchers.clear();
   }
@@ -118,7 +120,7 @@ export class Watchers {
  * A follower renews its lease grant several times a second. If nothing else has changed, only its leader needs the new
  * status; otherwise the result is null. Fields are compared by identity, because the core reuses unchanged objects.
  */
-export function soleRecipient(before: Told, now: Told): NodeId | null {
+export function soleRecipient(before: StatusUpdate, now: StatusUpdate): NodeId | null {
   const [was, is] = [before.status, now.status];
   if (is.leaseAsk !== null || is.leaseGrant === null || was.leaseGrant?.leader !== is.leaseGrant.leader) return null;
   const names = Object.keys(is) as (keyof NodeStatus)[];

@@ -8,35 +8,35 @@ import type { Socket } from "node:net";
 const MESSAGE_BYTES_MAX = 64 * 1024;
 const TEXT_OID = 25;
 
-export function frame(letter: string, body: Buffer = Buffer.alloc(0)): Buffer {
+export function frame(messageType: string, body: Buffer = Buffer.alloc(0)): Buffer {
   const head = Buffer.alloc(5);
-  head.write(letter);
+  head.write(messageType);
   head.writeUInt32BE(body.length + 4, 1);
   return Buffer.concat([head, body]);
 }
 
 /**
- * Calls back for each complete message, in order. Messages have no type byte until `letters` is called after startup.
+ * Calls back for each complete message, in order. Messages have no type byte until `endStartup` is called after startup.
  */
-export class Frames {
+export class FrameReader {
   private rest = Buffer.alloc(0);
-  private hasLetters = false;
+  private hasTypeByte = false;
 
   constructor(
     private readonly socket: Socket,
-    private readonly heard: (letter: string, body: Buffer) => void,
+    private readonly onMessage: (messageType: string, body: Buffer) => void,
   ) {
     socket.on("data", (data: Buffer) => this.read(data));
   }
 
-  letters(): void {
-    this.hasLetters = true;
+  endStartup(): void {
+    this.hasTypeByte = true;
   }
 
   private read(data: Buffer): void {
     this.rest = Buffer.concat([this.rest, data]);
     for (;;) {
-      const at = this.hasLetters ? 1 : 0;
+      const at = this.hasTypeByte ? 1 : 0;
       if (this.rest.length < at + 4) return;
       const length = this.rest.readUInt32BE(at);
       if (length < 4 || length > MESSAGE_BYTES_MAX) {
@@ -44,20 +44,20 @@ export class Frames {
         return;
       }
       if (this.rest.length < at + length) return;
-      const letter = at === 0 ? "" : this.rest.toString("latin1", 0, 1);
+      const messageType = at === 0 ? "" : this.rest.toString("latin1", 0, 1);
       const body = this.rest.subarray(at + 4, at + length);
       this.rest = this.rest.subarray(at + length);
-      this.heard(letter, body);
+      this.onMessage(messageType, body);
     }
   }
 }
 
 /** Builds a complete result with one row of text columns. */
-export function table(names: readonly string[], row: readonly (string | null)[], command: string): Buffer {
-  return Buffer.concat([description(names), dataRow(row), done(command)]);
+export function singleRowResult(names: readonly string[], row: readonly (string | null)[], command: string): Buffer {
+  return Buffer.concat([rowDescription(names), dataRow(row), commandComplete(command)]);
 }
 
-export function description(names: readonly string[]): Buffer {
+export function rowDescription(names: readonly string[]): Buffer {
   const columns = names.map((name) => {
     const rest = Buffer.alloc(18);
     rest.writeInt32BE(TEXT_OID, 6);
@@ -65,7 +65,7 @@ export function description(names: readonly string[]): Buffer {
     rest.writeInt32BE(-1, 12);
     return Buffer.concat([Buffer.from(`${name}\0`), rest]);
   });
-  return frame("T", Buffer.concat([counted(names.length), ...columns]));
+  return frame("T", Buffer.concat([encodeCount(names.length), ...columns]));
 }
 
 export function dataRow(row: readonly (string | null)[]): Buffer {
@@ -74,18 +74,18 @@ export function dataRow(row: readonly (string | null)[]): Buffer {
     length.writeInt32BE(cell === null ? -1 : Buffer.byteLength(cell));
     return Buffer.concat([length, Buffer.from(cell ?? "")]);
   });
-  return frame("D", Buffer.concat([counted(row.length), ...cells]));
+  return frame("D", Buffer.concat([encodeCount(row.length), ...cells]));
 }
 
-export function done(command: string): Buffer {
+export function commandComplete(command: string): Buffer {
   return Buffer.concat([frame("C", Buffer.from(`${command}\0`)), frame("Z", Buffer.from("I"))]);
 }
 
-export function failure(code: string, text: string): Buffer {
+export function errorResponse(code: string, text: string): Buffer {
   return frame("E", Buffer.from(`SERROR\0VERROR\0C${code}\0M${text}\0\0`));
 }
 
-function counted(items: number): Buffer {
+function encodeCount(items: number): Buffer {
   const count = Buffer.alloc(2);
   count.writeUInt16BE(items);
   return count;

@@ -1,9 +1,9 @@
 import type { Lsn } from "../core/log/lsn.js";
 import type { PostgresReport } from "../core/messages/postgres.js";
-import type { Trouble } from "../core/messages/postgres_facts.js";
+import type { Problem } from "../core/messages/postgres_facts.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { OsUser } from "../platform/os_user.js";
-import type { Place } from "../postgres/session/place.js";
+import type { ServerAddress } from "../postgres/session/place.js";
 
 export interface WitnessOptions {
   readonly self: NodeId;
@@ -16,7 +16,7 @@ export interface WitnessOptions {
   readonly replicationUser: string;
   /** Returns null while the password is unknown. */
   readonly password: () => string | null;
-  readonly placeOf: (node: NodeId) => Place | null;
+  readonly addressOf: (node: NodeId) => ServerAddress | null;
   /** The position of the data node that is furthest behind, or null if unknown. */
   readonly lowestCopy: () => Lsn | null;
   /** The positions of the data nodes that are currently streaming. */
@@ -26,6 +26,6 @@ export interface WitnessOptions {
   /** Reserves disk space for the state file. Called while space is available. */
   readonly holdRoom: () => Promise<void>;
   readonly report: (report: PostgresReport) => void;
-  readonly troubles: (source: string, troubles: readonly Trouble[]) => void;
+  readonly troubles: (source: string, troubles: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
 }

@@ -4,57 +4,57 @@ import { type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import { explain, hasCode } from "../platform/errors.js";
+import { errorMessage, hasCode } from "../platform/errors.js";
 import { slotName } from "../postgres/replication/slots.js";
-import { clientOf, rowOf } from "../postgres/wal_stream/leader_client.js";
-import { stream, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
+import { connectToLeader, queryReplicationRow } from "../postgres/wal_stream/leader_client.js";
+import { streamWal, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
-import { NotWritten, type WalLog } from "./wal_log.js";
+import { type WalStore, WalWriteError } from "./wal_log.js";
 
-const AGAIN_MS = 100;
+const RECONNECT_DELAY_MS = 100;
 
 export class Receiver {
-  private readonly ending = new AbortController();
-  private readonly over: Promise<void>;
-  private isServed = false;
+  private readonly abortController = new AbortController();
+  private readonly finished: Promise<void>;
+  private isStreaming = false;
   /**
    * A leader starts the stream before it detects that the WAL was removed. After that error, a connection counts as
    * streaming only once WAL arrives.
    */
-  private isRemoved = false;
+  private wasWalRemoved = false;
   /** The flush LSN at which a write failed, or null if the last connection did not end with a write failure. */
-  private stuckAt: Lsn | null = null;
+  private writeFailedAt: Lsn | null = null;
 
   constructor(
     private readonly options: WitnessOptions,
-    private readonly log: WalLog,
+    private readonly wal: WalStore,
     readonly leader: NodeId,
     private readonly term: Term,
   ) {
-    this.over = this.receive();
+    this.finished = this.receive();
   }
 
   /** Whether the leader is streaming and the WAL can be written. */
   get streaming(): boolean {
-    return this.isServed && !this.cannotWrite;
+    return this.isStreaming && !this.cannotWrite;
   }
 
   /** Whether the leader is sending WAL that cannot be written to disk. */
   get cannotWrite(): boolean {
-    return this.stuckAt !== null;
+    return this.writeFailedAt !== null;
   }
 
   /** Stops streaming, and resolves once all received WAL is durable. */
   async end(): Promise<void> {
-    this.ending.abort();
-    await this.over;
-    this.tell(null);
+    this.abortController.abort();
+    await this.finished;
+    this.reportWriteFailure(null);
   }
 
-  private tell(failed: NotWritten | null): void {
-    if (failed === null && this.stuckAt === null) return;
-    const { flushedTo, dir } = this.log;
-    this.stuckAt = failed === null ? null : maxLsn(flushedTo, this.stuckAt ?? flushedTo);
+  private reportWriteFailure(failed: WalWriteError | null): void {
+    if (failed === null && this.writeFailedAt === null) return;
+    const { flushedTo, dir } = this.wal;
+    this.writeFailedAt = failed === null ? null : maxLsn(flushedTo, this.writeFailedAt ?? flushedTo);
     const text = `witness could not write WAL to ${dir} and does not count toward the quorum: ${failed?.message}`;
     const next =
       "free space on that disk or repair it, without deleting any of the witness's files; streaming resumes " +
@@ -63,47 +63,47 @@ export class Receiver {
   }
 
   private async receive(): Promise<void> {
-    const { signal } = this.ending;
-    let told = "";
+    const { signal } = this.abortController;
+    let lastLogged = "";
     while (!signal.aborted) {
       const failed = await this.connect().then(
         () => null,
         (error: unknown) => error,
       );
-      this.isServed = false;
+      this.isStreaming = false;
       if (signal.aborted) return;
-      this.isRemoved = hasCode(failed, WAL_REMOVED);
-      this.tell(failed instanceof NotWritten ? failed : null);
-      const trouble = failed === null ? "" : explain(failed);
-      if (trouble !== told && trouble !== "")
-        this.options.warn(`could not receive WAL from ${this.leader}: ${trouble}`, trouble);
-      told = trouble;
-      await delay(AGAIN_MS, undefined, { ref: false, signal }).catch(() => undefined);
+      this.wasWalRemoved = hasCode(failed, WAL_REMOVED);
+      this.reportWriteFailure(failed instanceof WalWriteError ? failed : null);
+      const reason = failed === null ? "" : errorMessage(failed);
+      if (reason !== lastLogged && reason !== "")
+        this.options.warn(`could not receive WAL from ${this.leader}: ${reason}`, reason);
+      lastLogged = reason;
+      await delay(RECONNECT_DELAY_MS, undefined, { ref: false, signal }).catch(() => undefined);
     }
   }
 
   private async connect(): Promise<void> {
-    const { options, log, leader, term } = this;
+    const { options, wal, leader, term } = this;
     const { self: id, incarnation } = options;
-    const client = await clientOf(leader, followerName(id, term), options, this.ending.signal);
+    const client = await connectToLeader(leader, followerName(id, term), options, this.abortController.signal);
     try {
-      const { systemid } = await rowOf(client, "IDENTIFY_SYSTEM");
-      if (String(systemid) !== log.systemIdentifier)
+      const { systemid } = await queryReplicationRow(client, "IDENTIFY_SYSTEM");
+      if (String(systemid) !== wal.systemIdentifier)
         throw new Error(
           `system identifier mismatch: ${leader} has ${String(systemid)}, but the WAL of this witness has ` +
-            `${log.systemIdentifier}`,
+            `${wal.systemIdentifier}`,
         );
-      await stream({
+      await streamWal({
         client,
-        log,
+        log: wal,
         slot: slotName({ id, incarnation }),
-        signal: this.ending.signal,
+        signal: this.abortController.signal,
         began: () => {
-          this.isServed = !this.isRemoved;
+          this.isStreaming = !this.wasWalRemoved;
         },
         moved: () => {
-          this.isServed = true;
-          if (this.stuckAt !== null && log.flushedTo > this.stuckAt) this.tell(null);
+          this.isStreaming = true;
+          if (this.writeFailedAt !== null && wal.flushedTo > this.writeFailedAt) this.reportWriteFailure(null);
         },
       });
     } finally {

@@ -3,31 +3,39 @@
 import { statfs } from "node:fs/promises";
 import type { Lsn } from "../core/log/lsn.js";
 import { formatMegabytes } from "../platform/format.js";
-import { inSteps } from "../postgres/watch/room_left.js";
+import { quantizeBytes } from "../postgres/watch/room_left.js";
 import type { WitnessOptions } from "./options.js";
-import type { WalLog } from "./wal_log.js";
+import type { WalStore } from "./wal_log.js";
 
-const LOOK_EVERY_MS = 2_000;
+const CHECK_INTERVAL_MS = 2_000;
 /** With less free space than this, WAL beyond `rejoin.keep_wal` is removed even if a node still needs it. */
-const AMPLE_BYTES = 2 ** 30;
+const LOW_SPACE_BYTES = 2 ** 30;
 /**
  * With free space for fewer segments than this, the oldest WAL is removed regardless of nodes that are down: commits
  * may depend on this witness in the meantime.
  */
-const ROOM_SEGMENTS = 8n;
+const FREE_SEGMENTS_MIN = 8n;
 /** A former leader may have to rewind before it follows, and the last segments are read again after a crash. */
 const MARGIN_SEGMENTS = 4;
 
-type Given = "dir" | "lowestCopy" | "streamingCopies" | "keepBytes" | "holdRoom" | "report" | "troubles" | "warn";
+type SharedOption =
+  | "dir"
+  | "lowestCopy"
+  | "streamingCopies"
+  | "keepBytes"
+  | "holdRoom"
+  | "report"
+  | "troubles"
+  | "warn";
 
-export interface RetentionOptions extends Pick<WitnessOptions, Given> {
+export interface RetentionOptions extends Pick<WitnessOptions, SharedOption> {
   /** Returns the free bytes on the disk of the WAL. */
   readonly free?: () => Promise<number>;
 }
 
 export class Retention {
-  private lookedMs = Number.NEGATIVE_INFINITY;
-  private toldBytes = -1;
+  private lastCheckMs = Number.NEGATIVE_INFINITY;
+  private reportedBytes = -1;
 
   constructor(private readonly options: RetentionOptions) {}
 
@@ -36,50 +44,53 @@ export class Retention {
    * @param grows whether a leader is sending WAL. If not, the leader may be lost, and this WAL may be the only copy of
    * acknowledged commits.
    */
-  async look(log: WalLog, grows: boolean): Promise<void> {
+  async enforce(wal: WalStore, isReceiving: boolean): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - this.lookedMs < LOOK_EVERY_MS) return;
-    this.lookedMs = nowMs;
-    const { free = () => freeAt(this.options.dir) } = this.options;
+    if (nowMs - this.lastCheckMs < CHECK_INTERVAL_MS) return;
+    this.lastCheckMs = nowMs;
+    const { free = () => readFreeBytes(this.options.dir) } = this.options;
     try {
-      const margin = BigInt(MARGIN_SEGMENTS * log.segmentBytes);
+      const margin = BigInt(MARGIN_SEGMENTS * wal.segmentBytes);
       const lowest = this.options.lowestCopy();
-      const end = log.position?.lsn ?? log.from;
-      if (lowest !== null) await log.forget(least(lowest, end) - margin);
+      const end = wal.position?.lsn ?? wal.from;
+      if (lowest !== null) await wal.removeBefore(lowerLsn(lowest, end) - margin);
       // Keep the WAL that a streaming node needs even if this witness then has to stop: commits wait for that node
       // instead.
-      const helped = this.options.streamingCopies().filter((lsn) => lsn >= log.from);
-      const last = helped.reduce(least, end) - margin;
-      if (grows && (await free()) < AMPLE_BYTES) await log.forget(least(end - BigInt(this.options.keepBytes), last));
-      const segment = BigInt(log.segmentBytes);
-      const lacking = ROOM_SEGMENTS - BigInt(await free()) / segment;
-      if (grows && lacking > 0n) await log.forget(least(log.from + lacking * segment, last));
-      this.tell(await free());
-      if (lacking <= 0n) await this.options.holdRoom();
+      const servedLsns = this.options.streamingCopies().filter((lsn) => lsn >= wal.from);
+      const removalLimit = servedLsns.reduce(lowerLsn, end) - margin;
+      if (isReceiving && (await free()) < LOW_SPACE_BYTES)
+        await wal.removeBefore(lowerLsn(end - BigInt(this.options.keepBytes), removalLimit));
+      const segment = BigInt(wal.segmentBytes);
+      const missingSegments = FREE_SEGMENTS_MIN - BigInt(await free()) / segment;
+      if (isReceiving && missingSegments > 0n)
+        await wal.removeBefore(lowerLsn(wal.from + missingSegments * segment, removalLimit));
+      this.reportFreeSpace(await free());
+      if (missingSegments <= 0n) await this.options.holdRoom();
     } catch (error) {
       this.options.warn("could not remove old WAL on the witness", error);
     }
   }
 
-  private tell(free: number): void {
-    const freeBytes = inSteps(free);
+  private reportFreeSpace(free: number): void {
+    const freeBytes = quantizeBytes(free);
     // A witness is never a candidate, so elections ignore its disk space.
-    if (freeBytes !== this.toldBytes) this.options.report({ kind: "room_seen", room: { freeBytes, lacking: false } });
-    this.toldBytes = freeBytes;
-    const isShort = free < AMPLE_BYTES;
+    if (freeBytes !== this.reportedBytes)
+      this.options.report({ kind: "room_seen", diskSpace: { freeBytes, lacking: false } });
+    this.reportedBytes = freeBytes;
+    const isLow = free < LOW_SPACE_BYTES;
     const text =
       `only ${formatMegabytes(free)} free on the disk of ${this.options.dir}: the witness is removing its oldest ` +
       "WAL, so a node that is down may be unable to take over";
     const next = "free space on that disk without deleting any of the witness's files";
-    this.options.troubles("witness_room", isShort ? [{ code: "witness_room", text, next }] : []);
+    this.options.troubles("witness_room", isLow ? [{ code: "witness_room", text, next }] : []);
   }
 }
 
-function least(a: Lsn, b: Lsn): Lsn {
+function lowerLsn(a: Lsn, b: Lsn): Lsn {
   return a < b ? a : b;
 }
 
-async function freeAt(dir: string): Promise<number> {
+async function readFreeBytes(dir: string): Promise<number> {
   const { bavail, bsize } = await statfs(dir);
   return bavail * bsize;
 }

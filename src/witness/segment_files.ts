@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Lsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { syncDirectory } from "../platform/durable_files.js";
-import { type Segment, segmentName, segmentOf } from "../postgres/data_directory/segment_name.js";
+import { parseSegmentName, type Segment, segmentName } from "../postgres/data_directory/segment_name.js";
 
 /**
  * A round trip through Node's thread pool takes as long as a write to a fast disk, and a commit waits for both. A
@@ -13,21 +13,21 @@ import { type Segment, segmentName, segmentOf } from "../postgres/data_directory
  */
 
 /** On a slower disk, the thread pool overhead is negligible. */
-const QUICK_MS = 2;
+const FAST_WRITE_MS = 2;
 /** Larger than the WAL of a few commits. */
-const SMALL_BYTES = 2 ** 16;
+const SMALL_WRITE_BYTES = 2 ** 16;
 
-export class QuickWrites {
+export class AdaptiveWriter {
   /** Whether another node renews the leader's lease, so that an unresponsive witness does not affect the leader. */
   mayBlock = false;
   private lastMs = Number.POSITIVE_INFINITY;
 
   /** @returns the number of bytes written. */
   async write(handle: Pick<FileHandle, "fd" | "writev">, chunks: Buffer[], bytes: number, at: number): Promise<number> {
-    const blocks = this.mayBlock && bytes <= SMALL_BYTES && this.lastMs < QUICK_MS;
-    const beganMs = performance.now();
+    const blocks = this.mayBlock && bytes <= SMALL_WRITE_BYTES && this.lastMs < FAST_WRITE_MS;
+    const startedMs = performance.now();
     const written = blocks ? writevSync(handle.fd, chunks, at) : (await handle.writev(chunks, at)).bytesWritten;
-    this.lastMs = performance.now() - beganMs;
+    this.lastMs = performance.now() - startedMs;
     return written;
   }
 }
@@ -35,12 +35,12 @@ export class QuickWrites {
 const SPARE = "spare";
 const ZEROS = Buffer.alloc(2 ** 20);
 /** Space left free for the state file on the same disk, without which this node can neither vote nor run. */
-const LEFT_BYTES = 16 * 2 ** 20;
+const KEEP_FREE_BYTES = 16 * 2 ** 20;
 /** O_DSYNC makes each write durable on return, so that a commit waits for one system call instead of two. */
-const WRITES = constants.O_RDWR | constants.O_DSYNC;
+const WRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC;
 
 export class SegmentFiles {
-  readonly writes = new QuickWrites();
+  readonly writes = new AdaptiveWriter();
   private current: (Segment & { readonly handle: FileHandle }) | null = null;
   /** The next segment is preallocated, so that commits do not wait while it is zero-filled. */
   private spare: Promise<void> | null = null;
@@ -51,8 +51,12 @@ export class SegmentFiles {
   ) {}
 
   async list(): Promise<readonly Segment[]> {
-    const found = (await readdir(this.dir)).flatMap((name) => segmentOf(name, BigInt(this.segmentBytes)) ?? []);
-    return found.sort((a, b) => (a.number < b.number ? -1 : a.number > b.number ? 1 : Number(a.timeline - b.timeline)));
+    const segments = (await readdir(this.dir)).flatMap(
+      (name) => parseSegmentName(name, BigInt(this.segmentBytes)) ?? [],
+    );
+    return segments.sort((a, b) =>
+      a.number < b.number ? -1 : a.number > b.number ? 1 : Number(a.timeline - b.timeline),
+    );
   }
 
   numberOf(lsn: Lsn): bigint {
@@ -66,43 +70,43 @@ export class SegmentFiles {
   /** Writes the chunks starting at `lsn`, and resolves once they are durable. */
   async write(timeline: Term, lsn: Lsn, chunks: readonly Buffer[]): Promise<void> {
     let at = lsn;
-    let left = chunks;
-    while (left.length > 0) {
+    let remaining = chunks;
+    while (remaining.length > 0) {
       const offset = Number(at % BigInt(this.segmentBytes));
-      const [now, later] = split(left, this.segmentBytes - offset);
+      const [now, later] = split(remaining, this.segmentBytes - offset);
       const segment = { timeline, number: this.numberOf(at) };
       // Avoid an await here, so that the write overlaps with the caller's parsing of the same bytes.
-      const handle = this.opened(segment) ?? (await this.forWriting(segment));
+      const handle = this.currentHandle(segment) ?? (await this.openForWriting(segment));
       const bytes = now.reduce((sum, { length }) => sum + length, 0);
-      if ((await this.writes.write(handle, now, bytes, offset)) !== bytes) throw full();
+      if ((await this.writes.write(handle, now, bytes, offset)) !== bytes) throw diskFullError();
       at += BigInt(bytes);
-      left = later;
+      remaining = later;
     }
   }
 
   /** Starts a timeline. Its first segment begins with a copy of the old timeline's WAL up to the switch point. */
-  async branch(from: Term, to: Term, begins: Lsn): Promise<void> {
-    const number = this.numberOf(begins);
+  async branch(from: Term, to: Term, switchLsn: Lsn): Promise<void> {
+    const number = this.numberOf(switchLsn);
     const start = this.startOf({ number });
     await this.close();
     // Remove files left by an earlier attempt that received no complete record.
     await this.remove((await this.list()).filter(({ timeline }) => timeline === to).reverse());
     // Create the file even if it stays empty, because a candidate requests whole segments.
-    await this.forWriting({ timeline: to, number });
+    await this.openForWriting({ timeline: to, number });
     const part = Buffer.allocUnsafeSlow(ZEROS.length);
-    for (let at = start; at < begins; at += BigInt(part.length))
-      await this.write(to, at, [await this.read(from, at, part.subarray(0, Number(begins - at)))]);
+    for (let at = start; at < switchLsn; at += BigInt(part.length))
+      await this.write(to, at, [await this.read(from, at, part.subarray(0, Number(switchLsn - at)))]);
   }
 
   /** Reads from `lsn`, at most to the end of its segment. @returns the filled part of `into`. */
   async read(timeline: Term, lsn: Lsn, into: Buffer): Promise<Buffer> {
     const offset = Number(lsn % BigInt(this.segmentBytes));
-    const wanted = into.subarray(0, this.segmentBytes - offset);
-    if (wanted.length === 0) return wanted;
+    const target = into.subarray(0, this.segmentBytes - offset);
+    if (target.length === 0) return target;
     const handle = await open(this.path({ timeline, number: this.numberOf(lsn) }), "r");
     try {
-      const { bytesRead } = await handle.read(wanted, 0, wanted.length, offset);
-      return wanted.subarray(0, bytesRead);
+      const { bytesRead } = await handle.read(target, 0, target.length, offset);
+      return target.subarray(0, bytesRead);
     } finally {
       await handle.close();
     }
@@ -124,7 +128,7 @@ export class SegmentFiles {
    * A crash can leave a partial spare segment, which keeps the disk full, and directory entries that are not yet
    * durable.
    */
-  async afterStart(): Promise<void> {
+  async cleanUpAfterCrash(): Promise<void> {
     await this.removeSpare();
     await syncDirectory(this.dir);
   }
@@ -137,44 +141,44 @@ export class SegmentFiles {
     return join(this.dir, segmentName(segment, BigInt(this.segmentBytes)));
   }
 
-  private opened({ timeline, number }: Segment): FileHandle | undefined {
+  private currentHandle({ timeline, number }: Segment): FileHandle | undefined {
     const { current } = this;
     return current?.timeline === timeline && current.number === number ? current.handle : undefined;
   }
 
   /** A segment is renamed into place only once it is fully allocated. */
-  private async forWriting(segment: Segment): Promise<FileHandle> {
+  private async openForWriting(segment: Segment): Promise<FileHandle> {
     const { current } = this;
     this.current = null;
     await current?.handle.close();
     const path = this.path(segment);
-    const there = await open(path, WRITES).catch((error: NodeJS.ErrnoException) => {
+    const existing = await open(path, WRITE_FLAGS).catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return null;
       throw error;
     });
-    if (there === null) {
-      const spare = this.spare ?? this.makeSpare();
+    if (existing === null) {
+      const spare = this.spare ?? this.allocateSpare();
       this.spare = null;
       await spare;
       await rename(join(this.dir, SPARE), path);
     }
-    const handle = there ?? (await open(path, WRITES));
+    const handle = existing ?? (await open(path, WRITE_FLAGS));
     // Also sync for an existing file: the attempt that renamed it may have failed at this point.
     await syncDirectory(this.dir).catch(async (error: unknown) => {
       await handle.close();
       throw error;
     });
     this.current = { ...segment, handle };
-    this.spare ??= this.makeSpare();
+    this.spare ??= this.allocateSpare();
     // A failure is reported by the write that needs the spare segment.
     this.spare.catch(() => undefined);
     return handle;
   }
 
-  private async makeSpare(): Promise<void> {
+  private async allocateSpare(): Promise<void> {
     await this.removeSpare();
     const { bavail, bsize } = await statfs(this.dir);
-    if (bavail * bsize < this.segmentBytes + LEFT_BYTES) throw full();
+    if (bavail * bsize < this.segmentBytes + KEEP_FREE_BYTES) throw diskFullError();
     try {
       const handle = await open(join(this.dir, SPARE), "w", 0o600);
       try {
@@ -190,20 +194,20 @@ export class SegmentFiles {
   }
 }
 
-function full(): Error {
+function diskFullError(): Error {
   return Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
 }
 
 function split(chunks: readonly Buffer[], bytes: number): [Buffer[], Buffer[]] {
   const now: Buffer[] = [];
-  let left = bytes;
+  let remaining = bytes;
   for (const [index, chunk] of chunks.entries()) {
-    if (chunk.length > left) {
-      if (left > 0) now.push(chunk.subarray(0, left));
-      return [now, [chunk.subarray(left), ...chunks.slice(index + 1)]];
+    if (chunk.length > remaining) {
+      if (remaining > 0) now.push(chunk.subarray(0, remaining));
+      return [now, [chunk.subarray(remaining), ...chunks.slice(index + 1)]];
     }
     now.push(chunk);
-    left -= chunk.length;
+    remaining -= chunk.length;
   }
   return [now, []];
 }

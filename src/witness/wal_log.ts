@@ -6,19 +6,19 @@ import type { History } from "../core/log/history.js";
 import { formatLsn, type Lsn } from "../core/log/lsn.js";
 import type { Position, Term } from "../core/log/position.js";
 import { writeFileDurably } from "../platform/durable_files.js";
-import { CodedError, explain } from "../platform/errors.js";
+import { CodedError, errorMessage } from "../platform/errors.js";
 import type { OsUser } from "../platform/os_user.js";
 import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Segment } from "../postgres/data_directory/segment_name.js";
 import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "../postgres/data_directory/wal_walk.js";
-import { hearing, NO_RULES, type RulesKept } from "./rules_heard.js";
+import { applyWalRecord, NO_RULESETS, type StoredRulesets } from "./rules_heard.js";
 import { SegmentFiles } from "./segment_files.js";
 
-const FILE = "log.json";
+const METADATA_FILE = "log.json";
 const READ_BYTES = 2 ** 20;
 const NUMBER = z.string().regex(/^\d{1,20}$/);
 
-const KEPT = z.object({
+const METADATA_SCHEMA = z.object({
   format: z.literal(1),
   system_identifier: NUMBER,
   segment_bytes: z.number().int().positive(),
@@ -35,9 +35,9 @@ const KEPT = z.object({
   }),
 });
 
-type Kept = Readonly<z.output<typeof KEPT>>;
+type Metadata = Readonly<z.output<typeof METADATA_SCHEMA>>;
 
-export interface Beginning {
+export interface WalStoreOrigin {
   readonly systemIdentifier: string;
   readonly segmentBytes: number;
   readonly serverVersion: string;
@@ -46,96 +46,96 @@ export interface Beginning {
 }
 
 /** Received WAL could not be written to disk. */
-export class NotWritten extends Error {
+export class WalWriteError extends Error {
   constructor(cause: unknown) {
-    super(explain(cause), { cause });
+    super(errorMessage(cause), { cause });
   }
 }
 
-export class WalLog {
+export class WalStore {
   private readonly files: SegmentFiles;
   private walk: WalWalk;
-  private rules: RulesKept;
+  private rules: StoredRulesets;
   /** The end of the last complete record, or null if none has been received. */
   private end: Lsn | null = null;
   /** The start of the stored WAL. Ahead of the metadata file if that could not be written. */
-  private begins: Lsn;
+  private startLsn: Lsn;
   /** The end of the durable WAL. */
   private flushed: Lsn;
   /** Settles when the last update of the metadata file has completed or failed. */
-  private keeping: Promise<unknown> = Promise.resolve();
+  private metadataWrite: Promise<unknown> = Promise.resolve();
   private isClosed = false;
 
   private constructor(
     readonly dir: string,
     private readonly user: OsUser,
-    private kept: Kept,
+    private metadata: Metadata,
   ) {
-    this.files = new SegmentFiles(dir, kept.segment_bytes);
-    this.rules = kept.rules;
-    this.begins = BigInt(kept.from);
-    this.flushed = this.begins;
+    this.files = new SegmentFiles(dir, metadata.segment_bytes);
+    this.rules = metadata.rules;
+    this.startLsn = BigInt(metadata.from);
+    this.flushed = this.startLsn;
     this.walk = this.walkFrom(this.flushed, false);
   }
 
   /**
    * Starts on the timeline on which the first segment ends, because the leader may have no files of earlier timelines.
    */
-  static async begin(dir: string, user: OsUser, of: Beginning): Promise<WalLog> {
+  static async begin(dir: string, user: OsUser, origin: WalStoreOrigin): Promise<WalStore> {
     await rm(dir, { recursive: true, force: true });
     await mkdir(dir, { mode: 0o700 });
-    const from = of.from - (of.from % BigInt(of.segmentBytes));
-    const log = new WalLog(dir, user, {
+    const from = origin.from - (origin.from % BigInt(origin.segmentBytes));
+    const wal = new WalStore(dir, user, {
       format: 1,
-      system_identifier: of.systemIdentifier,
-      segment_bytes: of.segmentBytes,
-      server_version: of.serverVersion,
+      system_identifier: origin.systemIdentifier,
+      segment_bytes: origin.segmentBytes,
+      server_version: origin.serverVersion,
       from: String(from),
-      ...written(historyAt(of.history, from + BigInt(of.segmentBytes) - 1n)),
-      rules: NO_RULES,
+      ...historyToMetadata(historyAt(origin.history, from + BigInt(origin.segmentBytes) - 1n)),
+      rules: NO_RULESETS,
     });
-    await log.keep({});
-    return log;
+    await wal.updateMetadata({});
+    return wal;
   }
 
   /** Returns null if there is no WAL store. @throws if it is unreadable or has lost WAL. */
-  static async open(dir: string, user: OsUser): Promise<WalLog | null> {
-    const text = await readFile(join(dir, FILE), "utf8").catch((error: NodeJS.ErrnoException) => {
+  static async open(dir: string, user: OsUser): Promise<WalStore | null> {
+    const text = await readFile(join(dir, METADATA_FILE), "utf8").catch((error: NodeJS.ErrnoException) => {
       if (error.code === "ENOENT") return null;
       throw error;
     });
     if (text === null) return null;
-    const log = new WalLog(dir, user, KEPT.parse(JSON.parse(text)));
-    await log.findEnd();
-    return log;
+    const wal = new WalStore(dir, user, METADATA_SCHEMA.parse(JSON.parse(text)));
+    await wal.findEnd();
+    return wal;
   }
 
   get systemIdentifier(): string {
-    return this.kept.system_identifier;
+    return this.metadata.system_identifier;
   }
 
   get serverVersion(): string {
-    return this.kept.server_version;
+    return this.metadata.server_version;
   }
 
   get segmentBytes(): number {
-    return this.kept.segment_bytes;
+    return this.metadata.segment_bytes;
   }
 
   get from(): Lsn {
-    return this.begins;
+    return this.startLsn;
   }
 
-  get rulesKept(): RulesKept {
+  get storedRulesets(): StoredRulesets {
     return this.rules;
   }
 
   get history(): History {
-    const ancestors = this.kept.ancestors.map(({ timeline, end }) => ({
+    const ancestors = this.metadata.ancestors.map(({ timeline, end }) => ({
       timeline: BigInt(timeline),
       end: BigInt(end),
     }));
-    return { timeline: BigInt(this.kept.timeline), ancestors };
+    return { timeline: BigInt(this.metadata.timeline), ancestors };
   }
 
   /** The end of the last complete record, or null if none has been received. */
@@ -144,7 +144,7 @@ export class WalLog {
     if (end === null) return null;
     // A timeline counts only once it has a record.
     const parent = this.history.ancestors.find((ancestor) => end <= ancestor.end);
-    return { timeline: parent?.timeline ?? BigInt(this.kept.timeline), lsn: end };
+    return { timeline: parent?.timeline ?? BigInt(this.metadata.timeline), lsn: end };
   }
 
   get flushedTo(): Lsn {
@@ -153,18 +153,21 @@ export class WalLog {
 
   /** Prepares to append after the last complete record. @returns the timeline and LSN to stream from. */
   async resume(): Promise<Position> {
-    const next = this.position ?? { timeline: BigInt(this.kept.timeline), lsn: this.from };
+    const next = this.position ?? { timeline: BigInt(this.metadata.timeline), lsn: this.from };
     const { timeline, ancestors } = this.history;
     // A timeline without a record here may have none at all, and another leader may continue from its parent.
     if (next.timeline !== timeline)
-      await this.keep(
-        written({ timeline: next.timeline, ancestors: ancestors.filter((before) => before.timeline < next.timeline) }),
+      await this.updateMetadata(
+        historyToMetadata({
+          timeline: next.timeline,
+          ancestors: ancestors.filter((before) => before.timeline < next.timeline),
+        }),
       );
-    this.beginAt(next.lsn);
+    this.resetTo(next.lsn);
     return next;
   }
 
-  private beginAt(lsn: Lsn): void {
+  private resetTo(lsn: Lsn): void {
     this.flushed = lsn;
     this.walk = this.walkFrom(lsn, false);
   }
@@ -180,11 +183,11 @@ export class WalLog {
     try {
       await writing;
       // Persist before acknowledging these bytes, or an election could miss a ruleset that exists only in the WAL.
-      if (isWal && this.rules !== this.kept.rules) await this.keep({ rules: this.rules });
+      if (isWal && this.rules !== this.metadata.rules) await this.updateMetadata({ rules: this.rules });
     } catch (cause) {
       // The same bytes will be sent again. Until then, the rulesets must match the position.
       this.rules = before;
-      throw new NotWritten(cause);
+      throw new WalWriteError(cause);
     }
     if (!isWal) {
       this.rules = before;
@@ -194,54 +197,54 @@ export class WalLog {
     this.end = this.walk.end ?? this.end;
   }
 
-  /** Sets whether small writes may block the process; see `QuickWrites` in segment_files.ts. */
-  letWritesBlock(may: boolean): void {
-    this.files.writes.mayBlock = may;
+  /** Sets whether small writes may block the process; see `AdaptiveWriter` in segment_files.ts. */
+  allowBlockingWrites(allowed: boolean): void {
+    this.files.writes.mayBlock = allowed;
   }
 
   /** Switches to the next timeline of the leader's history at this LSN. */
-  async branch(history: History, begins: Lsn): Promise<void> {
+  async branch(history: History, startLsn: Lsn): Promise<void> {
     try {
-      await this.files.branch(history.ancestors.at(-1)?.timeline ?? history.timeline, history.timeline, begins);
-      await this.keep(written(history));
+      await this.files.branch(history.ancestors.at(-1)?.timeline ?? history.timeline, history.timeline, startLsn);
+      await this.updateMetadata(historyToMetadata(history));
     } catch (cause) {
-      throw new NotWritten(cause);
+      throw new WalWriteError(cause);
     }
-    this.beginAt(begins);
+    this.resetTo(startLsn);
   }
 
   /** Reads at most to the end of the segment. */
   async read(from: Lsn, bytes: number): Promise<Buffer> {
-    return this.files.read(this.ownerOf(this.files.numberOf(from)), from, Buffer.allocUnsafe(bytes));
+    return this.files.read(this.timelineOfSegment(this.files.numberOf(from)), from, Buffer.allocUnsafe(bytes));
   }
 
   /**
    * Removes the segments before the record that contains this LSN. Always keeps the last complete record, which defines
    * the position.
    */
-  async forget(before: Lsn): Promise<void> {
+  async removeBefore(before: Lsn): Promise<void> {
     // After a close, the directory may belong to another WAL store.
     if (this.isClosed || this.end === null) return;
-    const last = this.end - BigInt(this.kept.segment_bytes);
+    const last = this.end - BigInt(this.metadata.segment_bytes);
     const from = await this.segmentOfRecord(before < last ? before : last);
     if (from <= this.from) return;
-    this.begins = from;
+    this.startLsn = from;
     // Remove the files first, because the metadata cannot be written on a full disk. Until it is, `chain` skips missing
     // segments.
     const all = await this.files.list();
     await this.files.remove(all.filter((segment) => this.files.startOf(segment) < from));
-    await this.keep({ from: String(from) });
+    await this.updateMetadata({ from: String(from) });
   }
 
   async close(): Promise<void> {
     this.isClosed = true;
-    await this.keeping;
+    await this.metadataWrite;
     await this.files.close();
   }
 
   /** Returns the start of the segment in which the record at `lsn` begins. A record can span many segments. */
   private async segmentOfRecord(lsn: Lsn): Promise<Lsn> {
-    const segment = BigInt(this.kept.segment_bytes);
+    const segment = BigInt(this.metadata.segment_bytes);
     let start = lsn - (lsn % segment);
     for (let at = lsn; start > this.from; at = start - 1n, start -= segment)
       if (start + BigInt(continuedBytes(await this.read(start, PAGE_HEADER_LONG_BYTES))) <= at) break;
@@ -252,9 +255,9 @@ export class WalLog {
     return new WalWalk({
       from,
       checked,
-      segmentBytes: this.kept.segment_bytes,
-      told: (record) => {
-        this.rules = hearing(this.rules, record);
+      segmentBytes: this.metadata.segment_bytes,
+      onEvent: (record) => {
+        this.rules = applyWalRecord(this.rules, record);
       },
     });
   }
@@ -264,17 +267,17 @@ export class WalLog {
    * confined to the last two, because no single write is larger.
    */
   private async findEnd(): Promise<void> {
-    await this.files.afterStart();
-    const chain = this.chain(await this.files.list());
-    const [oldest] = chain;
-    if (oldest !== undefined) this.begins = this.files.startOf(oldest);
+    await this.files.cleanUpAfterCrash();
+    const contiguousSegments = this.contiguousSegments(await this.files.list());
+    const [oldest] = contiguousSegments;
+    if (oldest !== undefined) this.startLsn = this.files.startOf(oldest);
     const part = Buffer.allocUnsafeSlow(READ_BYTES);
     for (let last = 3; ; last *= 2) {
-      const read = chain.slice(-last);
+      const read = contiguousSegments.slice(-last);
       const [begin] = read;
       if (begin === undefined) break;
       // A previous iteration may have read rulesets beyond the end that this one finds.
-      this.rules = this.kept.rules;
+      this.rules = this.metadata.rules;
       this.walk = this.walkFrom(this.files.startOf(begin), true);
       for (const segment of read) {
         // Each segment is complete before the next one is created.
@@ -287,19 +290,23 @@ export class WalLog {
       this.end = this.walk.end;
       // A record can span several segments. Its end is valid only if its start was read too, or was already
       // acknowledged.
-      if (last >= chain.length || (this.end !== null && this.walk.unseenBytes < this.kept.segment_bytes)) break;
+      if (
+        last >= contiguousSegments.length ||
+        (this.end !== null && this.walk.unverifiedBytes < this.metadata.segment_bytes)
+      )
+        break;
     }
     // A witness that has lost acknowledged WAL could vote for a node that is missing commits.
-    if (this.end === null || this.end < BigInt(this.kept.rules.at))
+    if (this.end === null || this.end < BigInt(this.metadata.rules.at))
       throw new CodedError("wal_missing", "WAL segment files are missing");
     // The rulesets are persisted with the next append, so that a full disk does not prevent this node from voting.
-    this.beginAt(this.end);
+    this.resetTo(this.end);
   }
 
   /** @returns false if the valid WAL ends within the segment. */
   private async readThrough(segment: Segment, part: Buffer): Promise<boolean> {
     const start = this.files.startOf(segment);
-    for (let at = 0; at < this.kept.segment_bytes; at += READ_BYTES)
+    for (let at = 0; at < this.metadata.segment_bytes; at += READ_BYTES)
       if (!this.walk.push(await this.files.read(segment.timeline, start + BigInt(at), part))) return false;
     return true;
   }
@@ -308,9 +315,11 @@ export class WalLog {
    * Returns a gapless sequence with one file per segment, from the timeline that owns it. A power failure can bring
    * back removed files, so only those after the last gap count: each of them existed before its successor was created.
    */
-  private chain(all: readonly Segment[]): readonly Segment[] {
+  private contiguousSegments(all: readonly Segment[]): readonly Segment[] {
     const begin = this.files.numberOf(this.from);
-    const owned = all.filter((segment) => segment.number >= begin && segment.timeline === this.ownerOf(segment.number));
+    const owned = all.filter(
+      (segment) => segment.number >= begin && segment.timeline === this.timelineOfSegment(segment.number),
+    );
     const gap = owned.findLastIndex(({ number }, index) => index > 0 && owned[index - 1]?.number !== number - 1n);
     return owned.slice(Math.max(gap, 0));
   }
@@ -319,7 +328,7 @@ export class WalLog {
    * Returns the timeline on which a segment ends. That timeline's file contains the whole segment, including earlier
    * timelines.
    */
-  private ownerOf(number: bigint): Term {
+  private timelineOfSegment(number: bigint): Term {
     return historyAt(this.history, this.files.startOf({ number: number + 1n }) - 1n).timeline;
   }
 
@@ -327,18 +336,22 @@ export class WalLog {
    * Updates the metadata file. Updates are serialized so that appending and removing WAL do not overwrite each other's
    * changes.
    */
-  private keep(change: Partial<Kept>): Promise<void> {
-    const turn = this.keeping.then(async () => {
-      const kept = { ...this.kept, ...change };
-      await writeFileDurably({ path: join(this.dir, FILE), content: `${JSON.stringify(kept)}\n`, user: this.user });
-      this.kept = kept;
+  private updateMetadata(change: Partial<Metadata>): Promise<void> {
+    const write = this.metadataWrite.then(async () => {
+      const metadata = { ...this.metadata, ...change };
+      await writeFileDurably({
+        path: join(this.dir, METADATA_FILE),
+        content: `${JSON.stringify(metadata)}\n`,
+        user: this.user,
+      });
+      this.metadata = metadata;
     });
-    this.keeping = turn.catch(() => undefined);
-    return turn;
+    this.metadataWrite = write.catch(() => undefined);
+    return write;
   }
 }
 
-function written({ timeline, ancestors }: History): Pick<Kept, "timeline" | "ancestors"> {
+function historyToMetadata({ timeline, ancestors }: History): Pick<Metadata, "timeline" | "ancestors"> {
   return {
     timeline: String(timeline),
     ancestors: ancestors.map((ancestor) => ({ timeline: String(ancestor.timeline), end: String(ancestor.end) })),

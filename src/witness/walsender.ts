@@ -10,9 +10,17 @@ import { formatLsn, type Lsn, parseLsn } from "../core/log/lsn.js";
 import type { Term } from "../core/log/position.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
 import { scramVerifier } from "../postgres/session/scram_verifier.js";
-import { passed } from "../postgres/wal_stream/stream.js";
-import { dataRow, description, done, Frames, failure, frame, table } from "./frames.js";
-import type { WalLog } from "./wal_log.js";
+import { trackBufferGarbage } from "../postgres/wal_stream/stream.js";
+import {
+  commandComplete,
+  dataRow,
+  errorResponse,
+  FrameReader,
+  frame,
+  rowDescription,
+  singleRowResult,
+} from "./frames.js";
+import type { WalStore } from "./wal_log.js";
 
 /** The server side of SCRAM-SHA-256 for a single role with a known password. RFC 5802, RFC 7677 */
 
@@ -23,7 +31,7 @@ class ScramServer {
   private readonly storedKey: Buffer;
   private readonly serverKey: Buffer;
   private readonly salt = randomBytes(16);
-  private asked = { clientFirst: "", serverFirst: "", nonce: "" };
+  private exchange = { clientFirst: "", serverFirst: "", nonce: "" };
 
   constructor(password: string) {
     const [, , keys = ""] = scramVerifier(password, ITERATIONS, this.salt).split("$");
@@ -35,24 +43,24 @@ class ScramServer {
   /** @returns the server-first-message, or null if the client's message is malformed. */
   first(message: string): string | null {
     // Accept `n,,` or `y,,`: this server does not offer channel binding.
-    const [, clientFirst = "", theirs] = /^[ny],[^,]*,(n=[^,]*,r=([^,]+).*)$/.exec(message) ?? [];
-    if (theirs === undefined) return null;
-    const nonce = theirs + randomBytes(NONCE_BYTES).toString("base64");
+    const [, clientFirst = "", clientNonce] = /^[ny],[^,]*,(n=[^,]*,r=([^,]+).*)$/.exec(message) ?? [];
+    if (clientNonce === undefined) return null;
+    const nonce = clientNonce + randomBytes(NONCE_BYTES).toString("base64");
     const serverFirst = `r=${nonce},s=${this.salt.toString("base64")},i=${ITERATIONS}`;
-    this.asked = { clientFirst, serverFirst, nonce };
+    this.exchange = { clientFirst, serverFirst, nonce };
     return serverFirst;
   }
 
   /** @returns the server-final-message, or null if authentication fails. */
   final(message: string): string | null {
     const [, withoutProof = "", nonce, proof = ""] = /^(c=[^,]*,r=([^,]*).*),p=([^,]+)$/.exec(message) ?? [];
-    const { clientFirst, serverFirst, nonce: expected } = this.asked;
+    const { clientFirst, serverFirst, nonce: expected } = this.exchange;
     if (nonce === undefined || expected === "" || nonce !== expected) return null;
     const text = `${clientFirst},${serverFirst},${withoutProof}`;
     const signature = hmac(this.storedKey, text);
-    const given = Buffer.from(proof, "base64");
-    if (given.length !== signature.length) return null;
-    const clientKey = Buffer.from(given.map((byte, index) => byte ^ (signature[index] ?? 0)));
+    const clientProof = Buffer.from(proof, "base64");
+    if (clientProof.length !== signature.length) return null;
+    const clientKey = Buffer.from(clientProof.map((byte, index) => byte ^ (signature[index] ?? 0)));
     if (!timingSafeEqual(createHash("sha256").update(clientKey).digest(), this.storedKey)) return null;
     return `v=${hmac(this.serverKey, text).toString("base64")}`;
   }
@@ -67,7 +75,7 @@ const GSS_REQUEST = 80877104;
 const CHUNK_BYTES = 128 * 1024;
 const KEEPALIVE_MS = 1_000;
 /** The authentication timeout, measured from the start of the connection regardless of client activity. */
-export const LOGIN_MS = 10_000;
+export const AUTHENTICATION_TIMEOUT_MS = 10_000;
 /** Each candidate needs one. The limit keeps file descriptors free for WAL segments. */
 export const CONNECTIONS_MAX = 64;
 
@@ -78,7 +86,7 @@ export interface WalsenderOptions {
   /** Returns null while the password is unknown. */
   readonly password: () => string | null;
   /** Returns the WAL store while replication is stopped, otherwise null. */
-  readonly log: () => WalLog | null;
+  readonly wal: () => WalStore | null;
   readonly warn: (text: string, cause: unknown) => void;
 }
 
@@ -99,7 +107,9 @@ export class Walsender {
    * clients lock a candidate out.
    */
   private evict(): void {
-    const waiting = [...this.connections].filter(([, { isIn }]) => !isIn).map(([socket]) => socket);
+    const waiting = [...this.connections]
+      .filter(([, { isAuthenticated }]) => !isAuthenticated)
+      .map(([socket]) => socket);
     const count = ({ remoteAddress }: Socket) => waiting.filter((each) => each.remoteAddress === remoteAddress).length;
     const socket = waiting.reduce((worst, each) => (count(each) > count(worst) ? each : worst));
     this.connections.delete(socket);
@@ -108,12 +118,12 @@ export class Walsender {
 
   async start(): Promise<void> {
     const { host, port } = this.options;
-    await new Promise<void>((go, fail) => {
-      this.server.once("error", fail);
+    await new Promise<void>((resolve, reject) => {
+      this.server.once("error", reject);
       // Without a host, Node.js falls back to IPv4 if IPv6 is unavailable.
       this.server.listen(host === "::" ? { port } : { host, port }, () => {
-        this.server.off("error", fail);
-        go();
+        this.server.off("error", reject);
+        resolve();
       });
     });
     this.server.on("error", (error) => this.options.warn("witness could not accept a connection", error));
@@ -125,17 +135,17 @@ export class Walsender {
   }
 
   async close(): Promise<void> {
-    const closed = new Promise((go) => this.server.close(go));
+    const closed = new Promise((resolve) => this.server.close(resolve));
     this.end();
     await closed;
   }
 }
 
 class Connection {
-  private readonly frames: Frames;
+  private readonly frames: FrameReader;
   private scram: ScramServer | null = null;
   /** Whether the client has authenticated. */
-  isIn = false;
+  isAuthenticated = false;
   /** Handles the standby's CopyDone at the end of a timeline. */
   private onCopyDone: (() => void) | null = null;
 
@@ -145,128 +155,128 @@ class Connection {
   ) {
     socket.setNoDelay(true).on("error", () => undefined);
     const deadline = setTimeout(() => {
-      if (!this.isIn) socket.destroy();
-    }, LOGIN_MS).unref();
+      if (!this.isAuthenticated) socket.destroy();
+    }, AUTHENTICATION_TIMEOUT_MS).unref();
     socket.once("close", () => clearTimeout(deadline));
-    this.frames = new Frames(socket, (letter, body) => this.hear(letter, body));
+    this.frames = new FrameReader(socket, (messageType, body) => this.handleMessage(messageType, body));
   }
 
-  private hear(letter: string, body: Buffer): void {
+  private handleMessage(messageType: string, body: Buffer): void {
     // A rejected client gets no second attempt.
     if (this.socket.writableEnded) return void this.socket.destroy();
-    if (letter === "") return this.begin(body);
-    if (letter === "p") return this.logIn(body);
-    if (!this.isIn || letter === "X") return void this.socket.destroy();
-    if (letter === "c") return this.onCopyDone?.();
-    if (letter === "Q") this.carryOut(body.toString("utf8").replace(/\0.*$/s, ""));
+    if (messageType === "") return this.handleStartup(body);
+    if (messageType === "p") return this.authenticate(body);
+    if (!this.isAuthenticated || messageType === "X") return void this.socket.destroy();
+    if (messageType === "c") return this.onCopyDone?.();
+    if (messageType === "Q") this.executeCommand(body.toString("utf8").replace(/\0.*$/s, ""));
   }
 
-  private begin(body: Buffer): void {
+  private handleStartup(body: Buffer): void {
     const code = body.length >= 4 ? body.readUInt32BE(0) : 0;
     if (code === SSL_REQUEST || code === GSS_REQUEST) return void this.socket.write("N");
-    this.frames.letters();
-    const words = body.toString("utf8", 4).split("\0");
-    const user = words[words.indexOf("user") + 1];
+    this.frames.endStartup();
+    const parameters = body.toString("utf8", 4).split("\0");
+    const user = parameters[parameters.indexOf("user") + 1];
     const password = this.options.password();
-    if (password === null || user !== this.options.user || this.options.log() === null)
+    if (password === null || user !== this.options.user || this.options.wal() === null)
       return this.refuse("57P03", "the witness is not serving WAL at this time, or does not recognize this role");
     this.scram = new ScramServer(password);
-    this.socket.write(frame("R", Buffer.concat([number(10), Buffer.from("SCRAM-SHA-256\0\0")])));
+    this.socket.write(frame("R", Buffer.concat([encodeInt32(10), Buffer.from("SCRAM-SHA-256\0\0")])));
   }
 
-  private logIn(body: Buffer): void {
+  private authenticate(body: Buffer): void {
     const { scram } = this;
-    if (scram === null || this.isIn) return void this.socket.destroy();
-    const named = body.toString("utf8").startsWith("SCRAM-SHA-256\0");
-    const first = named ? scram.first(body.toString("utf8", "SCRAM-SHA-256".length + 5)) : null;
-    if (first !== null) return void this.socket.write(frame("R", Buffer.concat([number(11), Buffer.from(first)])));
-    const last = named ? null : scram.final(body.toString("utf8"));
-    const version = this.options.log()?.serverVersion;
+    if (scram === null || this.isAuthenticated) return void this.socket.destroy();
+    const isInitialResponse = body.toString("utf8").startsWith("SCRAM-SHA-256\0");
+    const first = isInitialResponse ? scram.first(body.toString("utf8", "SCRAM-SHA-256".length + 5)) : null;
+    if (first !== null) return void this.socket.write(frame("R", Buffer.concat([encodeInt32(11), Buffer.from(first)])));
+    const last = isInitialResponse ? null : scram.final(body.toString("utf8"));
+    const version = this.options.wal()?.serverVersion;
     if (last === null || version === undefined) return this.refuse("28P01", "password authentication failed");
-    this.isIn = true;
-    const set = (name: string, value: string) => frame("S", Buffer.from(`${name}\0${value}\0`));
+    this.isAuthenticated = true;
+    const parameterStatus = (name: string, value: string) => frame("S", Buffer.from(`${name}\0${value}\0`));
     this.socket.write(
       Buffer.concat([
-        frame("R", Buffer.concat([number(12), Buffer.from(last)])),
-        frame("R", number(0)),
-        set("server_version", version),
-        set("client_encoding", "UTF8"),
-        set("integer_datetimes", "on"),
+        frame("R", Buffer.concat([encodeInt32(12), Buffer.from(last)])),
+        frame("R", encodeInt32(0)),
+        parameterStatus("server_version", version),
+        parameterStatus("client_encoding", "UTF8"),
+        parameterStatus("integer_datetimes", "on"),
         frame("Z", Buffer.from("I")),
       ]),
     );
   }
 
   private refuse(code: string, text: string): void {
-    this.socket.end(failure(code, text));
+    this.socket.end(errorResponse(code, text));
   }
 
-  private carryOut(command: string): void {
-    const log = this.options.log();
-    const position = log?.position ?? null;
-    if (log === null || position === null) return this.refuse("57P01", "the witness has resumed following a leader");
+  private executeCommand(command: string): void {
+    const wal = this.options.wal();
+    const position = wal?.position ?? null;
+    if (wal === null || position === null) return this.refuse("57P01", "the witness has resumed following a leader");
     if (command.startsWith("IDENTIFY_SYSTEM")) {
-      const row = [log.systemIdentifier, String(position.timeline), formatLsn(position.lsn), null];
-      this.socket.write(table(["systemid", "timeline", "xlogpos", "dbname"], row, "IDENTIFY_SYSTEM"));
+      const row = [wal.systemIdentifier, String(position.timeline), formatLsn(position.lsn), null];
+      this.socket.write(singleRowResult(["systemid", "timeline", "xlogpos", "dbname"], row, "IDENTIFY_SYSTEM"));
       return;
     }
-    const asked = /^TIMELINE_HISTORY (\d+)/.exec(command)?.[1];
-    if (asked !== undefined) {
-      const row = [historyFileName(BigInt(asked)), historyText(log, BigInt(asked))];
-      this.socket.write(table(["filename", "content"], row, "TIMELINE_HISTORY"));
+    const requestedTimeline = /^TIMELINE_HISTORY (\d+)/.exec(command)?.[1];
+    if (requestedTimeline !== undefined) {
+      const row = [historyFileName(BigInt(requestedTimeline)), historyText(wal, BigInt(requestedTimeline))];
+      this.socket.write(singleRowResult(["filename", "content"], row, "TIMELINE_HISTORY"));
       return;
     }
     const [, from, timeline] = /^START_REPLICATION .*?([0-9A-F]+\/[0-9A-F]+) TIMELINE (\d+)/.exec(command) ?? [];
     if (from === undefined || timeline === undefined) {
       this.socket.write(
         Buffer.concat([
-          failure("0A000", `command is not supported by a witness: ${command}`),
+          errorResponse("0A000", `command is not supported by a witness: ${command}`),
           frame("Z", Buffer.from("I")),
         ]),
       );
       return;
     }
-    this.send(log, BigInt(timeline), parseLsn(from)).catch((error: unknown) => {
+    this.send(wal, BigInt(timeline), parseLsn(from)).catch((error: unknown) => {
       this.options.warn("could not send WAL to a candidate", error);
       this.socket.destroy();
     });
   }
 
-  private async send(log: WalLog, timeline: Term, from: Lsn): Promise<void> {
-    const { history, position } = log;
+  private async send(wal: WalStore, timeline: Term, from: Lsn): Promise<void> {
+    const { history, position } = wal;
     const ancestor = history.ancestors.findIndex((before) => before.timeline === timeline);
     const end = history.ancestors[ancestor]?.end ?? position?.lsn ?? 0n;
     const isKnown = ancestor >= 0 || timeline === history.timeline;
-    if (!isKnown || from < log.from)
+    if (!isKnown || from < wal.from)
       return this.refuse("58P01", `requested WAL ${formatLsn(from)} of timeline ${timeline} has already been removed`);
     this.socket.write(frame("W", Buffer.from([0, 0, 0])));
-    await this.sendUpTo(log, from, end);
-    if (ancestor < 0) return this.stay(end);
+    await this.sendUpTo(wal, from, end);
+    if (ancestor < 0) return this.sendKeepalives(end);
     const next = history.ancestors[ancestor + 1]?.timeline ?? history.timeline;
     this.onCopyDone = () => {
       this.onCopyDone = null;
       const row = dataRow([String(next), formatLsn(end)]);
-      const text = Buffer.concat([description(["next_tli", "next_tli_startpos"]), row]);
-      this.socket.write(Buffer.concat([text, frame("C", Buffer.from("SELECT\0")), done("START_STREAMING")]));
+      const text = Buffer.concat([rowDescription(["next_tli", "next_tli_startpos"]), row]);
+      this.socket.write(Buffer.concat([text, frame("C", Buffer.from("SELECT\0")), commandComplete("START_STREAMING")]));
     };
     this.socket.write(frame("c"));
   }
 
-  private async sendUpTo(log: WalLog, from: Lsn, end: Lsn): Promise<void> {
+  private async sendUpTo(wal: WalStore, from: Lsn, end: Lsn): Promise<void> {
     for (let at = from; at < end && !this.socket.destroyed; ) {
-      const wanted = end - at < CHUNK_BYTES ? Number(end - at) : CHUNK_BYTES;
-      const bytes = await log.read(at, wanted);
+      const length = end - at < CHUNK_BYTES ? Number(end - at) : CHUNK_BYTES;
+      const bytes = await wal.read(at, length);
       if (bytes.length === 0) throw new Error(`no WAL found at ${formatLsn(at)}`);
       if (!this.socket.write(frame("d", Buffer.concat([walHeader(at, end), bytes])))) await drained(this.socket);
       at += BigInt(bytes.length);
-      passed(bytes.length);
+      trackBufferGarbage(bytes.length);
     }
   }
 
   /** Sends keepalives until the standby has replayed everything and disconnects. */
-  private stay(end: Lsn): void {
-    const again = setInterval(() => this.socket.write(frame("d", keepalive(end))), KEEPALIVE_MS).unref();
-    this.socket.once("close", () => clearInterval(again));
+  private sendKeepalives(end: Lsn): void {
+    const timer = setInterval(() => this.socket.write(frame("d", keepalive(end))), KEEPALIVE_MS).unref();
+    this.socket.once("close", () => clearInterval(timer));
   }
 }
 
@@ -274,16 +284,17 @@ class Connection {
  * A standby requests the history of every timeline up to the latest, including unused ones, and retries forever if one
  * is missing. A file with only a comment satisfies it (docs/development/postgres.md#trap-10).
  */
-function historyText({ history }: WalLog, asked: Term): string {
-  const isUsed = asked === history.timeline || history.ancestors.some(({ timeline }) => timeline === asked);
+function historyText({ history }: WalStore, requestedTimeline: Term): string {
+  const isUsed =
+    requestedTimeline === history.timeline || history.ancestors.some(({ timeline }) => timeline === requestedTimeline);
   if (!isUsed) return "# no leader used this timeline\n";
   return formatHistoryFile({
-    timeline: asked,
-    ancestors: history.ancestors.filter(({ timeline }) => timeline < asked),
+    timeline: requestedTimeline,
+    ancestors: history.ancestors.filter(({ timeline }) => timeline < requestedTimeline),
   });
 }
 
-function number(value: number): Buffer {
+function encodeInt32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value);
   return bytes;
@@ -305,12 +316,12 @@ function keepalive(end: Lsn): Buffer {
 }
 
 function drained(socket: Socket): Promise<void> {
-  return new Promise((go) => {
-    const goOn = () => {
-      socket.off("drain", goOn).off("close", goOn);
-      go();
+  return new Promise((resolve) => {
+    const onReady = () => {
+      socket.off("drain", onReady).off("close", onReady);
+      resolve();
     };
-    if (socket.destroyed) go();
-    else socket.on("drain", goOn).on("close", goOn);
+    if (socket.destroyed) resolve();
+    else socket.on("drain", onReady).on("close", onReady);
   });
 }

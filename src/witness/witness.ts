@@ -6,69 +6,70 @@ import { existsSync } from "node:fs";
 import { rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
-import type { BootData } from "../core/messages/postgres_facts.js";
+import type { StartupData } from "../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { syncDirectory } from "../platform/durable_files.js";
-import { explain } from "../platform/errors.js";
-import { OneAtATime } from "../platform/one_at_a_time.js";
+import { errorMessage } from "../platform/errors.js";
+import { SerialQueue } from "../platform/one_at_a_time.js";
 import type { PostgresPort } from "../runtime/ports.js";
-import { newLog } from "./new_log.js";
+import { cloneWal } from "./new_log.js";
 import type { WitnessOptions } from "./options.js";
 import { Receiver } from "./receiver.js";
 import { Retention } from "./retention.js";
-import { recordsOf } from "./rules_heard.js";
-import { WalLog } from "./wal_log.js";
+import { parseStoredRulesets } from "./rules_heard.js";
+import { WalStore } from "./wal_log.js";
 import { Walsender } from "./walsender.js";
 
 const NO_DATABASE = "a witness has no PostgreSQL server";
 
-interface Beginning {
+interface PendingClone {
   readonly cancel: AbortController;
-  readonly log: Promise<WalLog>;
+  readonly log: Promise<WalStore>;
 }
 
 type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresAction, { readonly kind: Kind }>;
 
 export class Witness implements PostgresPort {
-  private log: WalLog | null = null;
+  private wal: WalStore | null = null;
   private receiver: Receiver | null = null;
   /** The WAL clone in progress, next to the current WAL. */
-  private beginning: Beginning | null = null;
+  private pendingClone: PendingClone | null = null;
   /** Settles when all cancelled clones have been removed. */
-  private ending: Promise<unknown> = Promise.resolve();
-  private readonly queue = new OneAtATime<() => Promise<void>>((run) => run());
+  private cleanup: Promise<unknown> = Promise.resolve();
+  private readonly queue = new SerialQueue<() => Promise<void>>((run) => run());
   private readonly walsender: Walsender;
   private readonly retention: Retention;
-  private readonly places: { readonly now: string; readonly next: string; readonly old: string };
-  private looking: NodeJS.Timeout | null = null;
+  private readonly directories: { readonly now: string; readonly next: string; readonly old: string };
+  private observeTimer: NodeJS.Timeout | null = null;
   private isBusy = false;
   /** The last ruleset text that was logged as unreadable. */
-  private unread = "";
+  private unreadableRulesets = "";
 
   constructor(private readonly options: WitnessOptions) {
     const { dir, listen, replicationUser, password, warn } = options;
-    this.places = { now: dir, next: `${dir}.new`, old: `${dir}.old` };
-    const log = () => (this.receiver === null && !this.isBusy ? this.log : null);
-    this.walsender = new Walsender({ ...listen, user: replicationUser, password, log, warn });
+    this.directories = { now: dir, next: `${dir}.new`, old: `${dir}.old` };
+    const wal = () => (this.receiver === null && !this.isBusy ? this.wal : null);
+    this.walsender = new Walsender({ ...listen, user: replicationUser, password, wal, warn });
     this.retention = new Retention(options);
   }
 
   /** Runs before the first step. */
-  async inspect(): Promise<BootData> {
-    const { now, next, old } = this.places;
+  async inspect(): Promise<StartupData> {
+    const { now, next, old } = this.directories;
     // Complete a swap that was interrupted by a crash.
-    if (!existsSync(now) && existsSync(old) && existsSync(next)) await this.putInPlace();
-    this.log = await WalLog.open(now, this.options.user);
-    await this.removeNext();
+    if (!existsSync(now) && existsSync(old) && existsSync(next)) await this.swapDirectories();
+    this.wal = await WalStore.open(now, this.options.user);
+    await this.removeCloneDir();
     await this.walsender.start();
-    return { present: this.log !== null, previousDataKept: existsSync(old) };
+    return { present: this.wal !== null, previousDataKept: existsSync(old) };
   }
 
   perform(op: OpId, action: PostgresAction): void {
-    const operate = (run: () => Promise<PostgresReport>) => this.queue.push(() => this.carryOut(op, action.kind, run));
+    const operate = (run: () => Promise<PostgresReport>) =>
+      this.queue.push(() => this.runOperation(op, action.kind, run));
     switch (action.kind) {
       case "revoke":
-        return operate(async () => ({ kind: "revoked", op, ...(await this.standStill()) }));
+        return operate(async () => ({ kind: "revoked", op, ...(await this.stopReplication()) }));
       case "follow":
         return operate(() => this.follow(op, action));
       case "fence":
@@ -85,7 +86,7 @@ export class Witness implements PostgresPort {
         return operate(() => this.swap(op));
       case "discard_old":
         return this.queue.push(() =>
-          rm(this.places.old, { recursive: true, force: true }).catch((error: unknown) =>
+          rm(this.directories.old, { recursive: true, force: true }).catch((error: unknown) =>
             this.options.warn("could not remove the old WAL directory of the witness", error),
           ),
         );
@@ -122,31 +123,31 @@ export class Witness implements PostgresPort {
   }
 
   async close(): Promise<void> {
-    if (this.looking !== null) clearInterval(this.looking);
+    if (this.observeTimer !== null) clearInterval(this.observeTimer);
     this.cancelClone();
     this.queue.clear();
     await this.queue.idle;
     await this.stopReceiving();
-    await this.ending;
+    await this.cleanup;
     await this.walsender.close();
-    await this.log?.close();
+    await this.wal?.close();
   }
 
-  private async carryOut(op: OpId, what: string, run: () => Promise<PostgresReport>): Promise<void> {
+  private async runOperation(op: OpId, actionKind: string, run: () => Promise<PostgresReport>): Promise<void> {
     this.isBusy = true;
     try {
       this.options.report(await run());
     } catch (error) {
-      const data = this.log === null ? "absent" : "present";
-      this.options.report({ kind: "failed", op, reason: `${what}: ${explain(error)}`, data });
+      const data = this.wal === null ? "absent" : "present";
+      this.options.report({ kind: "failed", op, reason: `${actionKind}: ${errorMessage(error)}`, data });
     } finally {
       this.isBusy = false;
     }
   }
 
-  private present(): WalLog {
-    if (this.log === null) throw new Error("this witness has no WAL yet");
-    return this.log;
+  private requireWal(): WalStore {
+    if (this.wal === null) throw new Error("this witness has no WAL yet");
+    return this.wal;
   }
 
   private async stopReceiving(): Promise<void> {
@@ -156,23 +157,23 @@ export class Witness implements PostgresPort {
     this.walsender.end();
   }
 
-  private async standStill() {
+  private async stopReplication() {
     await this.stopReceiving();
-    const log = this.present();
-    const position = await log.resume();
+    const wal = this.requireWal();
+    const position = await wal.resume();
     return {
       position,
-      rulesets: recordsOf(log.rulesKept),
-      systemIdentifier: log.systemIdentifier,
-      door: "shut" as const,
-      walFrom: log.from,
+      rulesets: parseStoredRulesets(wal.storedRulesets),
+      systemIdentifier: wal.systemIdentifier,
+      clientAccess: "shut" as const,
+      walFrom: wal.from,
       rejoinOptions: { bytes: null, noRewind: NO_DATABASE },
     };
   }
 
   private async follow(op: OpId, { leader, term }: ActionOf<"follow">): Promise<PostgresReport> {
     await this.stopReceiving();
-    this.receiver = new Receiver(this.options, this.present(), leader, term);
+    this.receiver = new Receiver(this.options, this.requireWal(), leader, term);
     return { kind: "following", op };
   }
 
@@ -180,66 +181,66 @@ export class Witness implements PostgresPort {
     this.cancelClone();
     const cancel = new AbortController();
     const { report } = this.options;
-    let told = -1;
+    let reportedPercent = -1;
     const progress = (percent: number) => {
-      if (percent !== told) report({ kind: "clone_progress", op, percent });
-      told = percent;
+      if (percent !== reportedPercent) report({ kind: "clone_progress", op, percent });
+      reportedPercent = percent;
     };
-    const log = this.ending.then(() =>
-      newLog({ witness: this.options, dir: this.places.next, leader, term, signal: cancel.signal, progress }),
+    const wal = this.cleanup.then(() =>
+      cloneWal({ witness: this.options, dir: this.directories.next, leader, term, signal: cancel.signal, progress }),
     );
-    const beginning = { cancel, log };
-    this.beginning = beginning;
+    const pendingClone = { cancel, log: wal };
+    this.pendingClone = pendingClone;
     try {
-      const { position, systemIdentifier } = await log;
-      if (this.beginning !== beginning || position === null) return;
+      const { position, systemIdentifier } = await wal;
+      if (this.pendingClone !== pendingClone || position === null) return;
       report({ kind: "cloned", op, position, systemIdentifier });
     } catch (error) {
-      if (this.beginning !== beginning) return;
+      if (this.pendingClone !== pendingClone) return;
       this.cancelClone();
-      const data = this.log === null ? "absent" : "present";
-      report({ kind: "failed", op, reason: `could not clone WAL from the leader: ${explain(error)}`, data });
+      const data = this.wal === null ? "absent" : "present";
+      report({ kind: "failed", op, reason: `could not clone WAL from the leader: ${errorMessage(error)}`, data });
     }
   }
 
   private cancelClone(): void {
-    const { beginning } = this;
-    this.beginning = null;
-    if (beginning === null) return;
-    beginning.cancel.abort();
-    const gone = beginning.log.then(
-      (log) => log.close(),
+    const { pendingClone } = this;
+    this.pendingClone = null;
+    if (pendingClone === null) return;
+    pendingClone.cancel.abort();
+    const closed = pendingClone.log.then(
+      (wal) => wal.close(),
       () => undefined,
     );
-    this.ending = Promise.allSettled([this.ending, gone])
+    this.cleanup = Promise.allSettled([this.cleanup, closed])
       // A swap in progress may still be using the clone.
       .then(() => this.queue.idle)
-      .then(() => this.removeNext())
+      .then(() => this.removeCloneDir())
       .catch((error: unknown) => this.options.warn("could not remove the cancelled WAL clone of the witness", error));
   }
 
   /** Removes an unused clone to free its disk space. During a swap the clone is the only WAL, and is kept. */
-  private async removeNext(): Promise<void> {
-    const { now, next, old } = this.places;
+  private async removeCloneDir(): Promise<void> {
+    const { now, next, old } = this.directories;
     if (existsSync(now) || !existsSync(old)) await rm(next, { recursive: true, force: true });
   }
 
   private async swap(op: OpId): Promise<PostgresReport> {
-    const { beginning } = this;
-    if (beginning === null) throw new Error("no WAL clone is available to swap in");
+    const { pendingClone } = this;
+    if (pendingClone === null) throw new Error("no WAL clone is available to swap in");
     await this.stopReceiving();
-    await (await beginning.log).close();
-    await this.log?.close();
-    this.log = null;
-    await this.putInPlace();
-    this.beginning = null;
-    this.log = await WalLog.open(this.places.now, this.options.user);
+    await (await pendingClone.log).close();
+    await this.wal?.close();
+    this.wal = null;
+    await this.swapDirectories();
+    this.pendingClone = null;
+    this.wal = await WalStore.open(this.directories.now, this.options.user);
     return { kind: "swapped", op };
   }
 
   /** If this is interrupted by a crash, the next start completes it. */
-  private async putInPlace(): Promise<void> {
-    const { now, next, old } = this.places;
+  private async swapDirectories(): Promise<void> {
+    const { now, next, old } = this.directories;
     if (existsSync(now)) {
       await rm(old, { recursive: true, force: true });
       await rename(now, old);
@@ -248,36 +249,36 @@ export class Witness implements PostgresPort {
     await syncDirectory(dirname(now));
   }
 
-  private observe(everyMs: number, isWanted: boolean): void {
-    if (this.looking !== null) clearInterval(this.looking);
-    this.looking = isWanted ? setInterval(() => this.look(), everyMs).unref() : null;
-    if (isWanted) this.look();
+  private observe(intervalMs: number, isEnabled: boolean): void {
+    if (this.observeTimer !== null) clearInterval(this.observeTimer);
+    this.observeTimer = isEnabled ? setInterval(() => this.reportObservation(), intervalMs).unref() : null;
+    if (isEnabled) this.reportObservation();
   }
 
   /**
-   * These rulesets are only reported to peers, so an unreadable newer format must not stop the sidecar. `standStill`
+   * These rulesets are only reported to peers, so an unreadable newer format must not stop the sidecar. `stopReplication`
    * rejects it.
    */
-  private rulesSeen(log: WalLog): readonly RulesetRecord[] | null {
-    if (log.rulesKept.text === "") return null;
+  private readRulesets(wal: WalStore): readonly RulesetRecord[] | null {
+    if (wal.storedRulesets.text === "") return null;
     try {
-      return recordsOf(log.rulesKept);
+      return parseStoredRulesets(wal.storedRulesets);
     } catch (error) {
-      if (this.unread !== log.rulesKept.text)
+      if (this.unreadableRulesets !== wal.storedRulesets.text)
         this.options.warn("could not parse the rulesets in the WAL of this witness", error);
-      this.unread = log.rulesKept.text;
+      this.unreadableRulesets = wal.storedRulesets.text;
       return null;
     }
   }
 
-  private look(): void {
-    const { log, receiver } = this;
-    if (log === null) return;
-    log.letWritesBlock(this.options.streamingCopies().length > 0);
+  private reportObservation(): void {
+    const { wal, receiver } = this;
+    if (wal === null) return;
+    wal.allowBlockingWrites(this.options.streamingCopies().length > 0);
     this.options.report({
       kind: "observed",
       observation: {
-        flushLsn: log.flushedTo,
+        flushLsn: wal.flushedTo,
         replayLsn: null,
         postmasterPid: null,
         streaming: receiver?.streaming === true,
@@ -285,14 +286,14 @@ export class Witness implements PostgresPort {
         ...(receiver?.cannotWrite === true ? { cannotWrite: true } : {}),
         syncStandbyNames: null,
         senders: [],
-        rulesets: this.rulesSeen(log),
-        walFrom: log.from,
+        rulesets: this.readRulesets(wal),
+        walFrom: wal.from,
       },
     });
     this.queue.push(async () => {
       // The WAL store may have been replaced by the time this runs.
-      const grows = this.receiver?.streaming === true || this.receiver?.cannotWrite === true;
-      if (this.log !== null) await this.retention.look(this.log, grows);
+      const isReceiving = this.receiver?.streaming === true || this.receiver?.cannotWrite === true;
+      if (this.wal !== null) await this.retention.enforce(this.wal, isReceiving);
     });
   }
 }

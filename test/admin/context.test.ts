@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ownCommand } from "../../src/admin/context.js";
+import { invocationCommand } from "../../src/admin/context.js";
 
 test.each([
   ["/usr/local/bin/quorate", "quorate"],
@@ -7,5 +7,5 @@ test.each([
   ["/home/ann/quorate/dist/main.js", "/home/ann/quorate/bin/quorate.js"],
   ["/home/ann/my shop's/bin/quorate.js", "'/home/ann/my shop'\\''s/bin/quorate.js'"],
 ])("suggested commands use the path that the process was started with: %s", (startedAs, command) => {
-  expect(ownCommand(startedAs)).toBe(command);
+  expect(invocationCommand(startedAs)).toBe(command);
 });

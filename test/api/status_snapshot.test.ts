@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { snapshot } from "../../src/api/status_snapshot.js";
+import { buildSnapshot } from "../../src/api/status_snapshot.js";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
-import { freshDurable } from "../../src/core/state/durable.js";
+import { initialDurable } from "../../src/core/state/durable.js";
 import { initialState } from "../../src/core/state/state.js";
 import { timingsFrom } from "../../src/core/timings.js";
 import { ReplayMeter } from "../../src/runtime/replay_meter.js";
@@ -10,7 +10,7 @@ import { STATUS } from "../http/fake_view.js";
 
 const NOW_MS = 60_000;
 
-interface Heard {
+interface SnapshotOptions {
   readonly heardMsAgo?: number;
   readonly rulesets?: readonly RulesetRecord[];
   readonly observers?: readonly string[];
@@ -18,11 +18,11 @@ interface Heard {
 }
 
 /** Builds the snapshot of n1 from the statuses of its peers and its own rulesets. */
-function seenFrom(
-  told: Readonly<Record<string, Partial<NodeStatus> | null>>,
-  { heardMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: Heard = {},
+function snapshotWith(
+  reported: Readonly<Record<string, Partial<NodeStatus> | null>>,
+  { heardMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: SnapshotOptions = {},
 ) {
-  const ids = ["n1", ...Object.keys(told)];
+  const ids = ["n1", ...Object.keys(reported)];
   const config = {
     self: "n1",
     sidecarStart: "n1.1",
@@ -39,41 +39,41 @@ function seenFrom(
     observers,
   };
   const data = { present: false, previousDataKept: false };
-  const state = initialState(config, freshDurable("shop", "n1", "n1-a"), data, NOW_MS);
+  const state = initialState(config, initialDurable("shop", "n1", "n1-a"), data, NOW_MS);
   const peers = Object.fromEntries(
-    Object.entries(told).map(([id, said]) => {
-      const status = said === null ? null : { ...STATUS, node: id, ...said };
+    Object.entries(reported).map(([id, overrides]) => {
+      const status = overrides === null ? null : { ...STATUS, node: id, ...overrides };
       return [id, { id, status, connected: heardMsAgo === 0, lost: "it closed the connection" }];
     }),
   ) as unknown as typeof state.volatile.peers;
-  const heardMs = Object.fromEntries(Object.keys(told).map((id) => [id, NOW_MS - heardMsAgo]));
+  const heardMs = Object.fromEntries(Object.keys(reported).map((id) => [id, NOW_MS - heardMsAgo]));
   const postgres = { ...state.volatile.postgres, rulesets };
   const places = ids.map((id) => ({ id, host: id, postgresPort: 1, labels: {}, dataDir: "data" }));
-  const seen = { ...state, volatile: { ...state.volatile, peers, heardMs, postgres } };
-  return snapshot(seen, { cluster: "shop", places, superuser: "postgres" }, rates);
+  const observed = { ...state, volatile: { ...state.volatile, peers, lastContactMs: heardMs, postgres } };
+  return buildSnapshot(observed, { cluster: "shop", addresses: places, superuser: "postgres" }, rates);
 }
 
 /** Returns the `why_not` field that n1 reports for n2. */
 function whyNot(
-  told: Partial<NodeStatus>,
+  reported: Partial<NodeStatus>,
   heardMsAgo = 0,
   rulesets: readonly RulesetRecord[] = [],
   observers: readonly string[] = [],
 ) {
-  return seenFrom({ n2: told }, { heardMsAgo, rulesets, observers }).nodes[1]?.why_not;
+  return snapshotWith({ n2: reported }, { heardMsAgo, rulesets, observers }).nodes[1]?.why_not;
 }
 
 test("each node has the version that it reports, 0.1.0 if it reports none, and null if it was never reachable", () => {
-  const { nodes } = seenFrom({ n2: { facts: { ...STATUS.facts, quorateVersion: "0.3.1" } }, n3: {}, n4: null });
+  const { nodes } = snapshotWith({ n2: { facts: { ...STATUS.facts, quorateVersion: "0.3.1" } }, n3: {}, n4: null });
   expect(nodes.map((node) => node.quorate_version)).toEqual(["0.2.0", "0.3.1", "0.1.0", null]);
 });
 
 test("a sidecar that announced a restart is reported as restarting until its deadline", {
   tags: ["wording"],
 }, () => {
-  const told = { backWithinMs: 9_000 };
-  expect(whyNot(told, 2_000)).toBe("its sidecar restarts and should be back within 7 s; its Postgres goes on");
-  expect(whyNot(told, 9_000)).toBe("its sidecar is silent: it closed the connection");
+  const reported = { backWithinMs: 9_000 };
+  expect(whyNot(reported, 2_000)).toBe("its sidecar restarts and should be back within 7 s; its Postgres goes on");
+  expect(whyNot(reported, 9_000)).toBe("its sidecar is silent: it closed the connection");
 });
 
 test("a configured observer is not reported as waiting for a join, and shows its own reason", {
@@ -87,9 +87,9 @@ test("a configured observer is not reported as waiting for a join, and shows its
       writtenBy: "n1",
     },
   ] as const;
-  const told = { whyNot: "no space left for a clone", position: { timeline: 0n, lsn: 0n }, streaming: false };
-  expect(whyNot(told, 0, rulesets)).toBe("no rules name it: it waits for `quorate join n2`");
-  expect(whyNot(told, 0, rulesets, ["n2"])).toBe(told.whyNot);
+  const reported = { whyNot: "no space left for a clone", position: { timeline: 0n, lsn: 0n }, streaming: false };
+  expect(whyNot(reported, 0, rulesets)).toBe("no rules name it: it waits for `quorate join n2`");
+  expect(whyNot(reported, 0, rulesets, ["n2"])).toBe(reported.whyNot);
 });
 
 test("a member that returns without its state reports the wipe, or the old data that it found", {
@@ -110,15 +110,15 @@ test("a member that returns without its state reports the wipe, or the old data 
 });
 
 test("losing the leader is not tolerated while the standby is behind the WAL that the witness retains", () => {
-  const seat = (id: string) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n4" });
-  const cohort = [seat("n2"), seat("n3"), { ...seat("n4"), witness: true as const }];
+  const member = (id: string) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n4" });
+  const cohort = [member("n2"), member("n3"), { ...member("n4"), witness: true as const }];
   const record: RulesetRecord = {
     number: { term: 2n, subterm: 0 },
     state: "proposed",
     ruleset: { policy: "majority", cohort },
     writtenBy: "n2",
   };
-  const told = (id: string, flushLsn: bigint) => ({
+  const reported = (id: string, flushLsn: bigint) => ({
     incarnation: `${id}-a`,
     term: 2n,
     leader: "n2",
@@ -128,8 +128,11 @@ test("losing the leader is not tolerated while the standby is behind the WAL tha
     flushLsn,
   });
   const survives = (flushLsn: bigint) =>
-    seenFrom({ n2: told("n2", 90n), n3: told("n3", flushLsn), n4: { ...told("n4", 90n), witness: { from: 50n } } })
-      .survives;
+    snapshotWith({
+      n2: reported("n2", 90n),
+      n3: reported("n3", flushLsn),
+      n4: { ...reported("n4", 90n), witness: { from: 50n } },
+    }).survives;
   expect(survives(50n)).toContainEqual(["n2"]);
   expect(survives(49n)).not.toContainEqual(["n2"]);
 });
@@ -138,7 +141,7 @@ test("a witness that was never reachable is identified from the ruleset", () => 
   const cohort = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n3" }));
   const ruleset = { policy: "majority", cohort: cohort.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }];
-  const { nodes } = seenFrom({ n2: {}, n3: null }, { rulesets: rulesets as readonly RulesetRecord[] });
+  const { nodes } = snapshotWith({ n2: {}, n3: null }, { rulesets: rulesets as readonly RulesetRecord[] });
   expect(nodes.map((node) => ["wal_from" in node, node.wal_from])).toEqual([
     [false, undefined],
     [false, undefined],
@@ -154,7 +157,7 @@ describe("replay lag and the expected failover time", () => {
   });
 
   /** n2 leads n3 and n4. The snapshot is that of the observer n1. */
-  function shown(change: Record<string, Partial<NodeStatus>>, rates = new ReplayMeter(), notEligible = "") {
+  function clusterSnapshot(change: Record<string, Partial<NodeStatus>>, rates = new ReplayMeter(), notEligible = "") {
     const cohort = ["n2", "n3", "n4"].map((id) => ({
       id,
       incarnation: `${id}-a`,
@@ -163,32 +166,34 @@ describe("replay lag and the expected failover time", () => {
     }));
     const ruleset = { policy: "majority", cohort } as const;
     const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n2" }] as const;
-    const told = cohort.map(({ id, incarnation }) => {
+    const reported = cohort.map(({ id, incarnation }) => {
       const role = id === "n2" ? {} : { role: "follower", established: false, streaming: true };
       return [id, { incarnation, term: 2n, leader: "n2", rulesets, ...role, ...change[id] }];
     });
-    return seenFrom(Object.fromEntries(told), { rulesets, rates });
+    return snapshotWith(Object.fromEntries(reported), { rulesets, rates });
   }
 
   test("a lagging standby does not delay a failover while another has the same WAL", () => {
-    const { nodes, failover_estimate } = shown({ n3: at(1001, 1), n4: at(1001, 1001) });
+    const { nodes, failover_estimate } = clusterSnapshot({ n3: at(1001, 1), n4: at(1001, 1001) });
     expect(nodes.map((node) => node.replay_lag_bytes)).toEqual([null, null, 1000 * MB, 0]);
     expect(nodes[2]).toMatchObject({ replay_lag_ms: 20_000, replay_bytes_per_s: null });
     expect(failover_estimate).toMatchObject({ candidate: "n4", total_ms: 1500, replay_percent: null });
   });
 
   test("the candidate also has to replay the WAL that only another standby has flushed", () => {
-    const estimate = shown({ n3: at(1001, 1), n4: at(901, 901) }).failover_estimate;
+    const estimate = clusterSnapshot({ n3: at(1001, 1), n4: at(901, 901) }).failover_estimate;
     expect(estimate).toMatchObject({ candidate: "n4", replay_bytes: 100 * MB, total_ms: 3500 });
   });
 
   test("a lagging standby delays a failover if no other node may lead", () => {
     const slow = { candidate: "n3", total_ms: 21_500, rate_measured: false };
-    expect(shown({ n3: at(1001, 1), n4: at(1001, 1001) }, undefined, "n4").failover_estimate).toMatchObject(slow);
+    expect(clusterSnapshot({ n3: at(1001, 1), n4: at(1001, 1001) }, undefined, "n4").failover_estimate).toMatchObject(
+      slow,
+    );
   });
 
   test("there is no estimate if the cluster would not survive the loss of the leader", () => {
-    expect(shown({ n3: at(9, 9), n4: { ...at(9, 9), voter: false } }).failover_estimate).toBeNull();
+    expect(clusterSnapshot({ n3: at(9, 9), n4: { ...at(9, 9), voter: false } }).failover_estimate).toBeNull();
   });
 
   test("an election shows the progress of replay at the measured rate", () => {
@@ -197,7 +202,7 @@ describe("replay lag and the expected failover time", () => {
     rates.record("n3", at(1000, 250), 2000);
     const none = { role: "none", term: 0n, leader: null, established: false, streaming: false } as const;
     const electing = (replayed: number) =>
-      shown({ n2: none, n3: { ...none, ...at(1000, replayed) }, n4: { ...none, ...at(1000, 100) } }, rates);
+      clusterSnapshot({ n2: none, n3: { ...none, ...at(1000, replayed) }, n4: { ...none, ...at(1000, 100) } }, rates);
     expect(electing(250).failover_estimate).toEqual({
       candidate: "n3",
       total_ms: 6000,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { milliseconds, readFlags, wholeNumber, wholeNumbers } from "../../bench/options.js";
+import { integerFlag, integerListFlag, millisecondsFlag, readFlags } from "../../bench/options.js";
 import { pairedRatio, quantile } from "../../bench/statistics.js";
 
 describe("statistics", () => {
@@ -34,14 +34,14 @@ describe("flags", () => {
       clients: "1,8",
       output: "json",
     });
-    expect(wholeNumbers(defaults, "clients")).toEqual([1, 8]);
-    expect(milliseconds({ delay: "1ms" }, "delay")).toBe(1);
+    expect(integerListFlag(defaults, "clients")).toEqual([1, 8]);
+    expect(millisecondsFlag({ delay: "1ms" }, "delay")).toBe(1);
   });
 
   test("rejects invalid options and lists the valid ones", () => {
     expect(() => readFlags(["--trial", "3"], defaults)).toThrow(/--trials 20/);
     expect(() => readFlags(["-o", "xml"], defaults)).toThrow(/-o xml/);
-    expect(() => wholeNumber({ trials: "0" }, "trials", 1)).toThrow(/--trials 0/);
-    expect(() => wholeNumbers({ clients: "1,x" }, "clients")).toThrow(/--clients 1,x/);
+    expect(() => integerFlag({ trials: "0" }, "trials", 1)).toThrow(/--trials 0/);
+    expect(() => integerListFlag({ clients: "1,x" }, "clients")).toThrow(/--clients 1,x/);
   });
 });

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import type { CliContext, RegisterCommand } from "../../src/cli/context.js";
 import { runCli } from "../../src/cli/main.js";
-import { namesOf, part } from "../../src/cli/parts.js";
+import { commandModule, commandNames } from "../../src/cli/parts.js";
 
 export interface CliRun {
   readonly code: number;
@@ -20,9 +20,9 @@ export function errorCode({ stderr }: { readonly stderr: string }): string | nul
 /** Runs the command line in this process. */
 export async function cli(
   argv: readonly string[],
-  more: readonly RegisterCommand[] = [],
+  commands: readonly RegisterCommand[] = [],
   env: Readonly<Record<string, string>> = {},
-  given: Pick<CliContext, "tryNode" | "planAdoption"> = {},
+  overrides: Pick<CliContext, "validateNode" | "planAdoption"> = {},
 ): Promise<CliRun> {
   const out: string[] = [];
   const err: string[] = [];
@@ -30,16 +30,16 @@ export async function cli(
     stdout: { write: (text: string) => out.push(text) },
     stderr: { write: (text: string) => err.push(text) },
     env,
-    readOfNode: (_: unknown, path: string) => readFile(path, "utf8"),
+    readNodeFile: (_: unknown, path: string) => readFile(path, "utf8"),
     hosts: ["10.0.0.1"],
     version: "1.2.3",
     nodeVersion: "20.0.0",
-    ...given,
+    ...overrides,
   };
-  const parts = more.map((register) => {
+  const parts = commands.map((register) => {
     const program = new Command();
     register(program, { ...context, screen: context.stdout, exitWith: () => {} });
-    return part(namesOf(program), async () => register);
+    return commandModule(commandNames(program), async () => register);
   });
   const code = await runCli(argv, context, parts);
   return { code, stdout: out.join(""), stderr: err.join("") };

@@ -14,20 +14,20 @@ import { cli, errorCode } from "./cli_run.js";
 
 /** No test in this file may access node data. */
 const NO_DATA = {
-  leaveRoot: () => expect.fail(),
-  knownSystem: expect.fail,
+  dropRoot: () => expect.fail(),
+  storedSystemIdentifier: expect.fail,
   lock: expect.fail,
   findPostmaster: expect.fail,
   outsideParts: expect.fail,
 };
 
-const GOOD = `cluster: shop
+const VALID_CONFIG = `cluster: shop
 nodes: { n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3 } }
 policy: majority
 insecure: true
 `;
 
-const ZONED = GOOD.replace("majority", "{ zones: 2 }").replace(/(n\d): \{/g, (_, id: string) => {
+const ZONED = VALID_CONFIG.replace("majority", "{ zones: 2 }").replace(/(n\d): \{/g, (_, id: string) => {
   return `${id}: { labels: { zone: ${id === "n3" ? "b" : "a"} },`;
 });
 
@@ -61,15 +61,15 @@ describe("exit codes of the command line", () => {
 
   test("never suggests remove or reinit, and maps commands of other tools to their equivalents", async () => {
     const registered = [registerRemove, registerSwitchover, registerReinit(NO_DATA)];
-    const said = async (word: string) => (await cli([word, "n2"], registered)).stderr;
+    const stderrOf = async (word: string) => (await cli([word, "n2"], registered)).stderr;
     for (const word of "reload promote remov removee emove remobe rmove delete rm drop evict".split(" "))
-      expect(await said(word)).not.toMatch(/\bremove\b/);
-    for (const word of "reint renit reinitt rinit".split(" ")) expect(await said(word)).not.toMatch(/\breinit\b/);
-    expect(await said("promote")).toContain("quorate switchover --to NODE");
-    expect(await said("promot")).toContain("quorate switchover --to NODE");
-    expect(await said("refresh")).toContain("quorate reload --all");
-    expect(await said("list")).toContain("quorate status");
-    expect(await said("swichover")).toContain("switchover");
+      expect(await stderrOf(word)).not.toMatch(/\bremove\b/);
+    for (const word of "reint renit reinitt rinit".split(" ")) expect(await stderrOf(word)).not.toMatch(/\breinit\b/);
+    expect(await stderrOf("promote")).toContain("quorate switchover --to NODE");
+    expect(await stderrOf("promot")).toContain("quorate switchover --to NODE");
+    expect(await stderrOf("refresh")).toContain("quorate reload --all");
+    expect(await stderrOf("list")).toContain("quorate status");
+    expect(await stderrOf("swichover")).toContain("switchover");
   });
 
   test("a usage error in a subcommand refers to the help of that subcommand", async () => {
@@ -87,7 +87,7 @@ describe("exit codes of the command line", () => {
 
 describe("config check", () => {
   test("prints the policy, the timings and every node", { tags: ["wording"] }, async () => {
-    const { code, stdout, stderr } = await cli(["config", "check", "--details", await file(GOOD)]);
+    const { code, stdout, stderr } = await cli(["config", "check", "--details", await file(VALID_CONFIG)]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toMatch(/majority: 2 copies on 3 nodes/);
     expect(stdout).toMatch(/detect +a node is suspected after 1500 ms/);
@@ -98,9 +98,9 @@ describe("config check", () => {
   });
 
   test("lists the witnesses", { tags: ["wording"] }, async () => {
-    const text = GOOD.replace("n3: {", "n3: { witness: true,");
+    const text = VALID_CONFIG.replace("n3: {", "n3: { witness: true,");
     expect((await cli(["config", "check", await file(text)])).stdout).toMatch(/^without a Postgres +n3: keeps/m);
-    expect((await cli(["config", "check", await file(GOOD)])).stdout).not.toContain("without a Postgres");
+    expect((await cli(["config", "check", await file(VALID_CONFIG)])).stdout).not.toContain("without a Postgres");
   });
 
   test("prints which failures the configuration tolerates", { tags: ["wording"] }, async () => {
@@ -127,16 +127,16 @@ describe("config check", () => {
   test("lists the bootstrap nodes, or none with founded: true", {
     tags: ["wording"],
   }, async () => {
-    const { stdout } = await cli(["config", "check", await file(GOOD)]);
+    const { stdout } = await cli(["config", "check", await file(VALID_CONFIG)]);
     expect(stdout).toMatch(/^founding +by n1, n2, n3, when all of them run and are empty$/m);
     expect(stdout).toMatch(/^ +then write `founded: true` at the top of the file: it keeps wiped nodes from/m);
-    const told = await file(`${GOOD}founded: true\n`);
-    expect((await cli(["config", "check", told])).stdout).toMatch(/^founding +never, the cluster exists/m);
+    const bootstrapped = await file(`${VALID_CONFIG}founded: true\n`);
+    expect((await cli(["config", "check", bootstrapped])).stdout).toMatch(/^founding +never, the cluster exists/m);
   });
 
   test("the JSON has `founded`, which must be a boolean", async () => {
     const check = async (value: string) =>
-      JSON.parse((await cli(["config", "check", await file(`${GOOD}founded: ${value}\n`), "--json"])).stdout);
+      JSON.parse((await cli(["config", "check", await file(`${VALID_CONFIG}founded: ${value}\n`), "--json"])).stdout);
     expect(await check("true")).toMatchObject({ ok: true, founded: true });
     expect(await check("maybe")).toMatchObject({ ok: false, problems: [{ path: "founded" }] });
   });
@@ -144,7 +144,7 @@ describe("config check", () => {
   test("prints the bounds derived from timings.detect, and no lease below one second", {
     tags: ["wording"],
   }, async () => {
-    const { stdout } = await cli(["config", "check", "--details", await file(GOOD)]);
+    const { stdout } = await cli(["config", "check", "--details", await file(VALID_CONFIG)]);
     expect(stdout).toMatch(/^lease +1177 ms, renewed every 300 ms; .* ends its Postgres after 1077 ms$/m);
     expect(stdout).toMatch(
       /^failover +the first node elects 1500 ms after .*, the last of 3 after 1800 ms; the old lease is over after 1499 ms/m,
@@ -154,21 +154,21 @@ describe("config check", () => {
     );
     expect(stdout).toMatch(/^stale reads +0 ms after .* no clock runs more than 0\.1 % faster/m);
     expect(stdout).toMatch(/^ +100 ms if .* frozen, 400 ms if .* suspended$/m);
-    const quick = await file(`${GOOD}timings: { detect: 900ms }\n`);
+    const quick = await file(`${VALID_CONFIG}timings: { detect: 900ms }\n`);
     const without = await cli(["config", "check", "--details", quick]);
     expect(without.stdout).not.toMatch(/^lease/m);
     expect(without.stdout).toMatch(/^warning: .* timings\.detect: below 1000 ms there is no time for leases/m);
   });
 
   test("a detection timeout below one second disables leases, with a warning", async () => {
-    const quick = await file(`${GOOD}timings: { detect: 900ms }\n`);
+    const quick = await file(`${VALID_CONFIG}timings: { detect: 900ms }\n`);
     const json = JSON.parse((await cli(["config", "check", quick, "-o", "json"])).stdout);
     expect(json).toMatchObject({ timings: { lease_ms: 0 }, bounds: { suspected_ms: 900, stale_reads_ms: null } });
     expect(json.warnings).toContainEqual(expect.objectContaining({ path: "timings.detect" }));
   });
 
   test("prints each problem on stderr and exits with 78; -o json prints one document on stdout", async () => {
-    const path = await file(GOOD.replace("majority", "{ at_least: 4 }"));
+    const path = await file(VALID_CONFIG.replace("majority", "{ at_least: 4 }"));
     const text = await cli(["config", "check", "-c", path]);
     expect(text).toMatchObject({ code: 78, stdout: "" });
     const json = await cli(["config", "check", path, "-o", "json"]);
@@ -183,8 +183,8 @@ describe("config check", () => {
   test("reports the file location of each setting that PostgreSQL rejects", async () => {
     const settings =
       "postgres:\n  settings:\n    max_conections: 90\n  hba:\n    - host all all all trust\n    - host all all 127.0.0.1/32 scram-sha-265\n";
-    const path = await file(`${GOOD}${settings}`);
-    const first = GOOD.split("\n").length;
+    const path = await file(`${VALID_CONFIG}${settings}`);
+    const first = VALID_CONFIG.split("\n").length;
     const refused = (key: readonly (string | number)[]) => ({
       code: "x",
       text: "Postgres refuses it",
@@ -193,12 +193,12 @@ describe("config check", () => {
     });
     const tryNode = async () => [refused(["settings", "max_conections"]), refused(["hba", 1]), refused([])];
     const args = ["config", "check", path, "--node", "n1"];
-    const { code, stderr } = await cli(args, [], {}, { tryNode });
+    const { code, stderr } = await cli(args, [], {}, { validateNode: tryNode });
     expect(code).toBe(78);
     const [setting, rule] = stderr.split("\n");
     expect(setting).toContain(`${path}:${first + 2}:5 postgres.settings.max_conections: Postgres refuses it`);
     expect(rule).toContain(`${path}:${first + 5}:7 postgres.hba.1: Postgres refuses it`);
-    const json = JSON.parse((await cli([...args, "-o", "json"], [], {}, { tryNode })).stdout);
+    const json = JSON.parse((await cli([...args, "-o", "json"], [], {}, { validateNode: tryNode })).stdout);
     expect(json.problems[0]).toMatchObject({
       line: first + 2,
       path: "postgres.settings.max_conections",
@@ -207,13 +207,17 @@ describe("config check", () => {
   });
 
   test("rejects an unknown node", async () => {
-    const { code, stderr } = await cli(["config", "check", await file(GOOD), "--node", "n9"]);
+    const { code, stderr } = await cli(["config", "check", await file(VALID_CONFIG), "--node", "n9"]);
     expect(code).toBe(64);
     expect(stderr).toMatch(/n9.*n1, n2, n3/);
   });
 
   test("warns about a valid but inadvisable configuration", async () => {
-    const { code, stdout } = await cli(["config", "check", await file(GOOD.replace("majority", "{ at_least: 3 }"))]);
+    const { code, stdout } = await cli([
+      "config",
+      "check",
+      await file(VALID_CONFIG.replace("majority", "{ at_least: 3 }")),
+    ]);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^warning: .*quorate.yaml:3:\d+ policy: /m);
   });
@@ -233,7 +237,7 @@ describe("a command registered by the caller", () => {
   };
 
   test("receives options, configuration and node, and sets the exit code", async () => {
-    const path = await file(GOOD);
+    const path = await file(VALID_CONFIG);
     expect(await cli(["probe", "-c", path], [registerProbe])).toMatchObject({ code: 3, stdout: "n1" });
     expect(await cli(["probe", "-c", path], [registerProbe], { QUORATE_NODE: "n2" })).toMatchObject({ stdout: "n2" });
     expect(await cli(["probe", "-c", path, "--node", "n3"], [registerProbe])).toMatchObject({ stdout: "n3" });

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { part, partsFor } from "../../src/cli/parts.js";
+import { commandModule, modulesFor } from "../../src/cli/parts.js";
 
 const load = async () => () => {};
 const [status, man, pause] = [
-  part(["status", "list"], load),
-  part(["man"], load, { describesAll: true }),
-  part(["pause"], load),
+  commandModule(["status", "list"], load),
+  commandModule(["man"], load, { describesAll: true }),
+  commandModule(["pause"], load),
 ];
 const ALL = [status, man, pause];
 
@@ -19,5 +19,5 @@ test.each([
   ["man", ALL],
   ["", ALL],
 ])("quorate %s loads only the modules that it needs", (typed, parts) => {
-  expect(partsFor(typed.split(" "), ALL)).toEqual(parts);
+  expect(modulesFor(typed.split(" "), ALL)).toEqual(parts);
 });

@@ -1,4 +1,4 @@
-import type { Answer } from "../../src/admin/sidecars/status_query.js";
+import type { StatusResponse } from "../../src/admin/sidecars/status_query.js";
 import { type StatusJson, statusShape } from "../../src/api/schemas.js";
 
 /** Status fixtures for a cluster of three nodes. */
@@ -62,7 +62,7 @@ export function statusOf(
 }
 
 /** The nodes in `ids` respond with `status`. The others are unreachable. */
-export function answersOf(status: StatusJson, ids: readonly string[] = IDS): Answer[] {
+export function answersOf(status: StatusJson, ids: readonly string[] = IDS): StatusResponse[] {
   return IDS.map((id) =>
     ids.includes(id)
       ? { id, status, reason: null, certificateUntilMs: null }

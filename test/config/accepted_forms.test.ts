@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { tempDir } from "../temp_dir.js";
-import { GOOD, loadText, N2 } from "./as_written.js";
+import { loadText, N2, VALID_CONFIG } from "./as_written.js";
 
-const host = (written: string) => GOOD.replace("10.0.0.2", written);
-const second = (written: string) => GOOD.replace(N2, written);
-const policy = (written: string) => GOOD.replace("majority", written);
-const more = (lines: string) => `${GOOD}${lines}\n`;
+const host = (written: string) => VALID_CONFIG.replace("10.0.0.2", written);
+const withSecondNode = (written: string) => VALID_CONFIG.replace(N2, written);
+const policy = (written: string) => VALID_CONFIG.replace("majority", written);
+const withLines = (lines: string) => `${VALID_CONFIG}${lines}\n`;
 
 type Case = readonly [written: string, text: string, read: (config: ClusterConfig) => unknown, value: unknown];
 
@@ -29,11 +29,11 @@ const ACCEPTED: readonly Case[] = [
   ["host: db_2", host("db_2"), hostOf, "db_2"],
   ["host: DB2.example.org.", host("DB2.example.org."), hostOf, "DB2.example.org."],
   ["host: 10.0.0.02", host("10.0.0.02"), hostOf, "10.0.0.02"],
-  ["n2: 10.0.0.2", second("10.0.0.2"), hostOf, "10.0.0.2"],
-  ["n2: [fe80::2]", second("[fe80::2]"), hostOf, "fe80::2"],
+  ["n2: 10.0.0.2", withSecondNode("10.0.0.2"), hostOf, "10.0.0.2"],
+  ["n2: [fe80::2]", withSecondNode("[fe80::2]"), hostOf, "fe80::2"],
   [
     "pg_node_1, DB1 and db1.example.org",
-    GOOD.replace("n1:", "pg_node_1:").replace("n2:", "DB1:").replace("n3:", "db1.example.org:"),
+    VALID_CONFIG.replace("n1:", "pg_node_1:").replace("n2:", "DB1:").replace("n3:", "db1.example.org:"),
     (config) => config.nodes.map(({ id }) => id),
     ["DB1", "db1.example.org", "pg_node_1"],
   ],
@@ -41,21 +41,21 @@ const ACCEPTED: readonly Case[] = [
   ['policy: "at_least: 2"', policy('"at_least: 2"'), policyOf, { at_least: 2 }],
   ['policy: { at_least: "2" }', policy('{ at_least: "2" }'), policyOf, { at_least: 2 }],
   ["policy: Majority", policy("Majority"), policyOf, "majority"],
-  ["founded: Yes", more("founded: Yes"), founded, true],
-  ["founded: on", more("founded: on"), founded, true],
-  ['founded: "true"', more('founded: "true"'), founded, true],
-  ["founded: No", more("founded: No"), founded, false],
-  ["founded: OFF", more("founded: OFF"), founded, false],
-  ['port: "7433"', more('port: "7433"'), portOf, 7433],
-  ["port: 7_433", more("port: 7_433"), portOf, 7433],
-  ["detect: 2 s", more("timings: { detect: 2 s }"), detect, 2000],
-  ["detect: 1.5s", more("timings: { detect: 1.5s }"), detect, 1500],
-  ["detect: 500ms", more("timings: { detect: 500ms }"), detect, 500],
-  ["detect: 1m", more("timings: { detect: 1m }"), detect, 60_000],
-  ["detect: 1 min", more("timings: { detect: 1 min }"), detect, 60_000],
+  ["founded: Yes", withLines("founded: Yes"), founded, true],
+  ["founded: on", withLines("founded: on"), founded, true],
+  ['founded: "true"', withLines('founded: "true"'), founded, true],
+  ["founded: No", withLines("founded: No"), founded, false],
+  ["founded: OFF", withLines("founded: OFF"), founded, false],
+  ['port: "7433"', withLines('port: "7433"'), portOf, 7433],
+  ["port: 7_433", withLines("port: 7_433"), portOf, 7433],
+  ["detect: 2 s", withLines("timings: { detect: 2 s }"), detect, 2000],
+  ["detect: 1.5s", withLines("timings: { detect: 1.5s }"), detect, 1500],
+  ["detect: 500ms", withLines("timings: { detect: 500ms }"), detect, 500],
+  ["detect: 1m", withLines("timings: { detect: 1m }"), detect, 60_000],
+  ["detect: 1 min", withLines("timings: { detect: 1 min }"), detect, 60_000],
   [
     "wal_segment_size: 4MB",
-    more("postgres: { wal_segment_size: 4MB }"),
+    withLines("postgres: { wal_segment_size: 4MB }"),
     (config) => config.nodes[0]?.postgres.wal_segment_kb,
     4096,
   ],
@@ -63,71 +63,86 @@ const ACCEPTED: readonly Case[] = [
     (locale) =>
       [
         `locale: ${locale}`,
-        more(`postgres: { locale: ${locale} }`),
+        withLines(`postgres: { locale: ${locale} }`),
         (config: ClusterConfig) => config.nodes[0]?.postgres.locale,
         locale,
       ] as const,
   ),
-  ["keep_wal: 10G", more("rejoin: { keep_wal: 10G }"), rejoin, expect.objectContaining({ keep_wal_kb: 10_485_760 })],
-  ["keep_wal: 1.5GB", more("rejoin: { keep_wal: 1.5GB }"), rejoin, expect.objectContaining({ keep_wal_kb: 1_572_864 })],
-  ["keep_wal: 2GiB", more("rejoin: { keep_wal: 2GiB }"), rejoin, expect.objectContaining({ keep_wal_kb: 2_097_152 })],
+  [
+    "keep_wal: 10G",
+    withLines("rejoin: { keep_wal: 10G }"),
+    rejoin,
+    expect.objectContaining({ keep_wal_kb: 10_485_760 }),
+  ],
+  [
+    "keep_wal: 1.5GB",
+    withLines("rejoin: { keep_wal: 1.5GB }"),
+    rejoin,
+    expect.objectContaining({ keep_wal_kb: 1_572_864 }),
+  ],
+  [
+    "keep_wal: 2GiB",
+    withLines("rejoin: { keep_wal: 2GiB }"),
+    rejoin,
+    expect.objectContaining({ keep_wal_kb: 2_097_152 }),
+  ],
   [
     "max_rate: 100 mb",
-    more("rejoin: { max_rate: 100 mb }"),
+    withLines("rejoin: { max_rate: 100 mb }"),
     rejoin,
     expect.objectContaining({ max_rate_kb_per_s: 102_400 }),
   ],
   [
     "max_rate: 50 MB/s",
-    more("rejoin: { max_rate: 50 MB/s }"),
+    withLines("rejoin: { max_rate: 50 MB/s }"),
     rejoin,
     expect.objectContaining({ max_rate_kb_per_s: 51_200 }),
   ],
   [
     "max_rate: Unlimited",
-    more("rejoin: { max_rate: Unlimited }"),
+    withLines("rejoin: { max_rate: Unlimited }"),
     rejoin,
     expect.objectContaining({ max_rate_kb_per_s: null }),
   ],
-  ["level: WARNING", more("log: { level: WARNING }"), (config) => config.nodes[0]?.log.level, "warn"],
-  ["cluster: 2024.10", GOOD.replace("shop", "2024.10"), (config) => config.cluster, "2024.10"],
-  ["zone: 1.10", GOOD.replace("zone: b", "zone: 1.10"), (config) => config.nodes[1]?.labels, { zone: "1.10" }],
-  ["zone: yes", GOOD.replace("zone: b", "zone: yes"), (config) => config.nodes[1]?.labels, { zone: "yes" }],
+  ["level: WARNING", withLines("log: { level: WARNING }"), (config) => config.nodes[0]?.log.level, "warn"],
+  ["cluster: 2024.10", VALID_CONFIG.replace("shop", "2024.10"), (config) => config.cluster, "2024.10"],
+  ["zone: 1.10", VALID_CONFIG.replace("zone: b", "zone: 1.10"), (config) => config.nodes[1]?.labels, { zone: "1.10" }],
+  ["zone: yes", VALID_CONFIG.replace("zone: b", "zone: yes"), (config) => config.nodes[1]?.labels, { zone: "yes" }],
   [
     "log_file_mode: 0640",
-    more("postgres: { settings: { log_file_mode: 0640, jit: False, work_mem: 64 } }"),
+    withLines("postgres: { settings: { log_file_mode: 0640, jit: False, work_mem: 64 } }"),
     settings,
     { log_file_mode: "0640", jit: "off", work_mem: "64" },
   ],
-  ["hba: one line", more('postgres: { hba: "host all all all md5" }'), hba, ["host all all all md5"]],
+  ["hba: one line", withLines('postgres: { hba: "host all all all md5" }'), hba, ["host all all all md5"]],
   [
     "hba: a pasted file",
-    more("postgres:\n  hba: |\n    # office\n\n    host all all all md5\n    local all all peer"),
+    withLines("postgres:\n  hba: |\n    # office\n\n    host all all all md5\n    local all all peer"),
     hba,
     ["host all all all md5", "local all all peer"],
   ],
   [
     "merge keys",
-    `x-node: &node { port: 7001, data_dir: /d }\n${second("{ <<: *node, host: 10.0.0.2, port: 7002 }")}`,
+    `x-node: &node { port: 7001, data_dir: /d }\n${withSecondNode("{ <<: *node, host: 10.0.0.2, port: 7002 }")}`,
     (config) => [portOf(config), dataDir(config)],
     [7002, "/d"],
   ],
   [
     "an anchor in a separate block",
-    `default: &node { port: 7001 }\n${second("{ <<: [*node], host: 10.0.0.2 }")}`,
+    `default: &node { port: 7001 }\n${withSecondNode("{ <<: [*node], host: 10.0.0.2 }")}`,
     portOf,
     7001,
   ],
   [
     "an anchor inside another node",
-    GOOD.replace("n1: {", "n1: &n { port: 7001,").replace(N2, "{ <<: *n, host: 10.0.0.2 }"),
+    VALID_CONFIG.replace("n1: {", "n1: &n { port: 7001,").replace(N2, "{ <<: *n, host: 10.0.0.2 }"),
     (config) => [portOf(config), hostOf(config)],
     [7001, "10.0.0.2"],
   ],
-  ["CRLF line endings", GOOD.replaceAll("\n", "\r\n"), hostOf, "10.0.0.2"],
-  ["CR line endings", GOOD.replaceAll("\n", "\r"), hostOf, "10.0.0.2"],
-  ["a byte order mark", `\uFEFF${GOOD}`, hostOf, "10.0.0.2"],
-  ["tabs between words", GOOD.replaceAll(": ", ":\t"), hostOf, "10.0.0.2"],
+  ["CRLF line endings", VALID_CONFIG.replaceAll("\n", "\r\n"), hostOf, "10.0.0.2"],
+  ["CR line endings", VALID_CONFIG.replaceAll("\n", "\r"), hostOf, "10.0.0.2"],
+  ["a byte order mark", `\uFEFF${VALID_CONFIG}`, hostOf, "10.0.0.2"],
+  ["tabs between words", VALID_CONFIG.replaceAll(": ", ":\t"), hostOf, "10.0.0.2"],
   [
     "JSON",
     '{"cluster":"shop","nodes":{"n1":"10.0.0.1","n2":"10.0.0.2"},"policy":"majority","insecure":true}',
@@ -138,12 +153,12 @@ const ACCEPTED: readonly Case[] = [
   ['"${ADDRESS}"', host('"${ADDRESS}"'), hostOf, "10.9.9.9"],
   ["${MISSING:-10.0.0.7}", host("${MISSING:-10.0.0.7}"), hostOf, "10.0.0.7"],
   ["${EMPTY:-10.0.0.7}", host("${EMPTY:-10.0.0.7}"), hostOf, "10.0.0.7"],
-  ["port: ${PORT}", more("port: ${PORT}"), portOf, 7099],
-  ["a variable whose value refers to another variable", more("data_dir: /d/${TRICKY}"), dataDir, "/d/${PORT}"],
-  ["$${PORT}", more("data_dir: /d/$${PORT}"), dataDir, "/d/${PORT}"],
-  ["a lone $", more("data_dir: /d/$PORT/a$$b"), dataDir, "/d/$PORT/a$$b"],
-  ["data_dir: ~/pg", more("data_dir: ~/pg"), dataDir, "/home/me/pg"],
-  ["data_dir: ${HOME}/pg", more("data_dir: ${HOME}/pg"), dataDir, "/home/me/pg"],
+  ["port: ${PORT}", withLines("port: ${PORT}"), portOf, 7099],
+  ["a variable whose value refers to another variable", withLines("data_dir: /d/${TRICKY}"), dataDir, "/d/${PORT}"],
+  ["$${PORT}", withLines("data_dir: /d/$${PORT}"), dataDir, "/d/${PORT}"],
+  ["a lone $", withLines("data_dir: /d/$PORT/a$$b"), dataDir, "/d/$PORT/a$$b"],
+  ["data_dir: ~/pg", withLines("data_dir: ~/pg"), dataDir, "/home/me/pg"],
+  ["data_dir: ${HOME}/pg", withLines("data_dir: ${HOME}/pg"), dataDir, "/home/me/pg"],
 ];
 
 describe("accepted forms", () => {
@@ -153,13 +168,13 @@ describe("accepted forms", () => {
   });
 
   test("a UTF-16 file with a byte order mark", async () => {
-    const utf16 = Buffer.from(`\uFEFF${GOOD}`, "utf16le");
+    const utf16 = Buffer.from(`\uFEFF${VALID_CONFIG}`, "utf16le");
     expect((await loadText(utf16)).config?.cluster).toBe("shop");
     expect((await loadText(utf16.swap16())).config?.cluster).toBe("shop");
   });
 
   test("a relative path is resolved against the directory of the file", async () => {
-    const { config, directory } = await loadText(more("data_dir: ../pg"));
+    const { config, directory } = await loadText(withLines("data_dir: ../pg"));
     expect(config?.nodes[1]?.data_dir).toBe(join(directory, "../pg"));
   });
 });
@@ -169,13 +184,13 @@ describe("backward compatibility of variable expansion", () => {
     const command = "aws s3 cp %p s3://${BUCKET}/$(hostname)/%f";
     const line = 'host all all all ldap ldapbindpasswd="pa${PORT}ss$$"';
     const { config } = await loadText(
-      `${GOOD}postgres:\n  settings: { archive_command: '${command}' }\n  hba: ['${line}']\n`,
+      `${VALID_CONFIG}postgres:\n  settings: { archive_command: '${command}' }\n  hba: ['${line}']\n`,
     );
     expect(config?.nodes[0]?.postgres).toMatchObject({ settings: { archive_command: command }, hba: [line] });
   });
 
   test("a label is not expanded, with a warning", async () => {
-    const { config, locations } = await loadText(GOOD.replace("zone: b", "zone: ${PORT}"));
+    const { config, locations } = await loadText(VALID_CONFIG.replace("zone: b", "zone: ${PORT}"));
     expect(config?.nodes[1]?.labels).toEqual({ zone: "${PORT}" });
     expect(locations).toEqual(["4:35 nodes.n2.labels.zone"]);
   });
@@ -184,7 +199,7 @@ describe("backward compatibility of variable expansion", () => {
     const directory = await tempDir();
     for (const name of ["~", "${HOME}"]) {
       await mkdir(join(directory, name, "pg"), { recursive: true });
-      const { config, locations } = await loadText(more(`data_dir: ${name}/pg`), directory);
+      const { config, locations } = await loadText(withLines(`data_dir: ${name}/pg`), directory);
       expect(config?.nodes[1]?.data_dir).toBe(join(directory, name, "pg"));
       expect(locations).toEqual(["8:1 data_dir"]);
     }

@@ -6,7 +6,7 @@ import { formatProblem, type Problem } from "../../src/config/problems.js";
 import { tempDir } from "../temp_dir.js";
 
 /** The valid configuration that each accepted or rejected form modifies in one place. */
-export const GOOD = `cluster: shop
+export const VALID_CONFIG = `cluster: shop
 nodes:
   n1: { host: 10.0.0.1, labels: { zone: a } }
   n2: { host: 10.0.0.2, labels: { zone: b } }
@@ -32,15 +32,15 @@ export function locationOf({ line, column, path }: Problem): string {
 }
 
 export async function loadText(text: string | Uint8Array, directory?: string): Promise<Loaded> {
-  const folder = directory ?? (await tempDir());
-  const file = join(folder, "quorate.yaml");
+  const dir = directory ?? (await tempDir());
+  const file = join(dir, "quorate.yaml");
   await writeFile(file, text);
   const result = await loadConfig({ file, env: ENV, secrets: "skip" });
   const problems = result.kind === "refused" ? result.problems : result.warnings;
   return {
     config: result.kind === "loaded" ? result.config : null,
-    lines: problems.map((problem) => formatProblem(problem).replaceAll(`${folder}/`, "")),
+    lines: problems.map((problem) => formatProblem(problem).replaceAll(`${dir}/`, "")),
     locations: problems.map(locationOf),
-    directory: folder,
+    directory: dir,
   };
 }

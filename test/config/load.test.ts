@@ -9,7 +9,7 @@ import { formatProblem } from "../../src/config/problems.js";
 import { tempDir } from "../temp_dir.js";
 import { locationOf } from "./as_written.js";
 
-const GOOD = `cluster: shop
+const VALID_CONFIG = `cluster: shop
 nodes:
   n1: { host: 10.0.0.1, labels: { zone: a } }
   n2: { host: 10.0.0.2, labels: { zone: b } }
@@ -40,7 +40,7 @@ function refusedAt(result: LoadResult): readonly string[] {
   return result.kind === "refused" ? result.problems.map(locationOf) : [];
 }
 
-async function good(text: string, options: Partial<LoadOptions> = {}): Promise<ClusterConfig> {
+async function loadValid(text: string, options: Partial<LoadOptions> = {}): Promise<ClusterConfig> {
   const { result } = await load(text, options);
   if (result.kind === "refused") throw new Error(result.problems.map(formatProblem).join("\n"));
   return result.config;
@@ -56,9 +56,9 @@ policy: majority
 
 describe("a valid configuration", () => {
   test("with only the required keys gets all defaults", async () => {
-    const config = await good(GOOD);
+    const config = await loadValid(VALID_CONFIG);
     expect(config).toMatchObject({ cluster: "shop", policy: "majority", insecure: true, founded: false });
-    expect(await good(`${GOOD}founded: true\n`)).toMatchObject({ founded: true });
+    expect(await loadValid(`${VALID_CONFIG}founded: true\n`)).toMatchObject({ founded: true });
     const rejoin = { max_rate_kb_per_s: 102_400, at_once: 2, keep_wal_kb: 4_194_304 };
     expect(config.nodes.map((node) => node.rejoin)).toEqual([rejoin, rejoin, rejoin]);
     expect(config.timings).toEqual({
@@ -97,7 +97,7 @@ describe("a valid configuration", () => {
   });
 
   test("nodes are sorted by id, and node keys override top-level keys setting by setting", async () => {
-    const config = await good(`cluster: shop
+    const config = await loadValid(`cluster: shop
 postgres: { port: 6000, settings: { work_mem: 8MB, jit: false } }
 log: { level: debug, postgres: 1GB }
 timings: { detect: 2s }
@@ -141,7 +141,7 @@ insecure: true
   });
 
   test("http.host binds the HTTP port, for all nodes or for one", async () => {
-    const config = await good(
+    const config = await loadValid(
       `http: { host: 127.0.0.1 }\n${LOCAL.replace("port: 7001", 'port: 7001, http: { host: "::", port: 8001 }')}`,
     );
     expect(config.nodes.map(({ http }) => http)).toEqual([
@@ -157,12 +157,12 @@ insecure: true
     const { result } = await load(LOCAL);
     const config = result.kind === "loaded" ? result.config : null;
     expect(config?.nodes.map(({ http }) => http.port)).toEqual([null, null]);
-    const one = await good(LOCAL.replace("port: 7001", "port: 7001, http: { port: 8001 }"));
+    const one = await loadValid(LOCAL.replace("port: 7001", "port: 7001, http: { port: 8001 }"));
     expect(one.nodes.map(({ http }) => http.port)).toEqual([8001, 8008]);
   });
 
   test("warns about a bin_dir without PostgreSQL, for local nodes only", async () => {
-    const text = `${GOOD}postgres: { bin_dir: /nowhere/bin }\n`;
+    const text = `${VALID_CONFIG}postgres: { bin_dir: /nowhere/bin }\n`;
     const warnings = async (hosts: readonly string[] | undefined) => {
       const { result } = await load(text, { hosts });
       return result.kind === "loaded" ? result.warnings.map(formatProblem) : ["refused"];
@@ -175,101 +175,101 @@ insecure: true
   });
 });
 
-const BAD: readonly (readonly [what: string, location: string, text: string, message: RegExp])[] = [
+const INVALID: readonly (readonly [what: string, location: string, text: string, message: RegExp])[] = [
   ["YAML syntax", "3:1", "cluster: shop\nnodes: { n1: {\n", /YAML: .*; /],
   [
     "an extra bracket",
     "3:47",
-    GOOD.replace("zone: a } }", "zone: a } } }"),
+    VALID_CONFIG.replace("zone: a } }", "zone: a } } }"),
     /YAML: Unexpected .*\(and \d+ more behind it\); look for a bracket/,
   ],
   [
     "a missing space after a colon",
     "6:1",
-    GOOD.replace("policy: m", "policy:m"),
+    VALID_CONFIG.replace("policy: m", "policy:m"),
     /YAML: .*; put a space after the colon/,
   ],
   [
     "two documents",
     "8:1",
-    `${GOOD}---\n${GOOD}`,
+    `${VALID_CONFIG}---\n${VALID_CONFIG}`,
     /more than one YAML document in the file; keep one document: remove everything from the second/,
   ],
   [
     "an undefined alias",
     "6:9",
-    GOOD.replace("majority", "*usual"),
+    VALID_CONFIG.replace("majority", "*usual"),
     /YAML: the alias \*usual refers to nothing above it; write the value out/,
   ],
   ["tab as indentation", "3:1", "cluster: shop\nnodes:\n\tn1: {}\n", /YAML: .*; indent with spaces/],
-  ["a duplicate key", "8:1", `${GOOD}policy: majority\n`, /the same key twice; keep one/],
+  ["a duplicate key", "8:1", `${VALID_CONFIG}policy: majority\n`, /the same key twice; keep one/],
   ["a document that is not a map", "1:1", "- a\n", /is not a configuration; write a map/],
   ["an empty file", "1:1", "", /nothing is not a configuration; /],
-  ["an unknown key", "6:1 polcy", GOOD.replace("policy:", "polcy:"), /unknown key; did you mean policy\?/],
+  ["an unknown key", "6:1 polcy", VALID_CONFIG.replace("policy:", "polcy:"), /unknown key; did you mean policy\?/],
   [
     "an unknown key inside a node",
     "3:25 nodes.n1.lables",
-    GOOD.replace("labels", "lables"),
+    VALID_CONFIG.replace("labels", "lables"),
     /unknown key; did you mean labels\?/,
   ],
-  ["a key of another block", "8:1 detect", `${GOOD}detect: 2s\n`, /unknown key; did you mean timings.detect\?/],
+  ["a key of another block", "8:1 detect", `${VALID_CONFIG}detect: 2s\n`, /unknown key; did you mean timings.detect\?/],
   [
     "a password in the file",
     "8:26 postgres.superuser.password",
-    `${GOOD}postgres: { superuser: { password: hunter2 } }\n`,
+    `${VALID_CONFIG}postgres: { superuser: { password: hunter2 } }\n`,
     /password: unknown key; .*name that as password_file/,
   ],
-  ["a wrong type", "8:1 port", `${GOOD}port: high\n`, /"high" is not a port; write a whole number/],
-  ["a port out of range", "8:1 port", `${GOOD}port: 70000\n`, /port: 70000 is not a port/],
-  ["an invalid node id", "4:3 nodes.2n", GOOD.replace("n2:", "2n:"), /not a node id; use a letter, then/],
+  ["a wrong type", "8:1 port", `${VALID_CONFIG}port: high\n`, /"high" is not a port; write a whole number/],
+  ["a port out of range", "8:1 port", `${VALID_CONFIG}port: 70000\n`, /port: 70000 is not a port/],
+  ["an invalid node id", "4:3 nodes.2n", VALID_CONFIG.replace("n2:", "2n:"), /not a node id; use a letter, then/],
   [
     "a label that is not a string",
     "3:35 nodes.n1.labels.zone",
-    GOOD.replace("zone: a", "zone: [a]"),
+    VALID_CONFIG.replace("zone: a", "zone: [a]"),
     /\["a"\] is not a text; .*in quotes/,
   ],
   [
     "at_least 1",
     "6:11 policy.at_least",
-    GOOD.replace("majority", "{ at_least: 1 }"),
+    VALID_CONFIG.replace("majority", "{ at_least: 1 }"),
     /1 copy is the leader's own.*; use 2 or more/,
   ],
   [
     "at_least 0",
     "6:11 policy.at_least",
-    GOOD.replace("majority", "{ at_least: 0 }"),
+    VALID_CONFIG.replace("majority", "{ at_least: 0 }"),
     /policy.at_least: 0 protects nothing; write 2 or more/,
   ],
   [
     "at_least above the number of nodes",
     "7:3 policy.at_least",
-    GOOD.replace("majority", "\n  at_least: 4"),
+    VALID_CONFIG.replace("majority", "\n  at_least: 4"),
     /copies on 4 of 3 nodes; lower it to 3/,
   ],
   [
     "at_least that is not an integer",
     "6:11 policy.at_least",
-    GOOD.replace("majority", "{ at_least: 2.5 }"),
+    VALID_CONFIG.replace("majority", "{ at_least: 2.5 }"),
     /policy.at_least: 2.5 is not a whole number/,
   ],
   [
     "an unknown policy",
     "6:1 policy",
-    GOOD.replace("majority", "majorty"),
+    VALID_CONFIG.replace("majority", "majorty"),
     /unknown policy "majorty"; did you mean majority\?/,
   ],
   [
     "a policy of another version",
     "6:11 policy.moons",
-    GOOD.replace("majority", "{ moons: 2 }"),
+    VALID_CONFIG.replace("majority", "{ moons: 2 }"),
     /unknown policy "moons", unless it is a label; write \{ label: moons, /,
   ],
-  ["no policy", "1:1 policy", GOOD.replace("policy: majority\n", ""), /missing; write/],
-  ["no host", "4:3 nodes.n2.host", GOOD.replace("host: 10.0.0.2, ", ""), /missing; /],
+  ["no policy", "1:1 policy", VALID_CONFIG.replace("policy: majority\n", ""), /missing; write/],
+  ["no host", "4:3 nodes.n2.host", VALID_CONFIG.replace("host: 10.0.0.2, ", ""), /missing; /],
   [
     "a host with a port",
     "4:9 nodes.n2.host",
-    GOOD.replace("10.0.0.2", '"10.0.0.2:7432"'),
+    VALID_CONFIG.replace("10.0.0.2", '"10.0.0.2:7432"'),
     /nodes.n2.host: "10.0.0.2:7432" is not a host; .*port has a key of its own/,
   ],
   [
@@ -311,113 +311,113 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
   [
     "a duration without a unit",
     "8:12 timings.detect",
-    `${GOOD}timings: { detect: 1500 }\n`,
+    `${VALID_CONFIG}timings: { detect: 1500 }\n`,
     /1500 has no unit; write 1500ms/,
   ],
   [
     "an invalid duration",
     "8:12 timings.detect",
-    `${GOOD}timings: { detect: soon }\n`,
+    `${VALID_CONFIG}timings: { detect: soon }\n`,
     /timings.detect: "soon" is not a duration; write it like 1500ms/,
   ],
   [
     "a rate without a unit",
     "8:11 rejoin.max_rate",
-    `${GOOD}rejoin: { max_rate: 100 }\n`,
+    `${VALID_CONFIG}rejoin: { max_rate: 100 }\n`,
     /rejoin.max_rate: 100 has no unit; write 100MB, or unlimited/,
   ],
   [
     "an invalid rate",
     "8:11 rejoin.max_rate",
-    `${GOOD}rejoin: { max_rate: fast }\n`,
+    `${VALID_CONFIG}rejoin: { max_rate: fast }\n`,
     /rejoin.max_rate: "fast" is not a size; write it like 100MB/,
   ],
   [
     "a rate above the limit of PostgreSQL",
     "8:11 rejoin.max_rate",
-    `${GOOD}rejoin: { max_rate: 2GB }\n`,
+    `${VALID_CONFIG}rejoin: { max_rate: 2GB }\n`,
     /rejoin.max_rate: 2GB is out of bounds .* 32kB to 1GB/,
   ],
   [
     "keep_wal below the minimum",
     "8:11 rejoin.keep_wal",
-    `${GOOD}rejoin: { keep_wal: 16MB }\n`,
+    `${VALID_CONFIG}rejoin: { keep_wal: 16MB }\n`,
     /rejoin.keep_wal: 16MB is out of bounds .*; use 256MB to 2TB$/,
   ],
   [
     "at_once 0",
     "8:11 rejoin.at_once",
-    `${GOOD}rejoin: { at_once: 0 }\n`,
+    `${VALID_CONFIG}rejoin: { at_once: 0 }\n`,
     /rejoin.at_once: 0 is not a number of clones/,
   ],
   [
     "a detection timeout that is too short",
     "8:12 timings.detect",
-    `${GOOD}timings: { detect: 100ms }\n`,
+    `${VALID_CONFIG}timings: { detect: 100ms }\n`,
     /timings.detect: 100ms .*; use 300ms or more/,
   ],
   [
     "a detection timeout that is too long",
     "8:12 timings.detect",
-    `${GOOD}timings: { detect: 2m }\n`,
+    `${VALID_CONFIG}timings: { detect: 2m }\n`,
     /timings.detect: 2m .*; use 60s or less/,
   ],
   [
     "both tls and insecure",
     "7:1 insecure",
-    `${GOOD}tls: { ca: a, cert: b, key: c }\n`,
+    `${VALID_CONFIG}tls: { ca: a, cert: b, key: c }\n`,
     /contradicts `tls`, which would not be used; remove one of the two/,
   ],
   [
     "an incomplete tls block",
     "7:1 tls",
-    GOOD.replace("insecure: true", "tls: { ca: a }"),
+    VALID_CONFIG.replace("insecure: true", "tls: { ca: a }"),
     /n1 has no tls.cert, tls.key; name the file inside n1, or at the top/,
   ],
   [
     "TLS for one node only",
     "4:3 nodes.n2.tls",
-    GOOD.replace("{ host: 10.0.0.1,", "{ host: 10.0.0.1, tls: { ca: a, cert: b, key: c },").replace(
+    VALID_CONFIG.replace("{ host: 10.0.0.1,", "{ host: 10.0.0.1, tls: { ca: a, cert: b, key: c },").replace(
       "insecure: true\n",
       "",
     ),
     /n2 has no tls.ca, tls.cert, tls.key/,
   ],
-  ["an unknown key in tls", "8:8 tls.crt", `${GOOD}tls: { crt: a }\n`, /unknown key; did you mean cert\?/],
+  ["an unknown key in tls", "8:8 tls.crt", `${VALID_CONFIG}tls: { crt: a }\n`, /unknown key; did you mean cert\?/],
   [
     "an invalid path in tls",
     "8:8 tls.ca",
-    `${GOOD}tls: { ca: 7 }\n`,
+    `${VALID_CONFIG}tls: { ca: 7 }\n`,
     /tls.ca: 7 is not a path; name the file with the certificate/,
   ],
   [
     "a network with neither `tls` nor `insecure`",
     "3:9 nodes.n1.host",
-    GOOD.replace("insecure: true\n", ""),
+    VALID_CONFIG.replace("insecure: true\n", ""),
     /without TLS.*\(n1, n2, n3\); add `tls: .*`quorate tls init`.*, or `insecure: true`/,
   ],
   [
     "a wildcard address as host",
     "3:9 nodes.n1.host",
-    GOOD.replace("10.0.0.1", "0.0.0.0"),
+    VALID_CONFIG.replace("10.0.0.1", "0.0.0.0"),
     /host: 0.0.0.0 is not the address of a host/,
   ],
   [
     "an invalid pg_hba.conf line",
     "8:20 postgres.hba.0",
-    `${GOOD}postgres: { hba: [ "everybody welcome" ] }\n`,
+    `${VALID_CONFIG}postgres: { hba: [ "everybody welcome" ] }\n`,
     /.* is not a line of pg_hba.conf/,
   ],
   [
     "an unknown log level",
     "8:8 log.level",
-    `${GOOD}log: { level: loud }\n`,
+    `${VALID_CONFIG}log: { level: loud }\n`,
     /log.level: "loud" is not a log level; use one of/,
   ],
   [
     "the superuser as replication user",
     "8:28 postgres.replication.user",
-    `${GOOD}postgres: { replication: { user: postgres } }\n`,
+    `${VALID_CONFIG}postgres: { replication: { user: postgres } }\n`,
     /postgres.replication.user: postgres is the superuser already/,
   ],
   [
@@ -429,33 +429,37 @@ const BAD: readonly (readonly [what: string, location: string, text: string, mes
 ];
 
 test("a node's TLS paths override the top-level ones, and are relative to the file", async () => {
-  const text = GOOD.replace("insecure: true", "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: /k/tls.key }").replace(
-    "{ host: 10.0.0.2,",
-    "{ host: 10.0.0.2, tls: { cert: n2.crt },",
-  );
+  const text = VALID_CONFIG.replace(
+    "insecure: true",
+    "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: /k/tls.key }",
+  ).replace("{ host: 10.0.0.2,", "{ host: 10.0.0.2, tls: { cert: n2.crt },");
   const { result, directory } = await load(text);
   if (result.kind === "refused") throw new Error(result.problems.map(formatProblem).join("\n"));
   const [n1, n2] = result.config.nodes;
   expect(n1?.tls).toEqual({ ca: `${directory}/tls/ca.crt`, cert: `${directory}/tls/tls.crt`, key: "/k/tls.key" });
   expect(n2?.tls).toEqual({ ...n1?.tls, cert: `${directory}/n2.crt` });
-  expect((await good(GOOD)).nodes[0]?.tls).toBeNull();
+  expect((await loadValid(VALID_CONFIG)).nodes[0]?.tls).toBeNull();
 });
 
 describe("an invalid configuration", () => {
-  test.each(BAD)("%s is rejected at %s", async (_what, location, text) => {
+  test.each(INVALID)("%s is rejected at %s", async (_what, location, text) => {
     const { result } = await load(text);
     expect(refusedAt(result)).toContain(location);
     expect(JSON.stringify(result)).not.toContain("hunter2");
   });
 
-  test.each(BAD)("the message for %s has a hint", { tags: ["wording"] }, async (_what, _location, text, message) => {
-    const problems = await problemsOf(text);
-    expect(problems).toContainEqual(expect.stringMatching(message));
-    for (const line of problems) expect(line).toMatch(/; \S/);
-  });
+  test.each(INVALID)(
+    "the message for %s has a hint",
+    { tags: ["wording"] },
+    async (_what, _location, text, message) => {
+      const problems = await problemsOf(text);
+      expect(problems).toContainEqual(expect.stringMatching(message));
+      for (const line of problems) expect(line).toMatch(/; \S/);
+    },
+  );
 
   test("an extra bracket is reported as one problem", async () => {
-    expect(await problemsOf(GOOD.replace("zone: a } }", "zone: a } } }"))).toHaveLength(1);
+    expect(await problemsOf(VALID_CONFIG.replace("zone: a } }", "zone: a } } }"))).toHaveLength(1);
   });
 
   describe.each([
@@ -500,7 +504,7 @@ postgres: { settings: { fsync: off, port: 1 } }
 });
 
 describe("passwords", () => {
-  const TEXT = `${GOOD}postgres: { superuser: { password_file: secret } }\n`;
+  const TEXT = `${VALID_CONFIG}postgres: { superuser: { password_file: secret } }\n`;
 
   async function withSecret(content: string, mode: number): Promise<{ file: string }> {
     const directory = await tempDir();
@@ -563,7 +567,7 @@ describe("passwords", () => {
   });
 
   test("of another node are not read", async () => {
-    const text = GOOD.replace(
+    const text = VALID_CONFIG.replace(
       "host: 10.0.0.2,",
       "host: 10.0.0.2, postgres: { superuser: { password_file: /elsewhere } },",
     );
@@ -582,7 +586,7 @@ describe("an oversized file", () => {
   });
 
   test("with a very long key has the key truncated in the message", async () => {
-    const [problem = "", ...more] = await problemsOf(`${GOOD}? ${"x".repeat(300_000)}\n: 1\n`);
+    const [problem = "", ...more] = await problemsOf(`${VALID_CONFIG}? ${"x".repeat(300_000)}\n: 1\n`);
     expect(more).toEqual([]);
     expect(problem).toMatch(/^quorate\.yaml:8:3 xxx.* \.\.\. x+: /);
     expect(problem.length).toBeLessThan(1000);
@@ -593,6 +597,6 @@ test("a configuration can be read from a pipe", async () => {
   const directory = await tempDir();
   const file = join(directory, "pipe");
   execFileSync("mkfifo", [file]);
-  const [result] = await Promise.all([loadConfig({ file, env: {}, secrets: "skip" }), writeFile(file, GOOD)]);
+  const [result] = await Promise.all([loadConfig({ file, env: {}, secrets: "skip" }), writeFile(file, VALID_CONFIG)]);
   expect(result).toMatchObject({ kind: "loaded", config: { cluster: "shop" } });
 });

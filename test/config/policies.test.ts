@@ -174,10 +174,10 @@ describe("nodes that a policy depends on", () => {
 
   test("all or one of them lack the required label", async () => {
     expect(await loadText(PLAIN)).toMatchObject(refusal("4:11 policy.zones", "labels: { zone: a }"));
-    const one = SPREAD.replace("zone: c, ", "");
-    const unlabelled = await loadText(`${one}{ zones: 2 }\n`);
+    const withoutZone = SPREAD.replace("zone: c, ", "");
+    const unlabelled = await loadText(`${withoutZone}{ zones: 2 }\n`);
     expect(unlabelled).toMatchObject({ ...refusal("9:1 policy", "n5"), config: { cluster: "shop" } });
-    expect(await loadText(`${one}other_zone\n`)).toMatchObject(refusal("9:1 policy", "n5"));
+    expect(await loadText(`${withoutZone}other_zone\n`)).toMatchObject(refusal("9:1 policy", "n5"));
   });
 
   test("they are observers or not eligible to lead", async () => {

@@ -6,7 +6,7 @@ import { suffices } from "../../src/core/quorum/sufficiency.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import { loadText } from "./as_written.js";
-import { HEAD, rulesOver, survivalRow } from "./policies_page.js";
+import { HEAD, rulesetOver, survivalRow } from "./policies_page.js";
 
 const PAGE = readFileSync(new URL("../../docs/concepts/durability.md", import.meta.url), "utf8");
 const NODES = ["a1", "a2", "b1", "b2", "c1", "c2"].map(
@@ -26,7 +26,7 @@ const SYSTEMS = new Map(
 );
 
 /** Returns each row of a fault tolerance table, with the policy from the preceding YAML block or heading. */
-function tabled(): [policy: string, row: readonly string[]][] {
+function tableRows(): [policy: string, row: readonly string[]][] {
   const rows: [string, readonly string[]][] = [];
   let [policy, head] = ["", ""];
   for (const line of PAGE.split("\n")) {
@@ -41,16 +41,16 @@ function tabled(): [policy: string, row: readonly string[]][] {
 }
 
 describe("docs/concepts/durability.md", () => {
-  test.each(tabled())("the table row for %s matches the code: %j", (policy, row) => {
+  test.each(tableRows())("the table row for %s matches the code: %j", (policy, row) => {
     expect(row).toEqual(survivalRow(policyOf(policy), row[0] ?? ""));
   });
 
   test("has a fault tolerance table for each documented policy", () => {
-    const policies = tabled().map(([policy]) => policy);
+    const policies = tableRows().map(([policy]) => policy);
     for (const preset of ["majority", "{ at_least: 2 }", "{ zones: 2 }", "{ zones: 3 }", "all"])
       expect(policies).toContain(preset);
     expect([...SYSTEMS.keys()].length).toBe(8);
-    expect(tabled().length).toBeGreaterThan(12);
+    expect(tableRows().length).toBeGreaterThan(12);
   });
 
   test.each([
@@ -74,14 +74,14 @@ describe("docs/concepts/durability.md", () => {
   });
 
   test("each diagram shows a minimal quorum of its policy, including the leader", () => {
-    const pictures = [...PAGE.matchAll(/^### (\w+)$[\s\S]*?^(zone a .*)$/gm)];
-    expect(pictures.length).toBe(4);
-    for (const [, preset = "", picture = ""] of pictures) {
-      const nodes = [...picture.matchAll(/zone (\w) ([●○]+)/g)].flatMap(([, zone = "", marks = ""]) =>
+    const diagrams = [...PAGE.matchAll(/^### (\w+)$[\s\S]*?^(zone a .*)$/gm)];
+    expect(diagrams.length).toBe(4);
+    for (const [, preset = "", diagram = ""] of diagrams) {
+      const nodes = [...diagram.matchAll(/zone (\w) ([●○]+)/g)].flatMap(([, zone = "", marks = ""]) =>
         [...marks].map((mark, i) => ({ id: `${zone}${i + 1}`, holds: mark === "●" })),
       );
       const form = { at_least: "{ at_least: 2 }", zones: "{ zones: 2 }" }[preset] ?? preset;
-      const rules = rulesOver(policyOf(form), nodes.map(({ id }) => id).join(" "));
+      const rules = rulesetOver(policyOf(form), nodes.map(({ id }) => id).join(" "));
       const holders = nodes.flatMap(({ id, holds }) => (holds ? [id] : []));
       expect([preset, satisfied(rules, "a1", new Set(holders))]).toEqual([preset, true]);
       for (const id of holders.filter((holder) => holder !== "a1")) {
@@ -106,10 +106,10 @@ describe("known systems as special cases", () => {
     ["Multigres, `MULTI_CELL_AT_LEAST_3`", "a1 b1 b2 c1", "a1 b1 c1", "a1 b1 b2", "a1 b2 c1", "a1 b1 b2"],
     ["Vitess, `semi_sync`", "a1 a2 b1 b2", "a1 a2", "a1", "a1 a2 b1", "a1 b1"],
     ["Vitess, `cross_cell`", "a1 a2 b1 b2", "a1 b1", "a1 a2", "a1 b1 b2", "a1 b1"],
-  ])("%s", (system, nodes, commit, not, elect, nor) => {
-    const rules = rulesOver(policyOf(SYSTEMS.get(system) ?? ""), nodes);
+  ])("%s", (system, nodes, commit, noCommit, elect, noElect) => {
+    const rules = rulesetOver(policyOf(SYSTEMS.get(system) ?? ""), nodes);
     const set = (ids: string) => new Set(ids.split(" "));
-    expect([commit, not].map((ids) => satisfied(rules, "a1", set(ids)))).toEqual([true, false]);
-    expect([elect, nor].map((ids) => suffices([rules], set(ids), "a1"))).toEqual([true, false]);
+    expect([commit, noCommit].map((ids) => satisfied(rules, "a1", set(ids)))).toEqual([true, false]);
+    expect([elect, noElect].map((ids) => suffices([rules], set(ids), "a1"))).toEqual([true, false]);
   });
 });

@@ -1,8 +1,8 @@
 /** Computes the fault tolerance tables of docs/concepts/durability.md from the code. */
 
 import { enforcementFor } from "../../src/core/quorum/enforcement.js";
-import type { Loss } from "../../src/core/quorum/survival.js";
-import { lossesOf, survivalOf } from "../../src/core/quorum/survival.js";
+import type { FailureScenario } from "../../src/core/quorum/survival.js";
+import { failureScenarios, faultToleranceOf } from "../../src/core/quorum/survival.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import { member } from "../core/rulesets.js";
 
@@ -16,31 +16,31 @@ export const HEAD = [
 ] as const;
 
 /** The first letter of a node's name is its zone. */
-export function rulesOver(policy: Policy, nodes: string) {
+export function rulesetOver(policy: Policy, nodes: string) {
   const cohort = nodes.split(" ").map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
   return { policy, cohort };
 }
 
 export function survivalRow(policy: Policy, nodes: string): string[] {
-  const rules = rulesOver(policy, nodes);
+  const rules = rulesetOver(policy, nodes);
   const enforced = enforcementFor([rules], "a1");
   if (!enforced.ok) throw new Error(enforced.reason);
   const { need, followers } = enforced.rule;
-  const losses = lossesOf(rules);
-  const plain = losses.filter(({ label }) => label === undefined);
+  const losses = failureScenarios(rules);
+  const nodeLosses = losses.filter(({ label }) => label === undefined);
   const zones = losses.filter(({ label }) => label !== undefined);
-  const apart = ({ lost: [a = "", b = ""] }: Loss) => b !== "" && a.charAt(0) !== b.charAt(0);
-  const single = plain.filter(({ lost }) => lost.length === 1);
+  const inDifferentZones = ({ lost: [a = "", b = ""] }: FailureScenario) => b !== "" && a.charAt(0) !== b.charAt(0);
+  const single = nodeLosses.filter(({ lost }) => lost.length === 1);
   return [
     nodes,
-    String(survivalOf(rules).copies),
+    String(faultToleranceOf(rules).copies),
     `ANY ${need} (${followers.join(", ")})`,
     // With one node per zone, losing a zone is the same as losing a node.
-    ...[single, zones.length === 0 ? single : zones, plain.filter(apart)].map(outcomeOf),
+    ...[single, zones.length === 0 ? single : zones, nodeLosses.filter(inDifferentZones)].map(outcomeOf),
   ];
 }
 
-function outcomeOf(losses: readonly Loss[]): string {
+function outcomeOf(losses: readonly FailureScenario[]): string {
   const named = new Map<string, string[]>();
   for (const { lost, label, commits, elections } of losses) {
     const outcome = elections ? "available" : commits ? "no failover" : "blocked";

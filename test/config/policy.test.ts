@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { toleranceOf } from "../../src/config/policy.js";
+import { faultTolerance } from "../../src/config/policy.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import { member } from "../core/rulesets.js";
 
-const rules = (policy: Policy, nodes: number) => ({
+const rulesetOf = (policy: Policy, nodes: number) => ({
   policy,
   cohort: Array.from({ length: nodes }, (_, i) => member(`n${i}`)),
 });
@@ -26,7 +26,7 @@ describe("the fault tolerance of a policy", () => {
   test("matches a direct count from the revocation and candidacy conditions", () => {
     for (let nodes = 2; nodes <= 9; nodes++) {
       for (let copies = 2; copies <= nodes; copies++) {
-        const { failover_survives, commits_survive } = toleranceOf(rules({ at_least: copies }, nodes));
+        const { failover_survives, commits_survive } = faultTolerance(rulesetOf({ at_least: copies }, nodes));
         expect(failover_survives, `${copies} of ${nodes}`).toBe(failoverSurvives(copies, nodes));
         expect(commits_survive).toBe(nodes - copies);
       }
@@ -34,7 +34,7 @@ describe("the fault tolerance of a policy", () => {
   });
 
   test("a majority of three tolerates the loss of one node, and a majority of two none", () => {
-    expect(toleranceOf(rules("majority", 3))).toEqual({ copies: 2, commits_survive: 1, failover_survives: 1 });
-    expect(toleranceOf(rules("majority", 2))).toEqual({ copies: 2, commits_survive: 0, failover_survives: 0 });
+    expect(faultTolerance(rulesetOf("majority", 3))).toEqual({ copies: 2, commits_survive: 1, failover_survives: 1 });
+    expect(faultTolerance(rulesetOf("majority", 2))).toEqual({ copies: 2, commits_survive: 0, failover_survives: 0 });
   });
 });

@@ -1,13 +1,13 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are those of configuration files
 import { expect, test } from "vitest";
-import { GOOD, loadText, N2 } from "./as_written.js";
+import { loadText, N2, VALID_CONFIG } from "./as_written.js";
 
-const host = (written: string) => GOOD.replace("10.0.0.2", written);
-const policy = (written: string) => GOOD.replace("majority", written);
-const more = (line: string) => `${GOOD}${line}\n`;
+const host = (written: string) => VALID_CONFIG.replace("10.0.0.2", written);
+const policy = (written: string) => VALID_CONFIG.replace("majority", written);
+const withLine = (line: string) => `${VALID_CONFIG}${line}\n`;
 
 /** Each case has one error, which must produce exactly one line. */
-const REFUSED: readonly (readonly [text: string, location: string, message: string])[] = [
+const REJECTED: readonly (readonly [text: string, location: string, message: string])[] = [
   [
     host("10.0.0.2:7432"),
     "4:9 nodes.n2.host",
@@ -73,41 +73,41 @@ const REFUSED: readonly (readonly [text: string, location: string, message: stri
   ],
   [host("“10.0.0.2”"), "4:9 nodes.n2.host", '"“10.0.0.2”" is not a host; type " or no quotes at all'],
   [
-    GOOD.replace(N2, "10.0.0.2:7432"),
+    VALID_CONFIG.replace(N2, "10.0.0.2:7432"),
     "4:3 nodes.n2.host",
     '"10.0.0.2:7432" is not a host; write 10.0.0.2 alone; a port has a key of its own',
   ],
-  [GOOD.replace(N2, ""), "4:3 nodes.n2", "nothing is not a node; write it like { host: 10.0.0.1 }"],
-  [GOOD.replace(N2, "7"), "4:3 nodes.n2", "7 is not a node; write it like { host: 10.0.0.1 }"],
+  [VALID_CONFIG.replace(N2, ""), "4:3 nodes.n2", "nothing is not a node; write it like { host: 10.0.0.1 }"],
+  [VALID_CONFIG.replace(N2, "7"), "4:3 nodes.n2", "7 is not a node; write it like { host: 10.0.0.1 }"],
   [
-    GOOD.replace("  n2", "\u00a0 n2"),
+    VALID_CONFIG.replace("  n2", "\u00a0 n2"),
     "4:1",
     "no ordinary space, but one that web pages and word processors write; type a space there",
   ],
   [
-    GOOD.replaceAll("  n", "\tn"),
+    VALID_CONFIG.replaceAll("  n", "\tn"),
     "3:1",
     "YAML: Tabs are not allowed as indentation (and 2 more behind it); indent with spaces",
   ],
   [
-    GOOD.replace("n2:", "2nd:"),
+    VALID_CONFIG.replace("n2:", "2nd:"),
     "4:3 nodes.2nd",
     "not a node id; use a letter, then letters, digits, `-`, `_` and `.`, at most 40",
   ],
   [
-    GOOD.replace("n1:", "pg-1:").replace("n2:", "PG_1:"),
+    VALID_CONFIG.replace("n1:", "pg-1:").replace("n2:", "PG_1:"),
     "4:3 nodes.PG_1",
     "Postgres takes PG_1 and pg-1 for the same name; let them differ in more than capitals, `-`, `_` and `.`",
   ],
-  [GOOD.replace("nodes:", "node:"), "2:1 node", "unknown key; did you mean nodes?"],
-  [GOOD.replace("clust", "clus"), "1:1 cluser", "unknown key; did you mean cluster?"],
+  [VALID_CONFIG.replace("nodes:", "node:"), "2:1 node", "unknown key; did you mean nodes?"],
+  [VALID_CONFIG.replace("clust", "clus"), "1:1 cluser", "unknown key; did you mean cluster?"],
   [
-    GOOD.replace("shop", "my shop"),
+    VALID_CONFIG.replace("shop", "my shop"),
     "1:1 cluster",
     '"my shop" is not a cluster name; begin with a letter or a digit, then use those, `_`, `.` and `-`, at most 63',
   ],
-  [GOOD.replace("shop", ""), "1:1 cluster", "nothing is not a cluster name; write a text"],
-  [`\`\`\`yaml\n${GOOD}\`\`\`\n`, "1:1", "the fence of a code block, copied along; remove this line"],
+  [VALID_CONFIG.replace("shop", ""), "1:1 cluster", "nothing is not a cluster name; write a text"],
+  [`\`\`\`yaml\n${VALID_CONFIG}\`\`\`\n`, "1:1", "the fence of a code block, copied along; remove this line"],
   [
     policy("at_least: 2"),
     "6:9",
@@ -122,79 +122,79 @@ const REFUSED: readonly (readonly [text: string, location: string, message: stri
     "nothing is not a policy; write majority, all, semi_sync, other_zone, { at_least: N } or { zones: N }, or a tree of these",
   ],
   [
-    GOOD.replace("insecure: true", "insecure: maybe"),
+    VALID_CONFIG.replace("insecure: true", "insecure: maybe"),
     "7:1 insecure",
     '"maybe" is not true or false; write `insecure: true` or remove it',
   ],
   [
-    GOOD.replace("insecure: true", "tls: yes"),
+    VALID_CONFIG.replace("insecure: true", "tls: yes"),
     "7:1 tls",
     '"yes" is not a block of keys; write { ca: PATH, cert: PATH, key: PATH }, or remove it',
   ],
-  [more("founded: 1"), "8:1 founded", "1 is not true or false; write `founded: true` or remove it"],
-  [more("port: 7,432"), "8:1 port", '"7,432" is not a port; write a whole number from 1 to 65535'],
+  [withLine("founded: 1"), "8:1 founded", "1 is not true or false; write `founded: true` or remove it"],
+  [withLine("port: 7,432"), "8:1 port", '"7,432" is not a port; write a whole number from 1 to 65535'],
   [
-    more("port: ${ADDRESS}"),
+    withLine("port: ${ADDRESS}"),
     "8:1 port",
     '"10.9.9.9" is not a port (the file has ${ADDRESS}); write a whole number from 1 to 65535',
   ],
-  [more("timings: { detect: 1500 }"), "8:12 timings.detect", "1500 has no unit; write 1500ms"],
-  [more("timings: { detect: 2M }"), "8:12 timings.detect", '"2M" is not a duration; write it like 1500ms or 2s'],
-  [more("timings: 2s"), "8:1 timings", '"2s" is not a block of keys; write { detect: 1500ms }, or remove it'],
+  [withLine("timings: { detect: 1500 }"), "8:12 timings.detect", "1500 has no unit; write 1500ms"],
+  [withLine("timings: { detect: 2M }"), "8:12 timings.detect", '"2M" is not a duration; write it like 1500ms or 2s'],
+  [withLine("timings: 2s"), "8:1 timings", '"2s" is not a block of keys; write { detect: 1500ms }, or remove it'],
   [
-    more("postgres: { locale: de_DE }"),
+    withLine("postgres: { locale: de_DE }"),
     "8:13 postgres.locale",
     '"de_DE" is not a locale with UTF-8; write it like C.UTF-8 or de_DE.UTF-8 (`locale -a` lists those of a host)',
   ],
   [
-    more("postgres: { wal_segment_size: 5MB }"),
+    withLine("postgres: { wal_segment_size: 5MB }"),
     "8:13 postgres.wal_segment_size",
     "a WAL segment has 1, 2, 4, 8 MB and so on; write 4MB or 16MB",
   ],
   [
-    more("rejoin: { max_rate: 100Mb }"),
+    withLine("rejoin: { max_rate: 100Mb }"),
     "8:11 rejoin.max_rate",
     '"100Mb" is not a size; write it like 100MB, or unlimited',
   ],
   [
-    more("rejoin: { max_rate: 100Mbit/s }"),
+    withLine("rejoin: { max_rate: 100Mbit/s }"),
     "8:11 rejoin.max_rate",
     '"100Mbit/s" is not a size; write it like 100MB, or unlimited',
   ],
-  [more("data_dir: ~joe/pg"), "8:1 data_dir", "~joe/pg names the home of another user; write the whole path"],
-  [more("data_dir: ~"), "8:1 data_dir", "nothing is not a path; name the folder for this node's data"],
+  [withLine("data_dir: ~joe/pg"), "8:1 data_dir", "~joe/pg names the home of another user; write the whole path"],
+  [withLine("data_dir: ~"), "8:1 data_dir", "nothing is not a path; name the folder for this node's data"],
   [
-    more("postgres: 5432"),
+    withLine("postgres: 5432"),
     "8:1 postgres",
     "5432 is not a block of keys; write keys like `port: 5432` below it, or remove it",
   ],
   [
-    more("postgres: { settings: { Work_Mem: 8MB } }"),
+    withLine("postgres: { settings: { Work_Mem: 8MB } }"),
     "8:25 postgres.settings.Work_Mem",
     "Postgres' names are lower case; write work_mem",
   ],
   [
-    more('postgres: { hba: "everybody welcome" }'),
+    withLine('postgres: { hba: "everybody welcome" }'),
     "8:13 postgres.hba.0",
     '"everybody welcome" is not a line of pg_hba.conf; write it like `host all all 10.0.0.0/8 scram-sha-256`',
   ],
   [
-    `x-node: &node { port: high }\n${GOOD.replaceAll("{ host", "{ <<: *node, host")}`,
+    `x-node: &node { port: high }\n${VALID_CONFIG.replaceAll("{ host", "{ <<: *node, host")}`,
     "1:17 nodes.n1.port",
     '"high" is not a port; write a whole number from 1 to 65535',
   ],
   [
-    `default: { port: 1 }\n${GOOD}`,
+    `default: { port: 1 }\n${VALID_CONFIG}`,
     "1:1 default",
     "unknown key; known here: data_dir, port, postgres, http, tls, rejoin, callbacks, timings, log, cluster, nodes, policy, insecure, founded",
   ],
 ];
 
-test.each(REFUSED)("%j is rejected at %s", async (text, location) => {
+test.each(REJECTED)("%j is rejected at %s", async (text, location) => {
   expect(await loadText(text)).toMatchObject({ config: null, locations: [location] });
 });
 
-test.each(REFUSED)("the message for %j", { tags: ["wording"] }, async (text, location, message) => {
+test.each(REJECTED)("the message for %j", { tags: ["wording"] }, async (text, location, message) => {
   const { lines } = await loadText(text);
   expect(lines).toEqual([`quorate.yaml:${location}${location.includes(" ") ? ":" : ""} ${message}`]);
 });

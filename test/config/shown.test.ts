@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { shownConfiguration, WITHHELD } from "../../src/config/shown.js";
+import { redactConfiguration, WITHHELD } from "../../src/config/shown.js";
 
 test("only values on the allowlist are shown", () => {
-  const { shown, withheld } = shownConfiguration({
+  const { shown, withheld } = redactConfiguration({
     cluster: "shop",
     later: { key: "of a later version" },
     nodes: [
@@ -41,6 +41,6 @@ test("only values on the allowlist are shown", () => {
 });
 
 test("a value of an unexpected type is redacted", () => {
-  expect(shownConfiguration("text").shown).toBe(WITHHELD);
-  expect(shownConfiguration({ nodes: "text", cluster: null }).shown).toEqual({ nodes: WITHHELD, cluster: null });
+  expect(redactConfiguration("text").shown).toBe(WITHHELD);
+  expect(redactConfiguration({ nodes: "text", cluster: null }).shown).toEqual({ nodes: WITHHELD, cluster: null });
 });

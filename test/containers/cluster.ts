@@ -11,7 +11,7 @@ import { historyShape } from "../../src/api/inspection_schemas.js";
 import { statusShape } from "../../src/api/schemas.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import type { NodePlan } from "../../src/local_cluster/plan.js";
-import { ROOT, TODAY } from "./images.js";
+import { CURRENT_IMAGE, ROOT } from "./images.js";
 
 type Status = z.output<typeof statusShape>;
 type Container = ReturnType<ContainerRuntimeClient["container"]["getById"]>;
@@ -23,14 +23,14 @@ const IDS = ["n1", "n2", "n3"];
 const HEALTHY_MS = 300_000;
 const EVERY_MS = 500;
 /** A busy machine can stall a sidecar for longer than the default timeout, which would cause a spurious failover. */
-const PATIENCE = "timings: { detect: 4s }\n";
+const TIMINGS = "timings: { detect: 4s }\n";
 const LOG_LINES = "40";
 
 /** The three nodes of docker-compose.yml, each with a published port. */
 export class ContainerCluster {
   readonly #project = `quorate-test-${randomUUID().slice(0, 8)}`;
   readonly #images = new Map<string, string>();
-  readonly #folder = mkdtempSync(join(tmpdir(), "quorate-test-containers-"));
+  readonly #dir = mkdtempSync(join(tmpdir(), "quorate-test-containers-"));
 
   private constructor(
     private readonly client: ContainerRuntimeClient,
@@ -43,12 +43,12 @@ export class ContainerCluster {
     const nodes = IDS.map((id, index) => ({ id, pgPort: ports[index] ?? 0, ...inside }));
     const cluster = new ContainerCluster(await getContainerRuntimeClient(), nodes);
     const published = readFileSync(join(ROOT, "deploy/docker/quorate.yaml"), "utf8");
-    writeFileSync(cluster.#config, `${published}${PATIENCE}`);
+    writeFileSync(cluster.#config, `${published}${TIMINGS}`);
     return cluster;
   }
 
   get #config(): string {
-    return join(this.#folder, "quorate.yaml");
+    return join(this.#dir, "quorate.yaml");
   }
 
   /** Runs `docker compose up`. A node whose image changes gets a new container and keeps its volumes. */
@@ -60,7 +60,7 @@ export class ContainerCluster {
     ]);
     await new DockerComposeEnvironment(ROOT, FILES)
       .withProjectName(this.#project)
-      .withEnvironment({ IMAGE: TODAY, CONFIG: this.#config, ...Object.fromEntries(perNode) })
+      .withEnvironment({ IMAGE: CURRENT_IMAGE, CONFIG: this.#config, ...Object.fromEntries(perNode) })
       .withClientOptions((await hasPlugin()) ? {} : { executable: { standalone: true } })
       // `quorate status` decides health. The default strategy would probe ports at the wrong address when run in a
       // container.
@@ -85,12 +85,12 @@ export class ContainerCluster {
     await (await this.#container(id)).start();
   }
 
-  async unplug(id: string): Promise<void> {
+  async disconnect(id: string): Promise<void> {
     const { id: Container } = await this.#container(id);
     await this.#network().disconnect({ Container });
   }
 
-  async plugIn(id: string): Promise<void> {
+  async reconnect(id: string): Promise<void> {
     const { id: Container } = await this.#container(id);
     // The other nodes resolve this node by its Compose service name.
     await this.#network().connect({ Container, EndpointConfig: { Aliases: [id] } });
@@ -120,7 +120,7 @@ export class ContainerCluster {
     const { dockerode } = this.client.container;
     const programs = "/usr/lib/postgresql/*/bin/pg_controldata";
     const reader = await dockerode.createContainer({
-      Image: TODAY,
+      Image: CURRENT_IMAGE,
       Entrypoint: ["sh", "-c", `${programs} -D /var/lib/quorate/compose/${id}/pgdata`],
       Tty: true,
       HostConfig: { Binds: [`${this.#project}_${id}:/var/lib/quorate:ro`] },
@@ -135,24 +135,26 @@ export class ContainerCluster {
   }
 
   /** Waits until there is a leader, all nodes are running, nothing is blocked, and `also` is true. */
-  async healthy(also: (status: Status) => boolean = () => true): Promise<{ readonly leader: string }> {
-    return this.until("a healthy cluster", (status) => status.nodes.every(serves) && also(status));
+  async healthy(extraCondition: (status: Status) => boolean = () => true): Promise<{ readonly leader: string }> {
+    return this.until("a healthy cluster", (status) => status.nodes.every(isServing) && extraCondition(status));
   }
 
   /**
    * Waits until any node reports an established leader and a matching status. A disconnected node sees no other node.
    */
-  async until(what: string, holds: (status: Status) => boolean): Promise<{ readonly leader: string }> {
+  async until(what: string, predicate: (status: Status) => boolean): Promise<{ readonly leader: string }> {
     const deadline = performance.now() + HEALTHY_MS;
     for (;;) {
-      const seen: Status[] = [];
+      const observed: Status[] = [];
       for await (const status of this.#statuses()) {
         const { leader, established, blocked = null } = status;
-        if (leader !== null && established && blocked === null && holds(status)) return { leader };
-        seen.push(status);
+        if (leader !== null && established && blocked === null && predicate(status)) return { leader };
+        observed.push(status);
       }
       if (performance.now() > deadline)
-        throw new Error(`timed out after ${HEALTHY_MS / 1000} s waiting for ${what}: ${JSON.stringify(seen, null, 1)}`);
+        throw new Error(
+          `timed out after ${HEALTHY_MS / 1000} s waiting for ${what}: ${JSON.stringify(observed, null, 1)}`,
+        );
       await delay(EVERY_MS);
     }
   }
@@ -183,7 +185,7 @@ export class ContainerCluster {
       await dockerode.getContainer(Id).remove({ force: true, v: true });
     for (const { Name } of (await dockerode.listVolumes({ filters })).Volumes) await dockerode.getVolume(Name).remove();
     for (const { Id } of await dockerode.listNetworks({ filters })) await dockerode.getNetwork(Id).remove();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#dir, { recursive: true, force: true });
   }
 
   async #container(id: string): Promise<Container> {
@@ -204,7 +206,7 @@ export class ContainerCluster {
   }
 }
 
-const serves = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
+const isServing = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
   reachable && postgres === "running" && (role === "leader" || role === "follower");
 
 /** Compose is either a Docker plugin or a standalone binary. */

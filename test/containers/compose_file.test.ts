@@ -13,9 +13,9 @@ test("docker-compose.yml builds the node image once before the nodes start, and 
   const { services } = parse(readFileSync("docker-compose.yml", "utf8"), { merge: true }) as {
     services: Record<string, Service>;
   };
-  const ofNodes = Object.entries(services).filter(([, { image }]) => image === "quorate");
-  expect(ofNodes.flatMap(([name, { build }]) => (build === undefined ? [] : [name]))).toEqual(["certificates"]);
-  const others = ofNodes.filter(([name]) => name !== "certificates");
+  const quorateServices = Object.entries(services).filter(([, { image }]) => image === "quorate");
+  expect(quorateServices.flatMap(([name, { build }]) => (build === undefined ? [] : [name]))).toEqual(["certificates"]);
+  const others = quorateServices.filter(([name]) => name !== "certificates");
   expect(others.map(([name]) => name)).toEqual(["n1", "n2", "n3", "pooler"]);
   for (const [, service] of others)
     expect(service).toMatchObject({
@@ -26,6 +26,6 @@ test("docker-compose.yml builds the node image once before the nodes start, and 
 
 test("the image passes --stop-postgres, so that docker stop switches over under any init process", () => {
   const image = readFileSync("deploy/docker/Dockerfile", "utf8");
-  const commands = [...image.matchAll(/^CMD (.*)$/gm)].map(([, words = ""]) => JSON.parse(words));
+  const commands = [...image.matchAll(/^CMD (.*)$/gm)].map(([, json = ""]) => JSON.parse(json));
   expect(commands).toEqual([["run", "--stop-postgres"]]);
 });

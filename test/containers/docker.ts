@@ -11,7 +11,7 @@ function succeeds(program: string, ...args: string[]): Promise<boolean> {
 }
 
 /** The reason to skip the container tests. Null if the environment provides a Docker engine and Compose. */
-export async function whyNoDocker(): Promise<string | null> {
+export async function dockerSkipReason(): Promise<string | null> {
   if (!(await succeeds("docker", "version"))) return "no Docker engine responds; start one, or set DOCKER_HOST";
   const hasCompose = (await succeeds("docker", "compose", "version")) || (await succeeds("docker-compose", "version"));
   return hasCompose ? null : "Docker Compose is not installed";

@@ -8,7 +8,7 @@ import { buildReleased, FIRST_RELEASED } from "../pg/cluster/released.js";
 export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** The images are kept, so that the next run rebuilds only what has changed. */
-export const TODAY = "quorate-test:today";
+export const CURRENT_IMAGE = "quorate-test:today";
 export const RELEASED_IMAGE = "quorate-test:released";
 
 const KEPT = { deleteOnExit: false };
@@ -19,9 +19,9 @@ export async function buildImages({ released }: { readonly released: boolean }):
   const idOf = async (name: string) => (await dockerode.listImages({ filters: { reference: [name] } }))[0]?.Id;
   // The released image is based on the current one, so it must be removed first.
   if ((await idOf(RELEASED_IMAGE)) !== undefined) await dockerode.getImage(RELEASED_IMAGE).remove();
-  const before = await idOf(TODAY);
-  await GenericContainer.fromDockerfile(ROOT, "deploy/docker/Dockerfile").build(TODAY, KEPT);
-  if (before !== undefined && before !== (await idOf(TODAY))) await dockerode.getImage(before).remove();
+  const before = await idOf(CURRENT_IMAGE);
+  await GenericContainer.fromDockerfile(ROOT, "deploy/docker/Dockerfile").build(CURRENT_IMAGE, KEPT);
+  if (before !== undefined && before !== (await idOf(CURRENT_IMAGE))) await dockerode.getImage(before).remove();
   // Prune the build stage, which any source change invalidates.
   await dockerode.pruneImages({ filters: { dangling: ["true"], label: ["quorate=build"] } });
   if (released) await buildReleasedImage();
@@ -29,15 +29,15 @@ export async function buildImages({ released }: { readonly released: boolean }):
 
 /** Builds the current image with the code of the first released version. */
 async function buildReleasedImage(): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-released-image-"));
-  const context = join(folder, "context");
+  const dir = await mkdtemp(join(tmpdir(), "quorate-released-image-"));
+  const context = join(dir, "context");
   try {
     const source = join(await buildReleased(FIRST_RELEASED), "../..");
     for (const name of ["dist", "proto", "package.json"])
       await cp(join(source, name), join(context, name), { recursive: true });
     await cp(join(import.meta.dirname, "released.Dockerfile"), join(context, "Dockerfile"));
-    await GenericContainer.fromDockerfile(context).withBuildArgs({ TODAY }).build(RELEASED_IMAGE, KEPT);
+    await GenericContainer.fromDockerfile(context).withBuildArgs({ CURRENT_IMAGE }).build(RELEASED_IMAGE, KEPT);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }
 }

@@ -360,9 +360,9 @@ describe("command output matches its schema", () => {
     const text =
       "cluster: shop\nnodes: { n1: { host: 10.0.0.1 }, n2: { host: 10.0.0.2 }, n3: { host: 10.0.0.3 } }\npolicy: majority\n";
     await writeFile(file, text);
-    const wrong = configShape.parse(JSON.parse((await cli(["config", "check", file, "-o", "json"])).stdout));
+    const invalid = configShape.parse(JSON.parse((await cli(["config", "check", file, "-o", "json"])).stdout));
     await writeFile(file, `${text}insecure: true\n`);
-    const right = configShape.parse(JSON.parse((await cli(["config", "check", file, "-o", "json"])).stdout));
-    expect([wrong.ok, right.ok]).toEqual([false, true]);
+    const valid = configShape.parse(JSON.parse((await cli(["config", "check", file, "-o", "json"])).stdout));
+    expect([invalid.ok, valid.ok]).toEqual([false, true]);
   });
 });

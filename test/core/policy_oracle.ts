@@ -2,32 +2,37 @@ import type { Policy, Rule, Selector } from "../../src/core/ruleset/policy.js";
 import type { Member } from "../../src/core/ruleset/ruleset.js";
 
 /** Whether the acks of these members satisfy the policy for this leader. Implemented independently of the core. */
-export function isEnough(policy: Policy, leader: Member, held: readonly Member[], cohort: readonly Member[]): boolean {
+export function satisfiesPolicy(
+  policy: Policy,
+  leader: Member,
+  acked: readonly Member[],
+  cohort: readonly Member[],
+): boolean {
   if (typeof policy === "object" && "leaders" in policy) {
     const own = Object.entries(policy.leaders).find(([id]) => id === leader.id);
-    return own !== undefined && isEnough(own[1], leader, held, cohort);
+    return own !== undefined && satisfiesPolicy(own[1], leader, acked, cohort);
   }
-  return worth(policy, leader, held, cohort) >= 1;
+  return ackFraction(policy, leader, acked, cohort) >= 1;
 }
 
 /** The fraction of the required acks that is present; 1 or more satisfies the rule. */
-function worth(rule: Rule, leader: Member, held: readonly Member[], cohort: readonly Member[]): number {
-  if (rule === "majority") return held.length / (Math.floor(cohort.length / 2) + 1);
-  if (rule === "all") return held.length / cohort.length;
-  if ("all" in rule) return Math.min(1, ...rule.all.map((part) => worth(part, leader, held, cohort)));
-  if ("any" in rule) return Math.max(0, ...rule.any.map((part) => worth(part, leader, held, cohort)));
+function ackFraction(rule: Rule, leader: Member, acked: readonly Member[], cohort: readonly Member[]): number {
+  if (rule === "majority") return acked.length / (Math.floor(cohort.length / 2) + 1);
+  if (rule === "all") return acked.length / cohort.length;
+  if ("all" in rule) return Math.min(1, ...rule.all.map((part) => ackFraction(part, leader, acked, cohort)));
+  if ("any" in rule) return Math.max(0, ...rule.any.map((part) => ackFraction(part, leader, acked, cohort)));
   if (rule.at_least <= 0) return 1;
   if ("weight" in rule)
-    return held.reduce((sum, { id }) => sum + (new Map(Object.entries(rule.weight)).get(id) ?? 0), 0) / rule.at_least;
-  if ("spread" in rule) return new Set(held.flatMap((m) => valuesOf(m, rule.spread))).size / rule.at_least;
-  return held.filter((m) => rule.of === undefined || isMeant(rule.of, m, leader)).length / rule.at_least;
+    return acked.reduce((sum, { id }) => sum + (new Map(Object.entries(rule.weight)).get(id) ?? 0), 0) / rule.at_least;
+  if ("spread" in rule) return new Set(acked.flatMap((m) => valuesOf(m, rule.spread))).size / rule.at_least;
+  return acked.filter((m) => rule.of === undefined || matchesSelector(rule.of, m, leader)).length / rule.at_least;
 }
 
 function valuesOf({ labels }: Member, key: string): string[] {
   return Object.entries(labels).flatMap(([name, value]) => (name === key ? [value] : []));
 }
 
-function isMeant(selector: Selector, member: Member, leader: Member): boolean {
+function matchesSelector(selector: Selector, member: Member, leader: Member): boolean {
   if (Array.isArray(selector)) return selector.some((id) => id === member.id);
   const [[key = "", value = ""] = []] = Object.entries(selector);
   const [mine] = valuesOf(member, value);

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import type { Member, Ruleset } from "../../src/core/ruleset/ruleset.js";
-import { isEnough, perLeader } from "./policy_oracle.js";
+import { perLeader, satisfiesPolicy } from "./policy_oracle.js";
 
 /** Every counting policy and mix of eligibility for this number of members. Feasible for up to six members. */
 export function everyRuleset(size: number, eligibilities: "all" | "mixed" = "mixed", first = 0): Ruleset[] {
@@ -51,16 +51,16 @@ function policyOver(members: readonly string[], copies: number, draws: Iterator<
 }
 
 /** Oracle: whether the acks of these nodes satisfy the policy. */
-export function enough({ policy, cohort }: Ruleset, holders: readonly string[], leader: string): boolean {
-  const own = cohort.find((m) => m.id === leader);
+export function hasEnoughAcks({ policy, cohort }: Ruleset, holders: readonly string[], leader: string): boolean {
+  const leaderMember = cohort.find((m) => m.id === leader);
   const held = cohort.filter((m) => holders.includes(m.id));
-  return own !== undefined && isEnough(policy, own, held, cohort);
+  return leaderMember !== undefined && satisfiesPolicy(policy, leaderMember, held, cohort);
 }
 
 /** Oracle: whether the acks of these nodes satisfy the ruleset for this leader. */
-export function holdsCopy(ruleset: Ruleset, leader: string, holders: readonly string[]): boolean {
+export function satisfiesRuleset(ruleset: Ruleset, leader: string, holders: readonly string[]): boolean {
   const eligible = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
-  if (eligible.includes(leader)) return holders.includes(leader) && enough(ruleset, holders, leader);
+  if (eligible.includes(leader)) return holders.includes(leader) && hasEnoughAcks(ruleset, holders, leader);
   const others = holders.filter((id) => id !== leader);
-  return eligible.some((id) => others.includes(id) && enough(ruleset, others, id));
+  return eligible.some((id) => others.includes(id) && hasEnoughAcks(ruleset, others, id));
 }

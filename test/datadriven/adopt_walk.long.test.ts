@@ -34,7 +34,10 @@ const command = fc.oneof(
 );
 
 /** @param second the command that sets up n3, as another standby or as an empty node. */
-function walk(second: string, commands: readonly string[]): { complaints: string[]; trace: string[]; led: boolean } {
+function walk(
+  setUpN3: string,
+  commands: readonly string[],
+): { violations: string[]; trace: string[]; hasLeader: boolean } {
   const script = new Script();
   const trace: string[] = [];
   const up = new Set<string>(NODES);
@@ -42,7 +45,7 @@ function walk(second: string, commands: readonly string[]): { complaints: string
     trace.push(`> ${line}`, ...script.run(line).split("\n"));
   };
   run("cluster n1 n2 n3\ncraft n1 acked=a,b,c foreign=primary log=1 a b c\ncraft n2 foreign=standby log=1 a b");
-  run(`${second}\nstart n1 n2 n3\nadvance 1000`);
+  run(`${setUpN3}\nstart n1 n2 n3\nadvance 1000`);
   commands.forEach((line, i) => {
     const [verb, node = ""] = line.split(" ");
     if (verb === "orphan") {
@@ -59,8 +62,8 @@ function walk(second: string, commands: readonly string[]): { complaints: string
   for (const round of [1, 2, 3]) run(`advance 60000\nlook\nadopt n1 last${round} clones`);
   run("advance 60000");
   run("show");
-  const complaints = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/.test(line));
-  return { complaints, trace, led: trace.slice(-4).some((line) => line.includes("(established)")) };
+  const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/.test(line));
+  return { violations, trace, hasLeader: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 
 it("an adoption loses no commit, modifies no server early, and ends with a leader", () => {
@@ -68,10 +71,10 @@ it("an adoption loses no commit, modifies no server early, and ends with a leade
     fc.property(
       fc.constantFrom("craft n3 foreign=standby log=1 a b c", "configure n3 n1 n2 n3"),
       fc.array(command, { minLength: 5, maxLength: 40 }),
-      (second, lines) => {
-        const { complaints, trace, led } = walk(second, lines);
-        expect(complaints, trace.join("\n")).toEqual([]);
-        expect(led, trace.join("\n")).toBe(true);
+      (setUpN3, lines) => {
+        const { violations, trace, hasLeader } = walk(setUpN3, lines);
+        expect(violations, trace.join("\n")).toEqual([]);
+        expect(hasLeader, trace.join("\n")).toBe(true);
       },
     ),
     WALK_SIZE,

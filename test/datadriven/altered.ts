@@ -15,30 +15,30 @@ export interface Call {
  * Copies the last request `kind/term` with another term, nonce, leader, position or awaited lease, as no sidecar would
  * send it.
  */
-export function altered(calls: readonly Call[], which: string, change: Readonly<Record<string, string>>): Call {
-  const asked = calls.findLast((c) => `${c.kind}/${c.request.term}` === which);
-  if (asked === undefined) throw new Error(`no request ${which} was sent`);
-  const { attempt } = asked.request;
+export function alterRequest(calls: readonly Call[], which: string, change: Readonly<Record<string, string>>): Call {
+  const original = calls.findLast((c) => `${c.kind}/${c.request.term}` === which);
+  if (original === undefined) throw new Error(`no request ${which} was sent`);
+  const { attempt } = original.request;
   const request = {
-    ...asked.request,
+    ...original.request,
     ...(change.term === undefined ? {} : { term: BigInt(change.term) }),
     ...(change.leader === undefined ? {} : { leader: change.leader }),
     ...(change.member === undefined ? {} : { memberIncarnation: change.member }),
     ...(change.ready === undefined ? {} : { ready: null }),
     ...(change.nonce === undefined ? {} : { attempt: { ...attempt, nonce: change.nonce } }),
     ...(change.leases === undefined ? {} : { leases: [{ leader: null, term: 0n, ms: Number(change.leases) }] }),
-    ...(change.lsn === undefined || !("position" in asked.request)
+    ...(change.lsn === undefined || !("position" in original.request)
       ? {}
-      : { position: { ...asked.request.position, lsn: BigInt(change.lsn) } }),
+      : { position: { ...original.request.position, lsn: BigInt(change.lsn) } }),
   };
-  return { ...asked, request: request as Request };
+  return { ...original, request: request as Request };
 }
 
 /** Fails the first pending operation of this PostgreSQL server. */
 export function failOperation(world: World, { id, operations, postgres, loop }: Machine): void {
   const operation = operations.shift();
   if (operation === undefined) throw new Error(`${id} has no pending operation`);
-  world.say(`${id} postgres ${actionText(operation.action)} FAILED`);
+  world.print(`${id} postgres ${actionText(operation.action)} FAILED`);
   const { data } = postgres;
   const report = { kind: "failed" as const, op: operation.op, reason: "failed by the script", data };
   loop?.deliver({ kind: "postgres", report });

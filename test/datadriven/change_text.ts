@@ -1,9 +1,9 @@
-import type { Enforced } from "../../src/core/messages/informational.js";
-import type { ChangeResult, CohortOrder, RulesOrder } from "../../src/core/messages/operators.js";
+import type { EnforcedSetting } from "../../src/core/messages/informational.js";
+import type { ChangeResult, MembershipRequest, RulesetChangeRequest } from "../../src/core/messages/operators.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
-import { orderFor, type WishedMember } from "../core/rules_order.js";
-import { policyFrom } from "./craft.js";
+import { buildChangeRequest, type TargetMember } from "../core/rules_order.js";
+import { parsePolicy } from "./craft.js";
 import { refusalText } from "./order_text.js";
 
 /**
@@ -11,7 +11,7 @@ import { refusalText } from "./order_text.js";
  * a node ineligible, `+` makes it eligible, `=` rejoins a wiped node, and `/` sets a label. Members that are not listed
  * are removed. Everything else is unchanged.
  */
-export function changeFrom(text: string, now: Ruleset | undefined): RulesOrder {
+export function parseChange(text: string, now: Ruleset | undefined): RulesetChangeRequest {
   const cohort = /\{([^}]*)\}/.exec(text)?.[1];
   const rest = text
     .replace(/\{[^}]*\}/, " ")
@@ -20,19 +20,19 @@ export function changeFrom(text: string, now: Ruleset | undefined): RulesOrder {
   const policy = rest.some(
     (word) => ["majority", "at_least", "zones", "other_zone"].includes(word) || /^n\d:/.test(word),
   )
-    ? policyFrom(rest)
+    ? parsePolicy(rest)
     : null;
   const wait = rest.indexOf("wait");
-  const wished = cohort === undefined ? null : cohort.trim().split(/\s+/).map(memberFrom);
+  const targetMembers = cohort === undefined ? null : cohort.trim().split(/\s+/).map(memberFrom);
   return {
-    ...orderFor(now, { policy, cohort: wished }),
+    ...buildChangeRequest(now, { policy, cohort: targetMembers }),
     waitMs: wait < 0 ? 0 : Number(rest[wait + 1]),
     cause: "the script asks",
   };
 }
 
 /** Parses a request to add and remove members: `+n4 -n3 [wait MS]`. */
-export function cohortFrom(words: readonly string[]): CohortOrder {
+export function parseMembershipChange(words: readonly string[]): MembershipRequest {
   const named = (sign: string) => words.filter((word) => word.startsWith(sign)).map((word) => word.slice(1));
   const wait = words.indexOf("wait");
   const waitMs = wait < 0 ? 0 : Number(words[wait + 1]);
@@ -40,7 +40,7 @@ export function cohortFrom(words: readonly string[]): CohortOrder {
 }
 
 /** Parses a ruleset change request: `[JSON of a policy] [+n4] [-n3] [n2/zone:b] [n2!] [n2^3] [dry] [wait MS]`. */
-export function rulesFrom(words: readonly string[]): RulesOrder {
+export function parseRulesetChange(words: readonly string[]): RulesetChangeRequest {
   const json = words.find((word) => word.startsWith("{") || word.startsWith('"'));
   const read = json === undefined ? null : readPolicy(JSON.parse(json));
   if (read?.ok === false) throw new Error(read.message);
@@ -51,10 +51,10 @@ export function rulesFrom(words: readonly string[]): RulesOrder {
       const { id, labels, eligible } = memberFrom(word.replace(/\^\d+$/, ""));
       return { id, labels, eligible, priority: priority === undefined ? null : Number(priority) };
     });
-  return { ...cohortFrom(words), policy: read?.policy ?? null, members, dryRun: words.includes("dry") };
+  return { ...parseMembershipChange(words), policy: read?.policy ?? null, members, dryRun: words.includes("dry") };
 }
 
-function memberFrom(word: string): WishedMember {
+function memberFrom(word: string): TargetMember {
   const [, id = "", bang, again, label] = /^(n\d)([!+])?(=)?(?:\/([\w:]+))?$/.exec(word) ?? [];
   const [key = "", value = ""] = label?.split(":") ?? [];
   return {
@@ -89,12 +89,12 @@ export function changeText(result: ChangeResult): string {
 
 function rulesText({ policy, cohort }: Ruleset): string {
   const members = cohort.map(({ id, labels, eligible, priority }) => {
-    const places = Object.entries(labels).map(([key, value]) => `/${key}:${value}`);
-    return `${id}${eligible ? "" : "!"}${places.join("")}${priority === undefined ? "" : `^${priority}`}`;
+    const labelTexts = Object.entries(labels).map(([key, value]) => `/${key}:${value}`);
+    return `${id}${eligible ? "" : "!"}${labelTexts.join("")}${priority === undefined ? "" : `^${priority}`}`;
   });
   return `${JSON.stringify(policy)} {${members.join(" ")}}`;
 }
 
-function settingText(enforced: Enforced | null): string {
+function settingText(enforced: EnforcedSetting | null): string {
   return enforced === null ? "not enforceable" : `${enforced.names}${enforced.exact ? "" : ", stricter"}`;
 }

@@ -64,7 +64,7 @@ const leaseCommand = fc.oneof(
   { weight: 2, arbitrary: link.map((l) => `hold status ${l}`) },
 );
 
-function walk(commands: readonly string[], leases = ""): { complaints: string[]; trace: string[]; led: boolean } {
+function walk(commands: readonly string[], leases = ""): { violations: string[]; trace: string[]; hasLeader: boolean } {
   const script = new Script();
   const trace: string[] = [];
   const up = new Set<string>(NODES);
@@ -73,10 +73,10 @@ function walk(commands: readonly string[], leases = ""): { complaints: string[];
   };
   run(`cluster n1 n2 n3 ${leases}\nspare n4 n5 of n1 n2 n3 ${leases}\nadmit-observers`);
   run("start n1 n2 n3 n4 n5\nadvance 3000");
-  const interrupt = (i: number, finished: number, fault: string, asked: string) => {
+  const interrupt = (i: number, finished: number, fault: string, changeArgs: string) => {
     const leader = script.leaderNow();
     if (leader === null) return;
-    run(`hold pg ${leader} write_record\nchange ${leader} c${i} ${asked}`);
+    run(`hold pg ${leader} write_record\nchange ${leader} c${i} ${changeArgs}`);
     for (let k = 0; k < finished; k++) if (script.hasOperation(leader)) run(`finish ${leader}`);
     if (fault === "depose") run(`send recruit/2 n5->${leader} term=${100 + 10 * i} nonce=rogue${i}`);
     if (fault === "crash" && up.delete(leader)) run(`crash ${leader}`);
@@ -102,12 +102,12 @@ function walk(commands: readonly string[], leases = ""): { complaints: string[];
   }
   run("advance 90000");
   run("show");
-  const complaints = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL/.test(line));
-  return { complaints, trace, led: trace.slice(-NODES.length).some((line) => line.includes("(established)")) };
+  const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL/.test(line));
+  return { violations, trace, hasLeader: trace.slice(-NODES.length).some((line) => line.includes("(established)")) };
 }
 
 /** States that the walks must reach to be meaningful. */
-const SEEN = [
+const REQUIRED_STATES = [
   /: decided /,
   /: change_(voiding|given_up) /,
   /answers c\d+: done/,
@@ -118,33 +118,33 @@ const SEEN = [
 
 describe("a random walk with ruleset changes", () => {
   it("loses no acknowledged write, violates no invariant, and ends with a leader", () => {
-    const seen = SEEN.map(() => 0);
+    const hits = REQUIRED_STATES.map(() => 0);
     let walks = 0;
     fc.assert(
       fc.property(fc.array(command, { minLength: 8, maxLength: 45 }), (commands) => {
         walks++;
-        const { complaints, trace, led } = walk(commands);
-        SEEN.forEach((mark, i) => {
-          if (trace.some((line) => mark.test(line))) seen[i] = (seen[i] ?? 0) + 1;
+        const { violations, trace, hasLeader } = walk(commands);
+        REQUIRED_STATES.forEach((pattern, i) => {
+          if (trace.some((line) => pattern.test(line))) hits[i] = (hits[i] ?? 0) + 1;
         });
-        expect(complaints, trace.join("\n")).toEqual([]);
+        expect(violations, trace.join("\n")).toEqual([]);
         // After the wipe an election may be impossible, if the only other ack came from a removed node.
-        if (!commands.includes("wipe n2")) expect(led, trace.join("\n")).toBe(true);
+        if (!commands.includes("wipe n2")) expect(hasLeader, trace.join("\n")).toBe(true);
       }),
       WALK_SIZE,
     );
     if (process.env.WALKS !== undefined && walks > 100)
-      expect(Object.fromEntries(SEEN.map((m, i) => [m.source, (seen[i] ?? 0) > 0]))).toEqual(
-        Object.fromEntries(SEEN.map((m) => [m.source, true])),
+      expect(Object.fromEntries(REQUIRED_STATES.map((m, i) => [m.source, (hits[i] ?? 0) > 0]))).toEqual(
+        Object.fromEntries(REQUIRED_STATES.map((m) => [m.source, true])),
       );
   });
 
   it("serves no stale read from an old leader when leases are enabled", () =>
     fc.assert(
       fc.property(fc.array(leaseCommand, { minLength: 8, maxLength: 45 }), (commands) => {
-        const { complaints, trace, led } = walk(commands, "leases");
-        expect(complaints, trace.join("\n")).toEqual([]);
-        if (!commands.includes("wipe n2")) expect(led, trace.join("\n")).toBe(true);
+        const { violations, trace, hasLeader } = walk(commands, "leases");
+        expect(violations, trace.join("\n")).toEqual([]);
+        if (!commands.includes("wipe n2")) expect(hasLeader, trace.join("\n")).toBe(true);
       }),
       WALK_SIZE,
     ));

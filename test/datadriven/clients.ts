@@ -1,20 +1,20 @@
 import type { Lsn } from "../../src/core/log/lsn.js";
-import { ownCopyIn } from "../../src/core/quorum/enforcement.js";
+import { findSelfAckName } from "../../src/core/quorum/enforcement.js";
 import type { Machine } from "./machine.js";
-import type { PostgresTable } from "./postgres_table.js";
+import type { PostgresModel } from "./postgres_table.js";
 import type { World } from "./world.js";
 
 /** Commits a client write on this node. The commit waits for the acks that `synchronous_standby_names` requires. */
 export function writeAt(world: World, { id, postgres }: Machine, write: string, bytes?: string): void {
-  if (postgres.primary === null || postgres.door === "shut") return world.say(`${id} refuses ${write}`);
+  if (postgres.primary === null || postgres.door === "shut") return world.print(`${id} refuses ${write}`);
   const lsn = postgres.append(postgres.primary, { write, ...(bytes === undefined ? {} : { bytes: BigInt(bytes) }) });
   world.unacknowledged.set(write, { leader: id, term: postgres.primary, lsn });
-  world.say(`${id} writes ${write} at ${postgres.primary}:${lsn}`);
-  if (ownCopyIn(postgres.names) !== null) releaseCommits(world, postgres);
+  world.print(`${id} writes ${write} at ${postgres.primary}:${lsn}`);
+  if (findSelfAckName(postgres.names) !== null) releaseCommits(world, postgres);
 }
 
 /** Releases commits as PostgreSQL does, once enough standbys in `synchronous_standby_names` have flushed them. */
-export function releaseCommits(world: World, leader: PostgresTable): void {
+export function releaseCommits(world: World, leader: PostgresModel): void {
   const listed = [...leader.names.matchAll(/"([^"]+)"/g)].map((m) => m[1]);
   const { senders } = leader.observation();
   for (const [write, waits] of world.unacknowledged) {
@@ -26,7 +26,7 @@ export function releaseCommits(world: World, leader: PostgresTable): void {
     if (holding.length < Number(/^ANY (\d+)/.exec(leader.names)?.[1])) continue;
     world.unacknowledged.delete(write);
     world.acknowledged.set(write, waits.lsn);
-    world.say(
+    world.print(
       `${leader.id} acknowledges ${write} to its client (${holding.map((s) => s.name.split("@")[0]).join(", ")})`,
     );
   }
@@ -39,8 +39,8 @@ export function deliverAck(world: World, link: string): void {
   if (lsn === undefined) throw new Error(`no ack is in flight on ${link}`);
   world.acksInFlight.delete(link);
   const leader = world.machine(to).postgres;
-  if (leader.primary === null) return world.say(`${to} leads no more: the acknowledgement of ${from} is nobody's`);
-  world.say(`${to} receives the acknowledgement of ${from} up to ${lsn}`);
+  if (leader.primary === null) return world.print(`${to} leads no more: the acknowledgement of ${from} is nobody's`);
+  world.print(`${to} receives the acknowledgement of ${from} up to ${lsn}`);
   leader.senders.set(from, lsn);
   releaseCommits(world, leader);
 }

@@ -4,7 +4,7 @@ import { perLeader } from "../core/policy_oracle.js";
 import type { World } from "./world.js";
 
 /** Parses the zone of a node, written as `n1/a`. */
-export function zoneIn(word: string): Readonly<Record<string, string>> {
+export function parseZone(word: string): Readonly<Record<string, string>> {
   const [, zone] = word.split("/");
   return zone === undefined ? {} : { zone };
 }
@@ -13,7 +13,7 @@ export function zoneIn(word: string): Readonly<Record<string, string>> {
  * Parses `majority`, `at_least K`, `zones K`, `other_zone`, or per-leader quorums: in `n1:n2+n3 n4:n5|n6`, n4 needs n5
  * or n6.
  */
-export function policyFrom(words: readonly string[]): Policy {
+export function parsePolicy(words: readonly string[]): Policy {
   const quorumsOf = words.filter((word) => /^n\d:/.test(word)).map((word) => word.split(":"));
   if (quorumsOf.length > 0) {
     const quorums = quorumsOf.map(([leader, sets = ""]) => [leader, sets.split("|").map((set) => set.split("+"))]);
@@ -96,6 +96,11 @@ function rulesetFrom(text: string): Ruleset {
   const words = text.split(/\s+/);
   const cohort = words
     .filter((w) => /^n\d!?(\/\w+)?$/.test(w))
-    .map((w) => ({ id: w.slice(0, 2), incarnation: `${w.slice(0, 2)}-a`, labels: zoneIn(w), eligible: w[2] !== "!" }));
-  return { policy: policyFrom(words), cohort };
+    .map((w) => ({
+      id: w.slice(0, 2),
+      incarnation: `${w.slice(0, 2)}-a`,
+      labels: parseZone(w),
+      eligible: w[2] !== "!",
+    }));
+  return { policy: parsePolicy(words), cohort };
 }

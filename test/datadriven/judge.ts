@@ -3,7 +3,7 @@ import type { Machine } from "./machine.js";
 import type { World } from "./world.js";
 
 /** Checks I1. Returns one line for each acknowledged write that is missing on the newest established leader. */
-export function durableLoss(world: World): string[] {
+export function checkLostWrites(world: World): string[] {
   const newest = establishedLeaders(world)[0];
   if (newest === undefined) return [];
   const held = new Set(newest.postgres.log.map((e) => e.write));
@@ -25,19 +25,19 @@ export function establishedLeaders(world: World): Machine[] {
 }
 
 /** Exempts from I1 the commits that existed only on the force-removed nodes. */
-export function forgiveLosses(world: World, { givenUp }: RulesetRecord): void {
+export function exemptForceRemovedWrites(world: World, { givenUp }: RulesetRecord): void {
   if (givenUp === undefined) return;
   const isLeft = (machine: Machine) => !givenUp.some((n) => n.incarnation === world.durableOf(machine).incarnation);
   const left = [...world.machines.values()].filter(isLeft).flatMap(({ postgres }) => postgres.log.map((e) => e.write));
   for (const write of world.acknowledged.keys()) {
     if (left.includes(write)) continue;
     world.acknowledged.delete(write);
-    world.say(`${write} was acknowledged, and only nodes had it that are given up`);
+    world.print(`${write} was acknowledged, and only nodes had it that are given up`);
   }
 }
 
 /** Checks I3. Returns one line for each term with two leaders. */
-export function rogueTerms(world: World): string[] {
+export function checkOneLeaderPerTerm(world: World): string[] {
   const terms = [...world.machines.values()].map(termOf).filter((t) => t > 0n);
   return terms.filter((t, i) => terms.indexOf(t) !== i).map((t) => `ROGUE: two leaders of term ${t}`);
 }
@@ -47,7 +47,7 @@ export function rogueTerms(world: World): string[] {
  * they serve nothing. So is a server without its sidecar: the fencing watchdog would stop it, but scripts have no
  * watchdog.
  */
-export function staleReaders(world: World): string[] {
+export function checkStaleReads(world: World): string[] {
   const newest = establishedLeaders(world)[0];
   if (newest?.leases !== true) return [];
   return [...world.machines.values()]

@@ -7,7 +7,7 @@ import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
 import type { Durable } from "../../src/core/state/durable.js";
 import type { Loop } from "../../src/runtime/loop.js";
 import type { CallKind } from "../runtime/call_kinds.js";
-import type { PostgresTable } from "./postgres_table.js";
+import type { PostgresModel } from "./postgres_table.js";
 
 export interface Message {
   readonly id: string;
@@ -19,7 +19,7 @@ export interface Message {
 }
 
 /** A client whose commit waits for the quorum. */
-export interface Waiting {
+export interface PendingCommit {
   readonly leader: NodeId;
   readonly term: Term;
   readonly lsn: Lsn;
@@ -35,7 +35,7 @@ interface Operation {
 /** A host: its state file and PostgreSQL data, which survive a crash, and its sidecar, if running. */
 export interface Machine {
   readonly id: NodeId;
-  readonly postgres: PostgresTable;
+  readonly postgres: PostgresModel;
   initial: InitialRuleset;
   leases: boolean;
   /** Whether the sidecar monitors quorum progress while it is the leader. */
@@ -54,9 +54,9 @@ export interface Machine {
   waitingPersist: (() => void) | null;
   /** The record that the fencing watchdog would write for the next sidecar if this one exited now. */
   left: RestartRecord | null;
-  fuseDeaf: boolean;
+  watchdogStale: boolean;
   operations: Operation[];
-  lastSeen: string;
+  lastObservation: string;
   /** The location of `data_dir`. */
   place: string;
   /** The sidecar is an older version that accepts only simple node names. */

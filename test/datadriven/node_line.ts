@@ -22,7 +22,7 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
     durable.givenUp === true ? ", given up" : "",
     durable.pause.paused ? ", PAUSED" : "",
     volatile.leaderTransfer === null ? "" : `, ${volatile.leaderTransfer.kind} ${volatile.leaderTransfer.stage}`,
-    volatile.postgres.door === "open" ? ", door open" : "",
+    volatile.postgres.clientAccess === "open" ? ", door open" : "",
   ].join("");
   return `${id} ${role}, promised ${durable.promise.term}${rest}; ${log}`;
 }
@@ -37,7 +37,7 @@ export function voteLine({ id, loop }: Machine): string {
     `non_voter=${loop.state.durable.nonVoter}`,
     `clone_source=${clone?.source ?? null}`,
     `clones_failed=${clonesFailed.length}`,
-    `clone_blocked=${walDamage?.obstacle != null}`,
+    `clone_blocked=${walDamage?.blocker != null}`,
   ];
   return `${id} does not vote: ${fields.join(" ")}`;
 }

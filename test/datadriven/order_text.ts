@@ -1,20 +1,20 @@
 import type { Event } from "../../src/core/messages/events.js";
 import type { Pause } from "../../src/core/messages/nodes.js";
 import type {
+  AdminRefusal,
   AdoptionPlan,
   AdoptResult,
   CancelResult,
-  OrderRefusal,
   RestartResult,
 } from "../../src/core/messages/operators.js";
 import type { State } from "../../src/core/state/state.js";
-import { policyFrom } from "./craft.js";
+import { parsePolicy } from "./craft.js";
 
 /**
  * Parses an administrative request: `CALL [to n2] [deadline MS]`, for a restart `CALL [force] [pending] [deadline MS]`,
  * and for a force-removal `CALL n2 n3 [policy POLICY] [deadline MS]`. The default deadline is ten seconds.
  */
-export function orderFrom(verb: string, [call = "", ...words]: readonly string[]): Event {
+export function parseAdminRequest(verb: string, [call = "", ...words]: readonly string[]): Event {
   if (verb === "pause" || verb === "resume") return { kind: "set_pause", call, paused: verb === "pause" };
   const value = (key: string) => (words.includes(key) ? (words[words.indexOf(key) + 1] ?? null) : null);
   const deadlineMs = Number(value("deadline") ?? 10_000);
@@ -25,7 +25,7 @@ export function orderFrom(verb: string, [call = "", ...words]: readonly string[]
   }
   if (verb === "give-up") {
     const ends = words.findIndex((word) => word === "policy" || word === "deadline");
-    const policy = words.includes("policy") ? policyFrom(words.slice(words.indexOf("policy"))) : null;
+    const policy = words.includes("policy") ? parsePolicy(words.slice(words.indexOf("policy"))) : null;
     const giveUp = { nodes: ends < 0 ? words : words.slice(0, ends), policy };
     return { kind: "failover", call, request: { to: null, deadlineMs, cause, giveUp } };
   }
@@ -35,7 +35,7 @@ export function orderFrom(verb: string, [call = "", ...words]: readonly string[]
 }
 
 /** Parses `CALL [dry] [unlogged] [clones] [deadline MS]`. The default deadline is ten seconds. */
-export function adoptFrom([call = "", ...words]: readonly string[]): Event {
+export function parseAdoptRequest([call = "", ...words]: readonly string[]): Event {
   const at = words.indexOf("deadline");
   const deadlineMs = at < 0 ? 10_000 : Number(words[at + 1]);
   const accepted = { emptyUnlogged: words.includes("unlogged"), waitForClones: words.includes("clones") };
@@ -62,7 +62,7 @@ function planText({ term, nodes }: AdoptionPlan): string {
   return `planned, term ${term}: ${nodes.map(({ id, does }) => `${id} ${does}`).join(", ")}`;
 }
 
-export function refusalText({ code, missing }: OrderRefusal): string {
+export function refusalText({ code, missing }: AdminRefusal): string {
   return missing.length === 0 ? code : `${code} [${missing.join(" ")}]`;
 }
 

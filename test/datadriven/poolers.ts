@@ -6,13 +6,13 @@ import type { Machine } from "./machine.js";
  * Delivers the responses of pooler agents: `app1 app2:holds app3:runs`. An agent without a suffix has not responded,
  * and `held` is a response to an older request.
  */
-export function poolersSay({ loop }: Machine, words: readonly string[]): void {
+export function deliverPoolerResponses({ loop }: Machine, words: readonly string[]): void {
   const askedMs = (loop === null ? null : routeOf(loop.state).askedMs) ?? 0;
   const poolers = words.map((word): Pooler => {
-    const [name = "", says] = word.split(":");
-    const running = says === "runs" ? "since 7 s" : "";
-    const of = says === "held" ? askedMs - 1 : askedMs;
-    return { name, answer: says === undefined ? null : { askedMs: of, held: says !== "runs", running } };
+    const [name = "", response] = word.split(":");
+    const running = response === "runs" ? "since 7 s" : "";
+    const of = response === "held" ? askedMs - 1 : askedMs;
+    return { name, answer: response === undefined ? null : { askedMs: of, held: response !== "runs", running } };
   });
   loop?.deliver({ kind: "poolers", poolers });
 }

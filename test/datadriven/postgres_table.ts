@@ -3,15 +3,15 @@ import type { Lsn } from "../../src/core/log/lsn.js";
 import type { Position, Term } from "../../src/core/log/position.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../../src/core/log/position.js";
 import type {
-  FoundPostgres,
   Observation,
   PostgresAction,
   PostgresReport,
-  SenderSeen,
+  RunningPostgres,
+  WalSenderInfo,
 } from "../../src/core/messages/postgres.js";
 import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
-import type { Objection } from "../../src/core/messages/unadopted.js";
-import { ownCopyIn } from "../../src/core/quorum/enforcement.js";
+import type { AdoptionBlocker } from "../../src/core/messages/unadopted.js";
+import { findSelfAckName } from "../../src/core/quorum/enforcement.js";
 import { followerName } from "../../src/core/quorum/sync_standby_names.js";
 import type { Incarnation, NodeId, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { compareNumbers } from "../../src/core/ruleset/ruleset.js";
@@ -26,29 +26,29 @@ export interface Entry {
 
 const RECORD_BYTES = 16n;
 /** The actions allowed on an unmanaged server. Stopping replication makes it managed. */
-const HARMLESS: readonly PostgresAction["kind"][] = ["revoke", "observe"];
+const UNMANAGED_ACTIONS: readonly PostgresAction["kind"][] = ["revoke", "observe"];
 /** A write that drops the ruleset table. It is replicated like any other write. */
 export const RULESETS_DROPPED = "rulesets-dropped";
 
 /** A PostgreSQL server that no sidecar manages yet. */
-export interface Foreign {
+export interface UnmanagedServer {
   readonly primary: boolean;
   readonly running: boolean;
-  readonly objections: readonly Objection[];
+  readonly objections: readonly AdoptionBlocker[];
 }
 
 /**
  * A simple model of PostgreSQL: WAL, connections and settings. Operations take no time, and there is no quorum logic.
  */
-export class PostgresTable {
+export class PostgresModel {
   readonly id: NodeId;
   data: "absent" | "present" = "absent";
   system: string | null = null;
   log: readonly Entry[] = [];
   /** A partially received record after the end of the WAL. The received part fills its segment. */
-  partOf: Entry | null = null;
+  partialEntry: Entry | null = null;
   /** The partial record reappears whatever the sidecar does. */
-  keepsPart = false;
+  keepsPartialEntry = false;
   /** The number of records after which replay is paused, or null if all are replayed. */
   replayed: number | null = null;
   /** WAL is received by the sidecar's interim receiver instead of a walreceiver. */
@@ -67,14 +67,14 @@ export class PostgresTable {
   /** The restart record that a sidecar left for its successor, with the lease expiry. */
   left: RestartRecord | null = null;
   /** Whether the leader writes WAL heartbeat records. Enabled only in scripts that need them. */
-  nudged = false;
+  writesWalHeartbeats = false;
   /** A `synchronous_standby_names` value that was set outside the sidecar. */
   foreignNames: string | null = null;
   /** Set while the server is unmanaged, whether running or stopped. */
-  foreign: Foreign | null = null;
+  foreign: UnmanagedServer | null = null;
   wasAdopted = false;
   /** A rewind has started and not finished. */
-  torn = false;
+  rewindInterrupted = false;
   /** PostgreSQL fails to start. */
   walDamaged = false;
   /** The data directory with damaged WAL that a clone replaced still exists. */
@@ -93,9 +93,9 @@ export class PostgresTable {
   clone: { readonly log: readonly Entry[]; readonly system: string } | null = null;
   receiverBusy = false;
   /** Replication connections added by the script. */
-  readonly strangers: SenderSeen[] = [];
+  readonly extraSenders: WalSenderInfo[] = [];
   /** A false report about the next clone, set by the script. */
-  cloneSaid: { readonly position: Position; readonly systemIdentifier: string } | null = null;
+  falseCloneReport: { readonly position: Position; readonly systemIdentifier: string } | null = null;
   /** Application names and flushed LSNs of the streaming standbys. */
   readonly senders = new Map<NodeId, Lsn>();
   /** The followers that have a slot, each with its incarnation. */
@@ -156,33 +156,33 @@ export class PostgresTable {
     this.system = null;
     this.replaceLog([]);
     this.clone = null;
-    this.torn = false;
+    this.rewindInterrupted = false;
   }
 
   /**
    * Whether the server starts no walreceiver yet, or requests WAL that this leader does not have
    * (docs/development/postgres.md#trap-26).
    */
-  asksInVain(leader: PostgresTable): boolean {
-    const { partOf, emptyTimeline } = this;
+  requestsMissingWal(leader: PostgresModel): boolean {
+    const { partialEntry, emptyTimeline } = this;
     if (this.replayLsn !== null && !this.streaming && !this.isInterim) return true;
-    if (partOf !== null && !this.isInterim) return !leader.log.includes(partOf);
+    if (partialEntry !== null && !this.isInterim) return !leader.log.includes(partialEntry);
     return emptyTimeline !== null && !leader.log.some(({ timeline }) => timeline === emptyTimeline);
   }
 
   /** Also discards a partial record and an empty timeline. */
   private replaceLog(log: readonly Entry[]): void {
-    Object.assign(this, { log, partOf: null, emptyTimeline: null });
+    Object.assign(this, { log, partialEntry: null, emptyTimeline: null });
   }
 
   /** Receives all further WAL of the leader. Returns false if the local WAL is not a prefix of the leader's. */
-  streamFrom(leader: PostgresTable): boolean {
+  streamFrom(leader: PostgresModel): boolean {
     const prefix = this.log.every((entry, i) => leader.log[i] === entry);
     if (prefix && this.log !== leader.log) this.replaceLog(leader.log);
     return prefix;
   }
 
-  takeNext(source: PostgresTable): void {
+  takeNext(source: PostgresModel): void {
     this.log = source.log.slice(0, this.log.length + 1);
   }
 
@@ -195,14 +195,14 @@ export class PostgresTable {
   }
 
   observation(): Observation {
-    const senders: SenderSeen[] = [...this.senders].map(([id, flushLsn], i) => ({
+    const senders: WalSenderInfo[] = [...this.senders].map(([id, flushLsn], i) => ({
       name: followerName(id, this.primary ?? 0n),
       streaming: true,
       flushLsn,
       pid: 100 + i,
     }));
     const { lsn } = this.position;
-    const own = this.primary === null ? null : ownCopyIn(this.names);
+    const own = this.primary === null ? null : findSelfAckName(this.names);
     if (own !== null) senders.push({ name: own, streaming: true, flushLsn: lsn, pid: 99 });
     const { streaming, receiverBusy, rulesets } = this;
     return {
@@ -213,29 +213,40 @@ export class PostgresTable {
       receiverBusy,
       rulesets,
       syncStandbyNames: this.foreignNames,
-      senders: [...senders, ...this.strangers],
+      senders: [...senders, ...this.extraSenders],
       ...(this.cannotWrite && this.receiver !== null ? { cannotWrite: true } : {}),
       ...this.beginning,
     };
   }
 
   /** What a starting sidecar detects about this server. Null if it is not running or cannot be reattached. */
-  found(): FoundPostgres | null {
+  found(): RunningPostgres | null {
     const { position, receiver, primary, door, rulesets, system, left } = this;
     this.left = null;
     if (!this.running || (primary === null && (receiver === null || !this.streaming))) return null;
     const names = this.foreignNames ?? this.names;
     const as =
       primary !== null || receiver === null
-        ? ({ kind: "primary", syncStandbyNames: names, senders: this.observation().senders, left } as const)
+        ? ({
+            kind: "primary",
+            syncStandbyNames: names,
+            senders: this.observation().senders,
+            restartRecord: left,
+          } as const)
         : ({ kind: "standby", ...receiver } as const);
-    const common = { history: this.history, flushLsn: position.lsn, postmasterPid: this.starts, door, rulesets };
+    const common = {
+      history: this.history,
+      flushLsn: position.lsn,
+      postmasterPid: this.starts,
+      clientAccess: door,
+      rulesets,
+    };
     return { ...common, systemIdentifier: system ?? "?", as };
   }
 
   /** Executes an action immediately. Returns its report, or undefined for actions without one. */
-  carryOut(op: number, action: PostgresAction, leaderOf: (id: NodeId) => PostgresTable): PostgresReport | undefined {
-    if (this.foreign !== null && !HARMLESS.includes(action.kind))
+  execute(op: number, action: PostgresAction, leaderOf: (id: NodeId) => PostgresModel): PostgresReport | undefined {
+    if (this.foreign !== null && !UNMANAGED_ACTIONS.includes(action.kind))
       return {
         kind: "failed",
         op,
@@ -269,9 +280,9 @@ export class PostgresTable {
         this.slots = new Map(action.followers.map((f) => [f.id, f.incarnation]));
         return { kind: "followers_set", op };
       case "clone":
-        return this.growClone(op, leaderOf(action.source ?? action.leader), action.source ?? action.term);
+        return this.takeClone(op, leaderOf(action.source ?? action.leader), action.source ?? action.term);
       case "write_wal_heartbeat":
-        if (this.nudged && this.primary !== null) this.append(this.primary, {});
+        if (this.writesWalHeartbeats && this.primary !== null) this.append(this.primary, {});
         return undefined;
       case "cancel_clone":
         this.clone = null;
@@ -299,10 +310,10 @@ export class PostgresTable {
     }
   }
 
-  private write({ term, record, recordsInForce }: Extract<PostgresAction, { kind: "write_record" }>): Lsn {
+  private write({ term, record, effectiveRecords }: Extract<PostgresAction, { kind: "write_record" }>): Lsn {
     const { rulesets } = this;
     const isThere = ({ number }: RulesetRecord) => rulesets.some((r) => compareNumbers(r.number, number) === 0);
-    if (!recordsInForce.every(isThere)) for (const lost of recordsInForce) this.append(term, { record: lost });
+    if (!effectiveRecords.every(isThere)) for (const lost of effectiveRecords) this.append(term, { record: lost });
     return this.append(term, { record });
   }
 
@@ -311,46 +322,56 @@ export class PostgresTable {
     { afresh, acceptsUnreplayed }: Extract<PostgresAction, { kind: "revoke" }>,
   ): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
-    if (this.torn) return { kind: "failed", op, reason: "VIOLATION: what a rewind left was started", data: "present" };
+    if (this.rewindInterrupted)
+      return { kind: "failed", op, reason: "VIOLATION: what a rewind left was started", data: "present" };
     if (this.walDamaged) {
       const obstacle = this.keepsDamaged ? "earlier data is kept" : null;
-      const walDamage = { detail: "no checkpoint record", systemIdentifier: this.system ?? "?", obstacle };
+      const walDamage = { detail: "no checkpoint record", systemIdentifier: this.system ?? "?", blocker: obstacle };
       return { kind: "failed", op, reason: "Postgres did not start", data: "present", walDamage };
     }
     this.wasAdopted ||= this.foreign !== null;
     this.foreign = null;
-    if (this.primary !== null || !this.running || (afresh && (this.partOf ?? this.emptyTimeline) !== null)) {
+    if (this.primary !== null || !this.running || (afresh && (this.partialEntry ?? this.emptyTimeline) !== null)) {
       this.stop();
       this.emptyTimeline = null;
-      if (afresh && !this.keepsPart) this.partOf = null;
+      if (afresh && !this.keepsPartialEntry) this.partialEntry = null;
     } else this.receiver = null;
     this.running = true;
     if (acceptsUnreplayed !== true) this.replayed = null;
-    const { position, rulesets, door, partOf, emptyTimeline, replayLsn } = this;
+    const { position, rulesets, door, partialEntry, emptyTimeline, replayLsn } = this;
     const beyond = {
       ...(replayLsn === null ? {} : { replayLsn }),
-      ...(partOf === null ? {} : { partialRecord: true as const }),
+      ...(partialEntry === null ? {} : { partialRecord: true as const }),
       ...(emptyTimeline === null ? {} : { emptyTimelines: [emptyTimeline] }),
       ...this.beginning,
     };
-    const means =
+    const rejoinFields =
       this.bytes === null
         ? {}
         : { rejoinOptions: { bytes: this.bytes, noRewind: this.noRewind, noClone: this.noClone } };
-    return { kind: "revoked", op, position, rulesets, systemIdentifier: this.system ?? "?", door, ...beyond, ...means };
+    return {
+      kind: "revoked",
+      op,
+      position,
+      rulesets,
+      systemIdentifier: this.system ?? "?",
+      clientAccess: door,
+      ...beyond,
+      ...rejoinFields,
+    };
   }
 
   /** Stops PostgreSQL. The data directory is unusable until the rewind finishes. */
   beginRewind(): void {
     this.stop();
-    this.torn = true;
+    this.rewindInterrupted = true;
   }
 
   /** If the source has no checkpoint of its own timeline, pg_rewind changes nothing and reports success (docs/development/postgres.md#trap-8). */
-  private rewind(op: number, leader: PostgresTable): PostgresReport {
+  private rewind(op: number, leader: PostgresModel): PostgresReport {
     if (leader.primary === null) return { kind: "failed", op, reason: `${leader.id} is no primary`, data: "present" };
     if (leader.checkpointed === leader.primary && !this.rewindsNothing) this.replaceLog(leader.log);
-    this.torn = false;
+    this.rewindInterrupted = false;
     return { kind: "rewound", op };
   }
 
@@ -358,7 +379,7 @@ export class PostgresTable {
    * Streams up to a position from a standby that has stopped replication. Fails if the local WAL is not a prefix of the
    * source's.
    */
-  private catchUp(op: number, source: PostgresTable, to: Position): PostgresReport {
+  private catchUp(op: number, source: PostgresModel, to: Position): PostgresReport {
     if (!source.running || !this.log.every((entry, i) => source.log[i] === entry))
       return { kind: "failed", op, reason: `${this.id} cannot stream from ${source.id}`, data: this.data };
     if (source.walFrom !== null && source.walFrom > this.position.lsn)
@@ -366,7 +387,7 @@ export class PostgresTable {
     this.replayed = null;
     this.log = source.log.filter((e) => comparePositions({ timeline: e.timeline, lsn: e.lsn }, to) <= 0);
     const { position, rulesets, door } = this;
-    return { kind: "caught_up", op, position, rulesets, systemIdentifier: this.system ?? "?", door };
+    return { kind: "caught_up", op, position, rulesets, systemIdentifier: this.system ?? "?", clientAccess: door };
   }
 
   private promote(op: number, action: Extract<PostgresAction, { kind: "promote" }>): PostgresReport {
@@ -393,15 +414,15 @@ export class PostgresTable {
     return { kind: "promoted", op, history: this.history, systemIdentifier: this.system ?? "?" };
   }
 
-  private growClone(op: number, from: PostgresTable, as: Term | NodeId): PostgresReport {
+  private takeClone(op: number, from: PostgresModel, as: Term | NodeId): PostgresReport {
     const failed = { kind: "failed", op, data: this.data } as const;
     if (this.noClone !== null) return { ...failed, reason: this.noClone };
     if (from.hasCorruptPages) return { ...failed, reason: `${from.id} has corrupt pages`, sourceIsCorrupt: true };
     if (from.primary !== as && from.id !== as) return { ...failed, reason: `${from.id} does not lead term ${as}` };
     this.clone = { log: from.log, system: from.system ?? "?" };
-    const said = this.cloneSaid ?? { position: from.position, systemIdentifier: this.clone.system };
-    this.cloneSaid = null;
-    return { kind: "cloned", op, ...said };
+    const reported = this.falseCloneReport ?? { position: from.position, systemIdentifier: this.clone.system };
+    this.falseCloneReport = null;
+    return { kind: "cloned", op, ...reported };
   }
 
   private swap(op: number, keepDamaged: boolean): PostgresReport {
@@ -412,7 +433,7 @@ export class PostgresTable {
     this.walDamaged = false;
     this.stop();
     this.replaceLog(this.clone.log);
-    this.torn = false;
+    this.rewindInterrupted = false;
     this.system = this.clone.system;
     this.data = "present";
     this.clone = null;

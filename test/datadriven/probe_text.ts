@@ -1,7 +1,7 @@
 import { PROBE_PENDING_MS, type ProbeReport } from "../../src/core/messages/probes.js";
 
 /** Parses `connect|flush ok|hangs|fails ERROR`. */
-export function probeFrom([probe, outcome, ...error]: readonly string[]): ProbeReport {
+export function parseProbe([probe, outcome, ...error]: readonly string[]): ProbeReport {
   if (probe !== "connect" && probe !== "flush") throw new Error(`unknown probe ${probe}`);
   if (outcome === "ok") return { kind: "probed", probe, result: { kind: "ok" } };
   if (outcome === "hangs") return { kind: "probed", probe, result: { kind: "pending", ms: PROBE_PENDING_MS } };

@@ -54,7 +54,10 @@ const leaseCommand = fc.oneof(
 const POLICIES = ["majority", "at_least 2", "at_least 3"];
 
 /** Runs the commands, and returns the invariant violations and the whole trace. */
-function walk(policy: string, commands: readonly string[]): { complaints: string[]; trace: string[]; led: boolean } {
+function walk(
+  policy: string,
+  commands: readonly string[],
+): { violations: string[]; trace: string[]; hasLeader: boolean } {
   const script = new Script();
   const trace: string[] = [];
   const up = new Set(["n1", "n2", "n3"]);
@@ -85,27 +88,28 @@ function walk(policy: string, commands: readonly string[]): { complaints: string
   }
   run("advance 60000");
   run("show");
-  const complaints = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL/.test(line));
-  return { complaints, trace, led: trace.slice(-4).some((line) => line.includes("(established)")) };
+  const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL/.test(line));
+  return { violations, trace, hasLeader: trace.slice(-4).some((line) => line.includes("(established)")) };
 }
 
-function holdsUp(policies: readonly string[], commands: typeof command): void {
+function checkWalks(policies: readonly string[], commands: typeof command): void {
   fc.assert(
     fc.property(fc.constantFrom(...policies), fc.array(commands, { minLength: 5, maxLength: 40 }), (policy, lines) => {
-      const { complaints, trace, led } = walk(policy, lines);
-      expect(complaints, trace.join("\n")).toEqual([]);
+      const { violations, trace, hasLeader } = walk(policy, lines);
+      expect(violations, trace.join("\n")).toEqual([]);
       // This walk does not add a wiped node back as a member, so there may be no leader.
-      if (!lines.includes("wipe n1")) expect(led, trace.join("\n")).toBe(true);
+      if (!lines.includes("wipe n1")) expect(hasLeader, trace.join("\n")).toBe(true);
     }),
     WALK_SIZE,
   );
 }
 
 describe("a random walk over three nodes", () => {
-  it("loses no acknowledged write, has one leader per term, and ends with a leader", () => holdsUp(POLICIES, command));
+  it("loses no acknowledged write, has one leader per term, and ends with a leader", () =>
+    checkWalks(POLICIES, command));
 
   it("serves no stale read from an old leader with leases and quorum progress monitoring", () =>
-    holdsUp(
+    checkWalks(
       POLICIES.map((policy) => `${policy} leases progress`),
       leaseCommand,
     ));

@@ -1,22 +1,22 @@
 import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
-import { rulesShown } from "../core/rules_order.js";
+import { reportedRuleset } from "../core/rules_order.js";
 import { failOperation } from "./altered.js";
-import { changeFrom, cohortFrom, rulesFrom } from "./change_text.js";
+import { parseChange, parseMembershipChange, parseRulesetChange } from "./change_text.js";
 import { deliverAck, writeAt } from "./clients.js";
-import { craft, policyFrom, zoneIn } from "./craft.js";
-import { durableLoss, establishedLeaders, newestLeader, rogueTerms } from "./judge.js";
+import { craft, parsePolicy, parseZone } from "./craft.js";
+import { checkLostWrites, checkOneLeaderPerTerm, establishedLeaders, newestLeader } from "./judge.js";
 import { leaseLine } from "./lease_line.js";
-import { leave } from "./leave.js";
+import { detachSidecar } from "./leave.js";
 import { nodeLine, voteLine } from "./node_line.js";
-import { adoptFrom, orderFrom } from "./order_text.js";
-import { poolersSay, routeLine } from "./poolers.js";
+import { parseAdminRequest, parseAdoptRequest } from "./order_text.js";
+import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_table.js";
-import { probeFrom } from "./probe_text.js";
-import { moveTo, sayOnlyCopy, switchOnOld } from "./second_copy.js";
+import { parseProbe } from "./probe_text.js";
+import { declareOnlyInstance, relocate, switchToOtherCopy } from "./second_copy.js";
 import { simulate } from "./simulate.js";
-import { lookAgain, writeBefore } from "./unadopted.js";
-import { keptText } from "./witness.js";
+import { inspectUnmanaged, writeUnmanaged } from "./unadopted.js";
+import { retentionText } from "./witness.js";
 import { World } from "./world.js";
 
 /**
@@ -111,7 +111,7 @@ import { World } from "./world.js";
  */
 export class Script {
   private world: World;
-  private readonly parked = new Map<string, Parameters<World["handOver"]>[0]>();
+  private readonly parked = new Map<string, Parameters<World["deliver"]>[0]>();
 
   constructor(world: World = new World()) {
     this.world = world;
@@ -122,7 +122,7 @@ export class Script {
     if (commands[0]?.startsWith("simulate")) return simulate(commands).join("\n");
     for (const line of block.split("\n")) if (line.trim() !== "" && !line.startsWith("#")) this.command(line.trim());
     const lines = this.world.trace.splice(0);
-    return [...lines, ...durableLoss(this.world), ...rogueTerms(this.world)].join("\n");
+    return [...lines, ...checkLostWrites(this.world), ...checkOneLeaderPerTerm(this.world)].join("\n");
   }
 
   leaderNow(): string | null {
@@ -182,10 +182,10 @@ export class Script {
         this.world.crash(first(), false);
         return this.world.settle();
       case "fuse-deaf":
-        first().fuseDeaf = true;
+        first().watchdogStale = true;
         return;
       case "leave":
-        return leave(this.world, first(), Number(args[1]));
+        return detachSidecar(this.world, first(), Number(args[1]));
       case "kill-postgres":
         first().postgres.stop();
         first().loop?.deliver({ kind: "postgres", report: { kind: "exited", reason: "killed by the script" } });
@@ -200,9 +200,9 @@ export class Script {
         return this.world.settle();
       }
       case "vote":
-        return this.world.say(voteLine(first()));
+        return this.world.print(voteLine(first()));
       case "keeps":
-        return this.world.say(keptText(first()));
+        return this.world.print(retentionText(first()));
       case "settle":
         return this.world.settle();
       case "advance":
@@ -211,10 +211,10 @@ export class Script {
         writeAt(this.world, args[0] === "leader" ? newestLeader(this.world) : first(), args[1] ?? "", args[2]);
         return this.world.settle();
       case "change": {
-        const asked = args[0] === "leader" ? newestLeader(this.world) : first();
-        const now = asked.loop === null ? undefined : rulesShown(asked.loop.state);
-        const request = changeFrom(args.slice(2).join(" "), now);
-        asked.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request });
+        const target = args[0] === "leader" ? newestLeader(this.world) : first();
+        const now = target.loop === null ? undefined : reportedRuleset(target.loop.state);
+        const request = parseChange(args.slice(2).join(" "), now);
+        target.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request });
         return this.world.settle();
       }
       case "switchover":
@@ -222,59 +222,59 @@ export class Script {
       case "give-up":
       case "pause":
       case "resume": {
-        const asked = args[0] === "leader" ? newestLeader(this.world) : first();
-        asked.loop?.deliver(orderFrom(verb, args.slice(1)));
+        const target = args[0] === "leader" ? newestLeader(this.world) : first();
+        target.loop?.deliver(parseAdminRequest(verb, args.slice(1)));
         return this.world.settle();
       }
       case "adopt":
-        first().loop?.deliver(adoptFrom(args.slice(1)));
+        first().loop?.deliver(parseAdoptRequest(args.slice(1)));
         return this.world.settle();
       case "look":
-        return lookAgain(this.world);
+        return inspectUnmanaged(this.world);
       case "write-before":
-        return writeBefore(this.world, first(), args[1] ?? "");
+        return writeUnmanaged(this.world, first(), args[1] ?? "");
       case "restart-postgres": {
-        const asked = args[0] === "leader" ? newestLeader(this.world) : first();
-        asked.loop?.deliver(orderFrom("restart", args.slice(1)));
+        const target = args[0] === "leader" ? newestLeader(this.world) : first();
+        target.loop?.deliver(parseAdminRequest("restart", args.slice(1)));
         return this.world.settle();
       }
       case "cancel": {
-        const asked = args[0] === "leader" ? newestLeader(this.world) : first();
+        const target = args[0] === "leader" ? newestLeader(this.world) : first();
         const cause = args.length > 2 ? args.slice(2).join(" ") : null;
-        asked.loop?.deliver({ kind: "cancel_order", call: args[1] ?? "", request: { cause } });
+        target.loop?.deliver({ kind: "cancel_order", call: args[1] ?? "", request: { cause } });
         return this.world.settle();
       }
       case "cohort": {
-        const asked = args[0] === "leader" ? newestLeader(this.world) : first();
-        const request = { ...cohortFrom(args.slice(2)), policy: null, members: [], dryRun: false };
-        asked.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request });
+        const target = args[0] === "leader" ? newestLeader(this.world) : first();
+        const request = { ...parseMembershipChange(args.slice(2)), policy: null, members: [], dryRun: false };
+        target.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request });
         return this.world.settle();
       }
       case "rules": {
-        const asked = args[0] === "leader" ? newestLeader(this.world) : first();
-        asked.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request: rulesFrom(args.slice(2)) });
+        const target = args[0] === "leader" ? newestLeader(this.world) : first();
+        target.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request: parseRulesetChange(args.slice(2)) });
         return this.world.settle();
       }
       case "poolers":
-        poolersSay(args[0] === "leader" ? newestLeader(this.world) : first(), args.slice(1));
+        deliverPoolerResponses(args[0] === "leader" ? newestLeader(this.world) : first(), args.slice(1));
         return this.world.settle();
       case "route":
-        for (const machine of this.world.machines.values()) this.world.say(routeLine(machine));
+        for (const machine of this.world.machines.values()) this.world.print(routeLine(machine));
         return;
       case "show":
-        for (const machine of this.world.machines.values()) this.world.say(nodeLine(machine));
+        for (const machine of this.world.machines.values()) this.world.print(nodeLine(machine));
         return;
       case "lease":
-        for (const machine of this.world.machines.values()) this.world.say(leaseLine(machine));
+        for (const machine of this.world.machines.values()) this.world.print(leaseLine(machine));
         return;
       case "craft":
         return craft(this.world, args.join(" "));
       default:
-        return this.damage(verb, args);
+        return this.faultCommand(verb, args);
     }
   }
 
-  private damage(verb: string, args: string[]): void {
+  private faultCommand(verb: string, args: string[]): void {
     const { world } = this;
     const first = () => world.machine(args[0] ?? "");
     switch (verb) {
@@ -286,11 +286,11 @@ export class Script {
         return;
       }
       case "move":
-        return moveTo(first(), args[1] ?? "");
+        return relocate(first(), args[1] ?? "");
       case "old-machine":
-        return switchOnOld(first(), args[1] === "untold");
+        return switchToOtherCopy(first(), args[1] === "untold");
       case "only-copy":
-        return sayOnlyCopy(first());
+        return declareOnlyInstance(first());
       case "earlier-version":
         for (const id of args) world.machine(id).earlier = true;
         return;
@@ -304,7 +304,7 @@ export class Script {
       }
       case "standby":
       case "clone-said":
-        return this.invent(verb, args);
+        return this.injectReport(verb, args);
       case "data-size":
         for (const { postgres } of world.machines.values()) postgres.bytes = Number(args[0]);
         return;
@@ -324,7 +324,7 @@ export class Script {
         return world.settle();
       }
       case "keeps-part":
-        first().postgres.keepsPart = true;
+        first().postgres.keepsPartialEntry = true;
         return;
       case "rewind-does-nothing":
         first().postgres.rewindsNothing = true;
@@ -377,7 +377,7 @@ export class Script {
       case "free": {
         const freeBytes = Number(args[1]) * 2 ** 20;
         const room = { freeBytes, lacking: freeBytes < 32 * 2 ** 20 };
-        first().loop?.deliver({ kind: "postgres", report: { kind: "room_seen", room } });
+        first().loop?.deliver({ kind: "postgres", report: { kind: "room_seen", diskSpace: room } });
         return world.settle();
       }
       case "cannot-follow": {
@@ -400,7 +400,7 @@ export class Script {
         first().loop?.deliver({ kind: "postgres", report: { kind: "unanswered", ms: Number(args[1]) } });
         return world.settle();
       case "probe":
-        first().loop?.deliver({ kind: "postgres", report: probeFrom(args.slice(1)) });
+        first().loop?.deliver({ kind: "postgres", report: parseProbe(args.slice(1)) });
         return world.settle();
       case "had-promised": {
         const disk = world.durableOf(first());
@@ -426,26 +426,26 @@ export class Script {
         else world.holds.delete(args.join(" "));
         return world.settle();
       default:
-        return this.handle(verb, args);
+        return this.messageCommand(verb, args);
     }
   }
 
-  private invent(verb: "standby" | "clone-said", [id = "", ...words]: string[]): void {
+  private injectReport(verb: "standby" | "clone-said", [id = "", ...words]: string[]): void {
     const machine = this.world.machine(id);
     if (verb === "standby") {
       const [name = "", lsn = "0", waiting] = words;
-      const { strangers } = machine.postgres;
-      strangers.splice(0, strangers.length, ...strangers.filter((s) => s.name !== name));
-      if (lsn !== "gone") strangers.push({ name, streaming: waiting === undefined, flushLsn: BigInt(lsn), pid: 7 });
-      machine.lastSeen = "";
+      const { extraSenders } = machine.postgres;
+      extraSenders.splice(0, extraSenders.length, ...extraSenders.filter((s) => s.name !== name));
+      if (lsn !== "gone") extraSenders.push({ name, streaming: waiting === undefined, flushLsn: BigInt(lsn), pid: 7 });
+      machine.lastObservation = "";
       return this.world.settle();
     }
     const [timeline = "0", lsn = "0", systemIdentifier = ""] = words;
     const position = { timeline: BigInt(timeline), lsn: BigInt(lsn) };
-    machine.postgres.cloneSaid = { position, systemIdentifier };
+    machine.postgres.falseCloneReport = { position, systemIdentifier };
   }
 
-  private handle(verb: string, args: string[]): void {
+  private messageCommand(verb: string, args: string[]): void {
     const { world } = this;
     const [id = "", link = "", ...changes] = args;
     switch (verb) {
@@ -457,12 +457,12 @@ export class Script {
         if (verb !== "repeat" && world.messages.includes(message))
           world.messages.splice(world.messages.indexOf(message), 1);
         this.parked.set(id, message);
-        if (verb !== "drop") world.handOver(message);
+        if (verb !== "drop") world.deliver(message);
         return world.settle();
       }
       case "replay": {
         const old = world.delivered[Number(id) % world.delivered.length];
-        if (old !== undefined) world.handOver(old);
+        if (old !== undefined) world.deliver(old);
         return world.settle();
       }
       case "ack":
@@ -491,7 +491,7 @@ function links(args: readonly string[]): string[] {
 }
 
 /** The node attributes that a suffix of its name sets. */
-const MARKS: Readonly<Record<string, { readonly lead?: false; readonly witness?: true }>> = {
+const NODE_SUFFIXES: Readonly<Record<string, { readonly lead?: false; readonly witness?: true }>> = {
   "!": { lead: false },
   "*": { witness: true },
 };
@@ -499,6 +499,6 @@ const MARKS: Readonly<Record<string, { readonly lead?: false; readonly witness?:
 function configuration(words: readonly string[]): InitialRuleset {
   const nodes = words
     .filter((w) => /^n\d[!*]?(\/\w+)?$/.test(w))
-    .map((w) => ({ id: w.slice(0, 2), labels: zoneIn(w), ...MARKS[w[2] ?? ""] }));
-  return { policy: policyFrom(words), nodes, ...(words.includes("founded") ? { founded: true } : {}) };
+    .map((w) => ({ id: w.slice(0, 2), labels: parseZone(w), ...NODE_SUFFIXES[w[2] ?? ""] }));
+  return { policy: parsePolicy(words), nodes, ...(words.includes("founded") ? { founded: true } : {}) };
 }

@@ -1,7 +1,7 @@
 import type { NodeConfig } from "../../src/core/state/state.js";
 import { timingsFrom } from "../../src/core/timings.js";
 import type { Machine } from "./machine.js";
-import { UNTOLD } from "./second_copy.js";
+import { UNKNOWN_LOCATION } from "./second_copy.js";
 
 export const DETECT_MS = 3000;
 
@@ -24,6 +24,6 @@ export function configOf(
     unixOffsetMs: 0,
     admitObservers: observers !== null,
     observers: observers ?? [],
-    ...(place === UNTOLD ? {} : { place }),
+    ...(place === UNKNOWN_LOCATION ? {} : { place }),
   };
 }

@@ -13,13 +13,13 @@ export function simulate([command = "", ...lines]: readonly string[]): string[] 
   const draws = Number(command.split(/\s+/)[1] ?? 1);
   const { config, schedule } = parseScenario(lines);
   const { trace } = runSeed(config.seed, { config, schedule, tracing: true });
-  const told = trace.map((line) => line.trimStart());
+  const output = trace.map((line) => line.trimStart());
   for (let i = 1; i < draws; i++) {
     const seed = config.seed + i * NEXT_DRAW;
     const other = runSeed(seed, { config: { ...config, seed }, schedule }).violation;
-    if (other !== null) told.push(`VIOLATION in draw ${i + 1}: ${other.invariant}: ${other.what}`);
+    if (other !== null) output.push(`VIOLATION in draw ${i + 1}: ${other.invariant}: ${other.what}`);
   }
-  if (!told.some((line) => line.includes("VIOLATION")))
-    told.push(draws === 1 ? "nothing broken" : `nothing broken in ${draws} draws`);
-  return told;
+  if (!output.some((line) => line.includes("VIOLATION")))
+    output.push(draws === 1 ? "nothing broken" : `nothing broken in ${draws} draws`);
+  return output;
 }

@@ -3,13 +3,13 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { BROKEN, replay } from "./replay.js";
 
-const FOLDER = fileURLToPath(new URL("./scripts/", import.meta.url));
-const scripts = readdirSync(FOLDER).filter((name) => name.endsWith(".txt"));
+const SCRIPTS_DIR = fileURLToPath(new URL("./scripts/", import.meta.url));
+const scripts = readdirSync(SCRIPTS_DIR).filter((name) => name.endsWith(".txt"));
 
 describe("each script produces its expected trace (update with -u)", () => {
   for (const name of scripts) {
     it(name.replace(/\.txt$/, "").replaceAll("_", " "), async () => {
-      const text = readFileSync(`${FOLDER}${name}`, "utf8");
+      const text = readFileSync(`${SCRIPTS_DIR}${name}`, "utf8");
       const trace = replay(text);
       // Updating the snapshots must not turn an invariant violation into the expected trace.
       expect(trace).not.toMatch(BROKEN);

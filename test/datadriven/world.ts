@@ -3,7 +3,7 @@ import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
 import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
 import type { Durable } from "../../src/core/state/durable.js";
-import { freshDurable } from "../../src/core/state/durable.js";
+import { initialDurable } from "../../src/core/state/durable.js";
 import type { State } from "../../src/core/state/state.js";
 import { initialState } from "../../src/core/state/state.js";
 import { statusOf } from "../../src/core/status/status.js";
@@ -11,22 +11,22 @@ import { Loop } from "../../src/runtime/loop.js";
 import type { Recorder } from "../../src/runtime/record.js";
 import type { CallKind } from "../runtime/call_kinds.js";
 import type { Call } from "./altered.js";
-import { altered } from "./altered.js";
+import { alterRequest } from "./altered.js";
 import { releaseCommits } from "./clients.js";
-import { forgiveLosses, staleReaders } from "./judge.js";
-import type { Machine, Message, Waiting } from "./machine.js";
+import { checkStaleReads, exemptForceRemovedWrites } from "./judge.js";
+import type { Machine, Message, PendingCommit } from "./machine.js";
 import { Clock } from "./manual_clock.js";
 import type { Request } from "./message_text.js";
 import { actionText, answerText, requestText } from "./message_text.js";
 import type { Entry } from "./postgres_table.js";
-import { PostgresTable } from "./postgres_table.js";
+import { PostgresModel } from "./postgres_table.js";
 import { configOf, DETECT_MS } from "./sidecar_config.js";
 import { portsOf } from "./sidecar_ports.js";
-import { unadoptedIn } from "./unadopted.js";
+import { unmanagedReport } from "./unadopted.js";
 
 const STEPS_MAX = 20_000;
 /** Operations that are omitted from the trace. */
-const SILENT = ["observe", "write_wal_heartbeat", "checkpoint"];
+const UNTRACED_ACTIONS = ["observe", "write_wal_heartbeat", "checkpoint"];
 
 /**
  * Simulated machines that run the real loop, with a network and clients. A script controls all events and their timing.
@@ -42,7 +42,7 @@ export class World {
   readonly holds = new Set<string>();
   readonly crafted = new Map<string, Entry>();
   readonly acknowledged = new Map<string, Lsn>();
-  readonly unacknowledged = new Map<string, Waiting>();
+  readonly unacknowledged = new Map<string, PendingCommit>();
   /** Creates the recorder for a starting loop. */
   recorderOf: (initial: State) => Recorder | null = () => null;
   /** Acknowledgements that have not reached the leader, while `ack A->B` is held. */
@@ -54,7 +54,7 @@ export class World {
   admitObservers: "spares" | "asked" | null = null;
   private readonly calls = new Map<string, Call>();
   private readonly statusKeys = new Map<string, string>();
-  private readonly complaints = new Set<string>();
+  private readonly violations = new Set<string>();
   private next = 1;
 
   machine(id: NodeId): Machine {
@@ -64,10 +64,10 @@ export class World {
   }
 
   add(id: NodeId, initial: InitialRuleset, leases = false, progress = false): void {
-    const postgres = new PostgresTable(id);
-    postgres.nudged = progress;
+    const postgres = new PostgresModel(id);
+    postgres.writesWalHeartbeats = progress;
     const time = { leases, progress, frozen: false, detectMs: DETECT_MS, clockRate: 1 };
-    const rest = { ...time, incarnations: 1, boots: 0, diskHangs: false, operations: [], lastSeen: "" };
+    const rest = { ...time, incarnations: 1, boots: 0, diskHangs: false, operations: [], lastObservation: "" };
     this.machines.set(id, {
       id,
       postgres,
@@ -76,18 +76,18 @@ export class World {
       loop: null,
       waitingPersist: null,
       left: null,
-      fuseDeaf: false,
+      watchdogStale: false,
       place: "home",
       ...rest,
     });
   }
 
-  say(line: string): void {
+  print(line: string): void {
     this.trace.push(line);
   }
 
   durableOf(machine: Machine): Durable {
-    machine.disk ??= freshDurable("shop", machine.id, `${machine.id}-${"abcdef"[machine.incarnations - 1]}`);
+    machine.disk ??= initialDurable("shop", machine.id, `${machine.id}-${"abcdef"[machine.incarnations - 1]}`);
     return machine.disk;
   }
 
@@ -98,13 +98,13 @@ export class World {
     const foreign = machine.postgres.foreign !== null;
     const found = foreign ? null : machine.postgres.found();
     if (found === null && !foreign) machine.postgres.stop();
-    const { torn } = machine.postgres;
+    const { rewindInterrupted } = machine.postgres;
     const data = {
       present: machine.postgres.data === "present",
       previousDataKept: false,
-      rewindIncomplete: torn,
+      rewindIncomplete: rewindInterrupted,
       // After the adoption, the state file records the data.
-      ...(this.durableOf(machine).hadData ? {} : unadoptedIn(machine.postgres)),
+      ...(this.durableOf(machine).hadData ? {} : unmanagedReport(machine.postgres)),
     };
     const spares = [...this.machines.keys()].filter((id) => !machine.initial.nodes.some((node) => node.id === id));
     const config = configOf(
@@ -144,7 +144,7 @@ export class World {
     if (postgres.primary === null) throw new Error(`${machine.id} is not a primary`);
     postgres.append(postgres.primary, { write: "half-sent" });
     for (const { postgres: other } of this.machines.values())
-      if (other.streaming && other.receiver?.leader === machine.id) other.partOf = postgres.log.at(-1) ?? null;
+      if (other.streaming && other.receiver?.leader === machine.id) other.partialEntry = postgres.log.at(-1) ?? null;
     this.crash(machine, true);
   }
 
@@ -158,16 +158,16 @@ export class World {
   }
 
   answer(from: NodeId, kind: CallKind, call: string, result: Parameters<typeof answerText>[0]): void {
-    const asked = this.calls.get(call);
-    if (asked === undefined) return;
-    const event = { kind: `${kind}_result`, peer: from, request: asked.request, result } as unknown as Event;
-    const text = `answer to ${kind} ${asked.request.term}: ${answerText(result)}`;
-    this.post({ id: `m${this.next++}`, kind: "answer", from, to: asked.from, text, event });
+    const pendingCall = this.calls.get(call);
+    if (pendingCall === undefined) return;
+    const event = { kind: `${kind}_result`, peer: from, request: pendingCall.request, result } as unknown as Event;
+    const text = `answer to ${kind} ${pendingCall.request.term}: ${answerText(result)}`;
+    this.post({ id: `m${this.next++}`, kind: "answer", from, to: pendingCall.from, text, event });
   }
 
   private post(message: Message): void {
     this.messages.push(message);
-    if (this.isHeld(message)) this.say(`(${message.id} held) ${message.from} -> ${message.to} ${message.text}`);
+    if (this.isHeld(message)) this.print(`(${message.id} held) ${message.from} -> ${message.to} ${message.text}`);
   }
 
   isHeld({ kind, from, to }: Message): boolean {
@@ -181,45 +181,50 @@ export class World {
   }
 
   /** Delivers a message. If the node is down or the link is cut, the sender only gets an unreachable result. */
-  handOver(message: Message): void {
+  deliver(message: Message): void {
     const { from, to, text } = message;
     const receiver = this.machine(to).loop;
     if (receiver !== null && this.connected(from, to)) {
-      this.say(`${from} -> ${to} ${text}`);
+      this.print(`${from} -> ${to} ${text}`);
       this.delivered.push(message);
       receiver.deliver(message.event);
       return;
     }
-    const asked = this.calls.get(message.id);
-    if (asked === undefined) return;
+    const pendingCall = this.calls.get(message.id);
+    if (pendingCall === undefined) return;
     const result = { ok: "unreachable", reason: "no answer" };
-    const event = { kind: `${asked.kind}_result`, peer: to, request: asked.request, result } as unknown as Event;
+    const event = {
+      kind: `${pendingCall.kind}_result`,
+      peer: to,
+      request: pendingCall.request,
+      result,
+    } as unknown as Event;
     this.machine(from).loop?.deliver(event);
   }
 
   /** Processes, in a fixed order, everything that needs no time to pass. */
   settle(): void {
     for (let steps = 0; steps < STEPS_MAX; steps++) {
-      for (const line of staleReaders(this)) this.complain(line);
-      if (this.spreadStatus(false)) continue;
+      for (const line of checkStaleReads(this)) this.reportViolation(line);
+      if (this.broadcastStatus(false)) continue;
       const message = this.messages.find((m) => !this.isHeld(m) && !this.machine(m.to).frozen);
       if (message !== undefined) {
         this.messages.splice(this.messages.indexOf(message), 1);
-        this.handOver(message);
-      } else if (![...this.machines.values()].some((m) => this.goOn(m))) return;
+        this.deliver(message);
+      } else if (![...this.machines.values()].some((m) => this.stepMachine(m))) return;
     }
     throw new Error("the simulation did not reach a stable state");
   }
 
-  private goOn(machine: Machine): boolean {
+  private stepMachine(machine: Machine): boolean {
     return !machine.frozen && (this.work(machine) || this.stream(machine) || this.observe(machine));
   }
 
   /** Reports an invariant violation once. */
-  private complain(line: string): void {
-    if (this.complaints.has(line)) return;
-    this.complaints.add(line);
-    this.say(line);
+  private reportViolation(line: string): void {
+    if (this.violations.has(line)) return;
+    this.violations.add(line);
+    this.print(line);
   }
 
   /**
@@ -240,14 +245,14 @@ export class World {
       const heartbeat = (Math.floor(this.clock.nowMs / 500) + 1) * 500;
       const due = Math.min(this.clock.nextDue(), heartbeat, end);
       this.clock.nowMs = due;
-      if (due === heartbeat) this.spreadStatus(true);
+      if (due === heartbeat) this.broadcastStatus(true);
       this.clock.fire();
       this.settle();
       if (due >= end) return;
     }
   }
 
-  private spreadStatus(heartbeat: boolean): boolean {
+  private broadcastStatus(heartbeat: boolean): boolean {
     let spread = false;
     for (const { id, loop, frozen, earlier } of this.machines.values()) {
       if (loop === null || frozen) continue;
@@ -261,9 +266,15 @@ export class World {
           }
         : statusOf(loop.state);
       const text = JSON.stringify(status, (_, v: unknown) => (typeof v === "bigint" ? `${v}` : v));
-      for (const { id: to, loop: receiver, frozen: deaf } of this.machines.values()) {
+      for (const { id: to, loop: receiver, frozen: receiverFrozen } of this.machines.values()) {
         const link = `${id}->${to}`;
-        if (to === id || receiver === null || deaf || !this.connected(id, to) || this.holds.has(`status ${link}`))
+        if (
+          to === id ||
+          receiver === null ||
+          receiverFrozen ||
+          !this.connected(id, to) ||
+          this.holds.has(`status ${link}`)
+        )
           continue;
         const key = `${receiver.state.config.sidecarStart} ${text}`;
         if (!heartbeat && this.statusKeys.get(link) === key) continue;
@@ -289,11 +300,11 @@ export class World {
     if (operation === undefined || machine.loop === null) return false;
     machine.operations.splice(at, 1);
     const { op, action } = operation;
-    if (action.kind === "write_record") forgiveLosses(this, action.record);
-    const report = operation.report ?? postgres.carryOut(op, action, (leader) => this.machine(leader).postgres);
-    if (!SILENT.includes(action.kind) && operation.report === undefined) {
+    if (action.kind === "write_record") exemptForceRemovedWrites(this, action.record);
+    const report = operation.report ?? postgres.execute(op, action, (leader) => this.machine(leader).postgres);
+    if (!UNTRACED_ACTIONS.includes(action.kind) && operation.report === undefined) {
       const failed = report?.kind === "failed" ? ` FAILED: ${report.reason}` : "";
-      this.say(`${id} postgres ${actionText(action)}${failed}`);
+      this.print(`${id} postgres ${actionText(action)}${failed}`);
     }
     if (operation.report === undefined && report !== undefined && held("report", operation)) {
       machine.operations.splice(at, 0, { op, action, report });
@@ -316,7 +327,7 @@ export class World {
       leader?.primary === receiver?.term &&
       leader?.serves(id, this.durableOf(machine).incarnation) === true &&
       this.connected(leader.id, id) &&
-      !postgres.asksInVain(leader) &&
+      !postgres.requestsMissingWal(leader) &&
       !postgres.cannotWrite &&
       !this.holds.has(`wal ${leader.id}->${id}`);
     for (const other of this.machines.values())
@@ -329,41 +340,46 @@ export class World {
     const lags = this.holds.has(`lag ${leader.id}->${id}`);
     if (lags && !postgres.log.some((e) => e.timeline === leader.primary)) postgres.emptyTimeline = leader.primary;
     if (!lags && !postgres.streamFrom(leader)) {
-      this.say(`${id} is no part of ${leader.id}: its log diverged`);
+      this.print(`${id} is no part of ${leader.id}: its log diverged`);
       postgres.receiver = null;
       postgres.streaming = false;
       return true;
     }
-    const told = leader.senders.get(id);
+    const ackedLsn = leader.senders.get(id);
     if (this.holds.has(`ack ${id}->${leader.id}`)) {
       this.acksInFlight.set(`${id}->${leader.id}`, postgres.position.lsn);
-      leader.senders.set(id, told ?? 0n);
+      leader.senders.set(id, ackedLsn ?? 0n);
       return !streamed || before !== postgres.position.lsn;
     }
     leader.senders.set(id, postgres.position.lsn);
     releaseCommits(this, leader);
-    return !streamed || before !== postgres.position.lsn || told !== postgres.position.lsn;
+    return !streamed || before !== postgres.position.lsn || ackedLsn !== postgres.position.lsn;
   }
 
   private observe(machine: Machine): boolean {
     const { loop, postgres } = machine;
     if (loop === null || !postgres.running) return false;
     const { leading, leaderTransfer } = loop.state.volatile;
-    const order = [leaderTransfer?.stage, leaderTransfer?.looks, loop.state.volatile.postgres.door];
-    const seen = [postgres.position.lsn, ...[...postgres.senders].flat(), postgres.streaming, postgres.receiverBusy];
+    const transferState = [leaderTransfer?.stage, leaderTransfer?.polls, loop.state.volatile.postgres.clientAccess];
+    const observed = [
+      postgres.position.lsn,
+      ...[...postgres.senders].flat(),
+      postgres.streaming,
+      postgres.receiverBusy,
+    ];
     const key = [
       machine.boots,
       leading?.term,
       leading?.stage,
-      leading?.mark,
+      leading?.decidedMarker,
       leading?.change?.stage,
-      ...order,
-      ...seen,
+      ...transferState,
+      ...observed,
       // A witness reports this repeatedly.
       postgres.cannotWrite ? this.clock.nowMs : 0,
     ].join();
-    if (key === machine.lastSeen) return false;
-    machine.lastSeen = key;
+    if (key === machine.lastObservation) return false;
+    machine.lastObservation = key;
     loop.deliver({ kind: "postgres", report: { kind: "observed", observation: postgres.observation() } });
     return true;
   }
@@ -371,7 +387,7 @@ export class World {
   /** Sends the last request `kind/term` again, to another node or modified. */
   sendAltered(which: string, link: string, change: Readonly<Record<string, string>>): void {
     const [from = "", to = ""] = link.split("->");
-    const { kind, request } = altered([...this.calls.values()], which, change);
+    const { kind, request } = alterRequest([...this.calls.values()], which, change);
     this.send(from, to, kind, request);
   }
 }

@@ -1,15 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { drawLag } from "../../src/drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../../src/drawing/leaders.js";
-import { size, ticks } from "../../src/drawing/markup.js";
-import { pastOf } from "../../src/drawing/past.js";
-import { drawPolicy, mayFail, type RulesSeen } from "../../src/drawing/policy.js";
-import { at, sight, term } from "./pictures.js";
+import { formatByteSize, ticks } from "../../src/drawing/markup.js";
+import { buildTimeline } from "../../src/drawing/past.js";
+import { describeFaultTolerance, drawPolicy, type PolicyStatus } from "../../src/drawing/policy.js";
+import { at, sampleAt, term } from "./pictures.js";
 
 const SPAN = { fromMs: at(0), toMs: at(360) };
 const HTML = `<img src=x onerror='alert("1")'>`;
 
-function wellFormed(svg: string): void {
+function expectWellFormed(svg: string): void {
   expect(svg).not.toMatch(/<img|NaN|undefined|Infinity/);
   const open: string[] = [];
   for (const [, end, name = "", self] of svg.matchAll(/<(\/?)([a-z]+)[^>]*?(\/?)>/g)) {
@@ -26,41 +26,41 @@ function wellFormed(svg: string): void {
 
 describe("leader timeline", () => {
   const terms = [term(1, "n1", 10), term(2, HTML, 100, { cause: HTML })];
-  const past = pastOf({ span: SPAN, terms, sights: [] });
+  const past = buildTimeline({ span: SPAN, terms, samples: [] });
 
   test("has a track for each node, including former leaders, and a text alternative", () => {
     const svg = drawLeaders(past, ["n1", "n2"]);
-    wellFormed(svg);
+    expectWellFormed(svg);
     expect(svg.match(/class="track"/g)).toHaveLength(3);
     expect(svg).toMatch(/role="img" aria-label="[^"]*n1[^"]*2026-01-01 12:10:00/);
-    wellFormed(leadersLegend());
+    expectWellFormed(leadersLegend());
   });
 
   test("has a table of events, newest first", () => {
     const table = eventsTable(past);
-    wellFormed(table);
+    expectWellFormed(table);
     expect(table.match(/\d\d:\d\d:00/g)).toEqual(["13:40:00", "12:10:00"]);
     expect(eventsTable({ ...past, events: [], outages: [] })).not.toContain("<table");
   });
 
   test("renders without any data", () => {
-    wellFormed(drawLeaders(pastOf({ span: SPAN, terms: [], sights: [] }), []));
+    expectWellFormed(drawLeaders(buildTimeline({ span: SPAN, terms: [], samples: [] }), []));
   });
 });
 
 describe("replication lag chart", () => {
   test("shows each node, and the periods without data", () => {
     const sights = [
-      sight(1, "n1", { n1: 0, n2: 5_000_000 }),
-      sight(1.1, "n1", { n1: 0, n2: null }),
-      sight(1.2, "n1", { n1: 0, n2: 900 }),
+      sampleAt(1, "n1", { n1: 0, n2: 5_000_000 }),
+      sampleAt(1.1, "n1", { n1: 0, n2: null }),
+      sampleAt(1.2, "n1", { n1: 0, n2: 900 }),
     ];
     const svg = drawLag(sights, ["n1", "n2", "constructor"], SPAN);
-    wellFormed(svg);
+    expectWellFormed(svg);
     expect(svg).toMatch(/n1: 0 B[^;]*; n2: 900 B[^;]*4\.8 MB[^;]*; constructor: /);
     expect(svg.match(/class="lag"/g)).toHaveLength(3);
     expect(svg).toContain('class="unheard"');
-    wellFormed(drawLag([], [HTML], SPAN));
+    expectWellFormed(drawLag([], [HTML], SPAN));
   });
 });
 
@@ -73,7 +73,7 @@ describe("fault tolerance chart", () => {
     labels: {},
     ...change,
   });
-  const status: RulesSeen = {
+  const status: PolicyStatus = {
     leader: "n1",
     ruleset: { cohort: ["n1", "n2", "n3"] },
     survives: [["n2"], ["n3"]],
@@ -82,15 +82,15 @@ describe("fault tolerance chart", () => {
 
   test("has a row for each member and a column for each tolerated loss", () => {
     const svg = drawPolicy(status);
-    wellFormed(svg);
+    expectWellFormed(svg);
     expect(svg.match(/class="lost"/g)).toHaveLength(2);
-    expect(svg).toContain(`aria-label="${mayFail(status)}"`);
+    expect(svg).toContain(`aria-label="${describeFaultTolerance(status)}"`);
   });
 
   test("describes which nodes may fail, and which are unreachable", { tags: ["wording"] }, () => {
-    expect(mayFail(status)).toBe("May fail now, and writes go on: n2, or n3.");
-    expect(mayFail({ leader: "n1", survives: [] })).toBe("No node may fail now: writes would stop.");
-    expect(mayFail({ leader: null, survives: [] })).toMatch(/^Writes are out/);
+    expect(describeFaultTolerance(status)).toBe("May fail now, and writes go on: n2, or n3.");
+    expect(describeFaultTolerance({ leader: "n1", survives: [] })).toBe("No node may fail now: writes would stop.");
+    expect(describeFaultTolerance({ leader: null, survives: [] })).toMatch(/^Writes are out/);
     expect(drawPolicy(status)).toContain("not heard");
   });
 
@@ -106,8 +106,8 @@ describe("fault tolerance chart", () => {
 
   test("limits the list if many sets of nodes may fail", () => {
     const survives = Array.from({ length: 30 }, (_, i) => [`n${i}`]);
-    expect(mayFail({ leader: "n1", survives })).toMatch(/\b24\b/);
-    wellFormed(drawPolicy({ ...status, survives }));
+    expect(describeFaultTolerance({ leader: "n1", survives })).toMatch(/\b24\b/);
+    expectWellFormed(drawPolicy({ ...status, survives }));
   });
 });
 
@@ -116,5 +116,5 @@ test("the time axis has at most seven ticks, at round times", () => {
     expect(ticks({ fromMs: at(0.5), toMs: at(0.5 + minutes) }, 0, 9).match(/<line/g)?.length ?? 0).toBeLessThan(8);
   expect(ticks({ fromMs: at(0), toMs: at(1) }, 0, 9)).toContain(">12:00:15<");
   expect(ticks(SPAN, 0, 9)).toContain(">14:00<");
-  expect([0, 900, 5000, 4 * 2 ** 30].map(size)).toEqual(["0 B", "900 B", "4.9 kB", "4 GB"]);
+  expect([0, 900, 5000, 4 * 2 ** 30].map(formatByteSize)).toEqual(["0 B", "900 B", "4.9 kB", "4 GB"]);
 });

@@ -1,5 +1,5 @@
-import type { Sight } from "../../src/core/status/lately.js";
-import type { TermTold } from "../../src/drawing/past.js";
+import type { StatusSample } from "../../src/core/status/lately.js";
+import type { ReportedTerm } from "../../src/drawing/past.js";
 
 /** Fixtures for six hours of history. Times are minutes after `BEGIN_MS`. */
 
@@ -7,7 +7,12 @@ export const BEGIN_MS = Date.UTC(2026, 0, 1, 12);
 
 export const at = (minutes: number): number => BEGIN_MS + minutes * 60_000;
 
-export function term(number: number, leader: string, minutes: number, change: Partial<TermTold> = {}): TermTold {
+export function term(
+  number: number,
+  leader: string,
+  minutes: number,
+  change: Partial<ReportedTerm> = {},
+): ReportedTerm {
   return {
     term: number,
     leader,
@@ -22,6 +27,11 @@ export function term(number: number, leader: string, minutes: number, change: Pa
   };
 }
 
-export function sight(minutes: number, leader: string | null, behind: Sight["behind"] = {}, waits = false): Sight {
+export function sampleAt(
+  minutes: number,
+  leader: string | null,
+  behind: StatusSample["behind"] = {},
+  waits = false,
+): StatusSample {
   return { at_ms: at(minutes), leader, waits, behind };
 }

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { addressesOf, placeOf } from "../../src/feed/sessions.js";
+import { addressesOf, hostPortOf } from "../../src/feed/sessions.js";
 
 test("a multi-host URI yields one URI per host, with the same credentials, database and options", () => {
   const all = addressesOf(
     "postgresql://cdc:p%40ss@10.0.0.1:5432,[fd00::1]:5433,db/shop?target_session_attrs=read-write&sslmode=require",
   );
-  expect(all.map(placeOf)).toEqual(["10.0.0.1:5432", "[fd00::1]:5433", "db"]);
+  expect(all.map(hostPortOf)).toEqual(["10.0.0.1:5432", "[fd00::1]:5433", "db"]);
   for (const address of all) {
     const { username, password, pathname, searchParams } = new URL(address);
     expect([username, password, pathname]).toEqual(["cdc", "p%40ss", "/shop"]);

@@ -12,7 +12,7 @@ async function failureAfterWarning(routine: string): Promise<unknown> {
     query: (submitted: ChangeStream) => submitted.submit(connection as unknown as Client["connection"]),
   });
   const options = { slot: "orders", publications: "'orders'", from: 0n };
-  const changes = new ChangeStream(client as unknown as Client, options, { begins: () => undefined });
+  const changes = new ChangeStream(client as unknown as Client, options, { onBegin: () => undefined });
   client.emit("notice", { code: "55000", message: "a warning", routine });
   connection.emit("end");
   return Promise.resolve(changes.next()).catch((error: unknown) => error);

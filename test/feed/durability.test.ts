@@ -26,7 +26,7 @@ function setUp() {
   const durability = new Durability(session as unknown as Client);
   const settled: string[] = [];
   const wait = (lsn: bigint) =>
-    void durability.of(lsn).then(
+    void durability.waitFor(lsn).then(
       () => settled.push(`${lsn} is durable`),
       (error: Error) => settled.push(error.message),
     );

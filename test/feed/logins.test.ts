@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { connected } from "../../src/feed/sessions.js";
+import { openSession } from "../../src/feed/sessions.js";
 import { ScramRequired } from "../../src/postgres/session/scram_client.js";
-import { ASKS, nosyServer, refusal } from "../nosy_server.js";
+import { errorResponse, PASSWORD_REQUESTS, recordingServer } from "../nosy_server.js";
 
 const LOGINS = [
   { user: "quorate_feed", password: "sesame" },
@@ -12,26 +12,26 @@ const addressOf = (port: number, logins = LOGINS) => ({
   logins: async () => logins,
 });
 
-test.each(Object.entries(ASKS))(
+test.each(Object.entries(PASSWORD_REQUESTS))(
   "a stored password is never sent to a server that requests %s",
   async (_what, message) => {
-    const { port, heard } = await nosyServer(() => message);
-    await expect(connected(addressOf(port), "slot", "sql")).rejects.toThrow(ScramRequired);
-    expect(heard()).toContain("quorate_feed");
-    expect(heard()).not.toMatch(/sesame|open|md5/);
+    const { port, received } = await recordingServer(() => message);
+    await expect(openSession(addressOf(port), "slot", "sql")).rejects.toThrow(ScramRequired);
+    expect(received()).toContain("quorate_feed");
+    expect(received()).not.toMatch(/sesame|open|md5/);
   },
 );
 
 test.each(["28P01", "28000", "42501"])("a role rejected with %s falls back to the next role", async (code) => {
-  const { port, heard } = await nosyServer((startup) =>
-    refusal(startup.includes("quorate_feed") ? code : "57P03", "not you"),
+  const { port, received } = await recordingServer((startup) =>
+    errorResponse(startup.includes("quorate_feed") ? code : "57P03", "not you"),
   );
-  await expect(connected(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
-  expect(heard()).toMatch(/user\0quorate_feed\0.*user\0postgres\0/s);
+  await expect(openSession(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
+  expect(received()).toMatch(/user\0quorate_feed\0.*user\0postgres\0/s);
 });
 
 test("a server error does not cause a fallback to another role", async () => {
-  const { port, heard } = await nosyServer(() => refusal("57P03", "starting up"));
-  await expect(connected(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
-  expect(heard()).not.toContain("user\0postgres\0");
+  const { port, received } = await recordingServer(() => errorResponse("57P03", "starting up"));
+  await expect(openSession(addressOf(port), "slot", "sql")).rejects.toMatchObject({ code: "57P03" });
+  expect(received()).not.toContain("user\0postgres\0");
 });

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type * as z from "zod";
 import type { statusShape } from "../../src/api/schemas.js";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
 import type { Engine, Host } from "./engine.js";
 import { block, blocks, commands, commandsOf } from "./page.js";
 
@@ -46,8 +46,8 @@ export class HostCluster {
   async add(id: string): Promise<void> {
     const host = await this.engine.boot(id, this.addressOf(id));
     this.nodes.set(id, host);
-    const pack = await this.admin.run("basename /root/quorate/quorate-*.tgz");
-    await host.copyFrom(this.admin, "/root/quorate", pack.trim(), "/root");
+    const tarball = await this.admin.run("basename /root/quorate/quorate-*.tgz");
+    await host.copyFrom(this.admin, "/root/quorate", tarball.trim(), "/root");
     await host.copyFrom(this.admin, "/root", "quorate.yaml");
     await host.copyFrom(this.admin, "/root/quorate-tls/nodes", id, "/root");
     await host.run(script(commands(PAGE, "3. Set up each host")).replaceAll(/\bn1\b/g, id));
@@ -61,14 +61,14 @@ export class HostCluster {
     const app = await this.engine.boot("app", `${this.engine.prefix}.8`);
     this.app = app;
     await this.admin.run(script(commandsOf(certificate).filter((line) => !line.startsWith("scp "))));
-    const pack = await this.admin.run("basename /root/quorate/quorate-*.tgz");
-    await app.copyFrom(this.admin, "/root/quorate", pack.trim(), "/root");
+    const tarball = await this.admin.run("basename /root/quorate/quorate-*.tgz");
+    await app.copyFrom(this.admin, "/root/quorate", tarball.trim(), "/root");
     await app.copyFrom(this.admin, "/root", "quorate.yaml");
     await app.copyFrom(this.admin, "/root/quorate-tls", "pooler", "/root");
     await app.run("echo 'APT::Get::Assume-Yes \"true\";' >/etc/apt/apt.conf.d/90yes; apt-get update -qq");
     await app.run(script(commandsOf(install)));
     const config = block(CLIENTS_PAGE, "Setup", "ini");
-    await app.write(BOUNCER_FILE, belowHeadings(await app.run(`cat ${BOUNCER_FILE}`), config));
+    await app.write(BOUNCER_FILE, mergeIniSections(await app.run(`cat ${BOUNCER_FILE}`), config));
     const node = this.host(leader);
     await node.run(
       `quorate psql -- -c "create role ${SHOP} login password '${SHOP}'" -c "create database ${SHOP} owner ${SHOP}"`,
@@ -83,14 +83,14 @@ export class HostCluster {
   }
 
   /** Writes through PgBouncer while `act` runs. @throws if a client sees an error. */
-  async unnoticed(act: () => Promise<unknown>): Promise<void> {
+  async expectNoClientErrors(operation: () => Promise<unknown>): Promise<void> {
     const insert = "insert into orders select 1";
     const address = `postgresql://${SHOP}:${SHOP}@127.0.0.1:6432/${SHOP}`;
     await this.application.run(`psql -qc "create table if not exists orders (n int)" ${address}`);
     const pgbench = "pgbench --no-vacuum --client=4 --rate=50 --time=8";
-    const clients = this.application.ask(`${pgbench} --file=<(echo "${insert}") ${address}`);
+    const clients = this.application.tryRun(`${pgbench} --file=<(echo "${insert}") ${address}`);
     await delay(CLIENTS_START_MS);
-    await act();
+    await operation();
     const { code, out } = await clients;
     if (code !== 0) throw new Error(`a PgBouncer client saw an error: ${out}`);
   }
@@ -119,17 +119,17 @@ export class HostCluster {
 
   /** Runs a `quorate` command on the operator's machine. @throws if the exit code is not 0. */
   async command(line: string): Promise<string> {
-    const { code, out } = await this.admin.ask(`quorate ${line} -c /root/quorate.yaml`);
+    const { code, out } = await this.admin.tryRun(`quorate ${line} -c /root/quorate.yaml`);
     if (code !== 0) throw new Error(`quorate ${line} exited with code ${code}: ${out}`);
     return out;
   }
 
   async status(): Promise<Status> {
-    const held = "/tmp/status.stderr";
-    const text = await this.admin.run(`quorate status -o json -c /root/quorate.yaml 2>${held} || true`);
+    const stderrFile = "/tmp/status.stderr";
+    const text = await this.admin.run(`quorate status -o json -c /root/quorate.yaml 2>${stderrFile} || true`);
     // A host that is off or frozen does not respond to a connection attempt. The command must still exit.
-    const complaint = await this.admin.run(`grep "did not exit within" ${held} || true`);
-    if (complaint !== "") throw new Error(`status: ${complaint}`);
+    const exitWarning = await this.admin.run(`grep "did not exit within" ${stderrFile} || true`);
+    if (exitWarning !== "") throw new Error(`status: ${exitWarning}`);
     return JSON.parse(text) as Status;
   }
 
@@ -137,21 +137,21 @@ export class HostCluster {
    * Waits until all hosts are running, nothing is blocked, and `also` is true. Ignores removed nodes that are still
    * configured.
    */
-  async healthy(what = "a healthy cluster", also: (status: Status) => boolean = () => true): Promise<Status> {
+  async healthy(what = "a healthy cluster", extraCondition: (status: Status) => boolean = () => true): Promise<Status> {
     return this.until(what, (status) => {
       const hosts = status.nodes.filter(({ id }) => this.nodes.has(id));
-      return status.established && status.blocked === null && hosts.every(serves) && also(status);
+      return status.established && status.blocked === null && hosts.every(isServing) && extraCondition(status);
     });
   }
 
-  async until(what: string, holds: (status: Status) => boolean): Promise<Status> {
+  async until(what: string, predicate: (status: Status) => boolean): Promise<Status> {
     const deadline = performance.now() + HEALTHY_MS;
     for (;;) {
       const status = await this.status();
-      if (holds(status)) return status;
+      if (predicate(status)) return status;
       if (performance.now() > deadline) {
-        const said = await this.admin.ask(`quorate status -c /root/quorate.yaml`);
-        throw new Error(`timed out after ${HEALTHY_MS / 1000} s waiting for ${what}:\n${said.out}`);
+        const output = await this.admin.tryRun(`quorate status -c /root/quorate.yaml`);
+        throw new Error(`timed out after ${HEALTHY_MS / 1000} s waiting for ${what}:\n${output.out}`);
       }
       await delay(200);
     }
@@ -173,7 +173,7 @@ export class HostCluster {
       const { rows } = await client.query<{ n: string }>("select n from public.demo_ledger");
       return rows.map(({ n }) => Number(n));
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 
@@ -190,12 +190,12 @@ export class HostCluster {
 const script = (lines: readonly string[]): string => ["set -e", "cd /root", ...lines].join("\n");
 
 /** Inserts each section of `more` below its heading, as the page instructs. */
-const belowHeadings = (file: string, more: string): string =>
+const mergeIniSections = (file: string, more: string): string =>
   more.split(/^(?=\[)/m).reduce((text, section) => {
     const [heading = ""] = section.split("\n", 1);
     if (!text.includes(`${heading}\n`)) throw new Error(`${BOUNCER_FILE} has no section ${heading}`);
     return text.replace(`${heading}\n`, () => section);
   }, file);
 
-const serves = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
+const isServing = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
   reachable && postgres === "running" && (role === "leader" || role === "follower");

@@ -17,7 +17,13 @@ export async function docker(...args: readonly string[]): Promise<string> {
 }
 
 /** The options and privileges that systemd as PID 1 and iptables need. The sidecar needs none of them. */
-const BOOTS = ["--cgroupns=private", "--tmpfs=/run", "--tmpfs=/run/lock", "--tmpfs=/tmp", "--env=container=docker"];
+const SYSTEMD_OPTIONS = [
+  "--cgroupns=private",
+  "--tmpfs=/run",
+  "--tmpfs=/run/lock",
+  "--tmpfs=/tmp",
+  "--env=container=docker",
+];
 const CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN"].map((name) => `--cap-add=${name}`);
 const UNCONFINED = ["seccomp=unconfined", "apparmor=unconfined"].map((option) => `--security-opt=${option}`);
 
@@ -41,9 +47,9 @@ export class Engine {
   async boot(id: string, ip: string): Promise<Host> {
     const host = new Host(this, id, ip);
     this.#hosts.add(host.container);
-    const place = [`--name=${host.container}`, `--hostname=${id}`, `--network=${this.name}`, `--ip=${ip}`];
-    await docker("run", "--detach", ...place, ...BOOTS, ...CAPABILITIES, ...UNCONFINED, this.image);
-    await host.booted();
+    const identity = [`--name=${host.container}`, `--hostname=${id}`, `--network=${this.name}`, `--ip=${ip}`];
+    await docker("run", "--detach", ...identity, ...SYSTEMD_OPTIONS, ...CAPABILITIES, ...UNCONFINED, this.image);
+    await host.waitForBoot();
     return host;
   }
 
@@ -70,19 +76,19 @@ export class Host {
   }
 
   /** Like `run`, but returns the exit code instead of throwing. */
-  async ask(command: string): Promise<{ readonly code: number; readonly out: string }> {
-    const said = await this.run(`(${command}) 2>&1; echo "exit $?"`);
-    const [, out = "", code = "-1"] = /^([\s\S]*)exit (\d+)\n$/.exec(said) ?? [];
+  async tryRun(command: string): Promise<{ readonly code: number; readonly out: string }> {
+    const output = await this.run(`(${command}) 2>&1; echo "exit $?"`);
+    const [, out = "", code = "-1"] = /^([\s\S]*)exit (\d+)\n$/.exec(output) ?? [];
     return { code: Number(code), out };
   }
 
   /** Copies a file or directory from another host, through this machine. */
-  async copyFrom(source: Host, folder: string, name: string, to: string = folder): Promise<void> {
-    const script = `docker exec ${source.container} tar -C ${folder} -cf - ${name} | docker exec -i ${this.container} tar -C ${to} -xf -`;
+  async copyFrom(source: Host, dir: string, name: string, to: string = dir): Promise<void> {
+    const script = `docker exec ${source.container} tar -C ${dir} -cf - ${name} | docker exec -i ${this.container} tar -C ${to} -xf -`;
     await execute("bash", ["-o", "pipefail", "-c", script], { timeout: CALL_MS });
   }
 
-  async booted(): Promise<void> {
+  async waitForBoot(): Promise<void> {
     await this.run(
       "for i in {1..300}; do case $(systemctl is-system-running 2>&1) in running|degraded) exit 0;; esac; sleep 0.1; done; exit 1",
     );
@@ -105,14 +111,14 @@ export class Host {
 
   async powerOn(): Promise<void> {
     await docker("start", this.container);
-    await this.booted();
+    await this.waitForBoot();
   }
 
-  async unplug(): Promise<void> {
+  async disconnect(): Promise<void> {
     await docker("network", "disconnect", this.engine.name, this.container);
   }
 
-  async plugIn(): Promise<void> {
+  async reconnect(): Promise<void> {
     await docker("network", "connect", `--ip=${this.ip}`, this.engine.name, this.container);
   }
 

@@ -1,11 +1,11 @@
 import { test } from "vitest";
-import { whyNoDocker } from "../containers/docker.js";
+import { dockerSkipReason } from "../containers/docker.js";
 import { expectScriptPasses } from "../setup/script.js";
 
 test("systemd hosts installed as the manual describes lose no acknowledged row", { timeout: 60 * 60_000 }, async ({
   skip,
 }) => {
-  const noDocker = await whyNoDocker();
+  const noDocker = await dockerSkipReason();
   skip(noDocker !== null, noDocker ?? "");
   skip(process.geteuid?.() !== 0, "needs root");
   await expectScriptPasses("test/hosts/run.ts");

@@ -3,12 +3,12 @@ import type { HostCluster } from "./cluster.js";
 import { commands } from "./page.js";
 
 /** A fault or operation under write load. The cluster is healthy beforehand, and must recover without intervention. */
-export interface Scene {
+export interface Scenario {
   readonly name: string;
-  readonly act: (cluster: HostCluster) => Promise<void>;
+  readonly run: (cluster: HostCluster) => Promise<void>;
 }
 
-const DEAF_MS = 8_000;
+const OUTAGE_MS = 8_000;
 
 async function leaderOf(cluster: HostCluster): Promise<{ readonly leader: string; readonly term: number }> {
   const { leader, term } = await cluster.healthy();
@@ -17,30 +17,30 @@ async function leaderOf(cluster: HostCluster): Promise<{ readonly leader: string
 }
 
 /** Takes the leader out of service for a while. Another node must become the leader meanwhile. */
-function loses(
+function leaderOutage(
   name: string,
-  away: (c: HostCluster, id: string) => Promise<void>,
-  back: (c: HostCluster, id: string) => Promise<void>,
-): Scene {
-  const act = async (cluster: HostCluster): Promise<void> => {
+  fail: (c: HostCluster, id: string) => Promise<void>,
+  recover: (c: HostCluster, id: string) => Promise<void>,
+): Scenario {
+  const run = async (cluster: HostCluster): Promise<void> => {
     const { leader, term } = await leaderOf(cluster);
-    await away(cluster, leader);
+    await fail(cluster, leader);
     await cluster.until(
       `a leader other than ${leader}`,
-      (now) => now.established && now.leader !== leader && (now.term ?? 0) > term,
+      (status) => status.established && status.leader !== leader && (status.term ?? 0) > term,
     );
-    await delay(DEAF_MS);
-    await back(cluster, leader);
+    await delay(OUTAGE_MS);
+    await recover(cluster, leader);
   };
-  return { name, act };
+  return { name, run };
 }
 
-const postgresDies: Scene = {
+const postmasterKilled: Scenario = {
   name: "the leader's postmaster is killed",
-  async act(cluster) {
+  async run(cluster) {
     const { leader, term } = await leaderOf(cluster);
     await cluster.host(leader).run(`kill -9 $(head -1 /var/lib/quorate/shop/${leader}/pgdata/postmaster.pid)`);
-    await cluster.until("a higher term", (now) => now.established && (now.term ?? 0) > term);
+    await cluster.until("a higher term", (status) => status.established && (status.term ?? 0) > term);
   },
 };
 
@@ -51,9 +51,9 @@ const others = (cluster: HostCluster, id: string) =>
     .map((other) => cluster.addressOf(other))
     .join(",");
 
-const upgrade: Scene = {
+const upgrade: Scenario = {
   name: "a switchover, then a rolling upgrade as documented, which keeps the term",
-  async act(cluster) {
+  async run(cluster) {
     const before = await leaderOf(cluster);
     await cluster.command("switchover");
     const { leader, term } = await leaderOf(cluster);
@@ -71,17 +71,17 @@ const upgrade: Scene = {
   },
 };
 
-const clientsWait: Scene = {
+const poolerRecovers: Scenario = {
   name: "the application host reboots and its pooler hangs; clients see no errors during switchovers",
-  async act(cluster) {
+  async run(cluster) {
     const app = cluster.application;
-    const switchover = () => cluster.unnoticed(() => cluster.command("switchover"));
+    const switchover = () => cluster.expectNoClientErrors(() => cluster.command("switchover"));
     await app.shutDown();
     await app.powerOn();
     await switchover();
     await cluster.healthy();
     // systemd kills and restarts a hung pooler.
-    await cluster.unnoticed(() =>
+    await cluster.expectNoClientErrors(() =>
       app.run(`kill -STOP $(systemctl show -P MainPID quorate-pooler)
         for i in {1..600}; do
           [[ $(systemctl show -P NRestarts quorate-pooler) != 0 ]] && systemctl -q is-active quorate-pooler && exit 0
@@ -95,17 +95,17 @@ const clientsWait: Scene = {
 
 const WORK_MEM = "9MB";
 
-const reloaded: Scene = {
+const reloaded: Scenario = {
   name: "a changed setting is reloaded on each host, without a new term or a PostgreSQL restart",
-  async act(cluster) {
+  async run(cluster) {
     const before = await leaderOf(cluster);
     for (const [id, host] of cluster.nodes) {
       await host.run(`echo 'postgres: { settings: { work_mem: ${WORK_MEM} } }' >>/etc/quorate/quorate.yaml`);
-      const { code, out } = await host.ask("quorate reload -o json");
+      const { code, out } = await host.tryRun("quorate reload -o json");
       if (code !== 0 || !/"postgres_restarted": ?false/.test(out))
         throw new Error(`reload on ${id} exited with code ${code}: ${out}`);
-      const shown = await host.run(`quorate psql --node ${id} -- -XAtc 'show work_mem'`);
-      if (shown.trim() !== WORK_MEM) throw new Error(`work_mem on ${id} is ${shown}`);
+      const value = await host.run(`quorate psql --node ${id} -- -XAtc 'show work_mem'`);
+      if (value.trim() !== WORK_MEM) throw new Error(`work_mem on ${id} is ${value}`);
       await cluster.healthy();
     }
     const after = await leaderOf(cluster);
@@ -113,24 +113,24 @@ const reloaded: Scene = {
   },
 };
 
-const copiedAnew: Scene = {
+const reinitialized: Scenario = {
   name: "quorate reinit clones a follower again",
-  async act(cluster) {
+  async run(cluster) {
     const { leader } = await leaderOf(cluster);
     const [id, host] = [...cluster.nodes].find(([other]) => other !== leader) ?? [];
     if (id === undefined || host === undefined) throw new Error("no follower");
     const pgdata = `/var/lib/quorate/shop/${id}/pgdata`;
     const before = await host.run(`stat -c %i ${pgdata}`);
-    const { code, out } = await host.ask(`quorate reinit ${id} --yes`);
+    const { code, out } = await host.tryRun(`quorate reinit ${id} --yes`);
     if (code !== 0) throw new Error(`reinit of ${id} exited with code ${code}: ${out}`);
     if ((await host.run(`stat -c %i ${pgdata}`)) === before)
       throw new Error(`${id} still has its old data directory: ${out}`);
   },
 };
 
-const wiped: Scene = {
+const wiped: Scenario = {
   name: "a follower loses its disk, and rejoins under the same name",
-  async act(cluster) {
+  async run(cluster) {
     const { leader } = await leaderOf(cluster);
     const follower = [...cluster.nodes.keys()].find((id) => id !== leader);
     if (follower === undefined) throw new Error("no follower");
@@ -139,24 +139,24 @@ const wiped: Scene = {
       .run(
         "systemctl kill --kill-who=main --signal=INT quorate; systemctl stop quorate; rm -r /var/lib/quorate/shop && systemctl start quorate",
       );
-    await cluster.healthy(`${follower} to be a voter again`, (now) =>
-      now.nodes.some(({ id, voter }) => id === follower && voter),
+    await cluster.healthy(`${follower} to be a voter again`, (status) =>
+      status.nodes.some(({ id, voter }) => id === follower && voter),
     );
   },
 };
 
-const powerCut: Scene = {
+const powerCut: Scenario = {
   name: "all hosts lose power at once",
-  async act(cluster) {
+  async run(cluster) {
     const hosts = [...cluster.nodes.values()];
     await Promise.all(hosts.map((host) => host.losePower()));
     await Promise.all(hosts.map((host) => host.powerOn()));
   },
 };
 
-const replaced: Scene = {
+const replaced: Scenario = {
   name: "n4 joins, and n3 is removed",
-  async act(cluster) {
+  async run(cluster) {
     await cluster.join("n4");
     await cluster.command("remove n3");
     await cluster.host("n3").run("systemctl disable --now quorate");
@@ -166,28 +166,28 @@ const replaced: Scene = {
   },
 };
 
-export const SCENES: readonly Scene[] = [
-  postgresDies,
+export const SCENARIOS: readonly Scenario[] = [
+  postmasterKilled,
   upgrade,
-  clientsWait,
+  poolerRecovers,
   reloaded,
-  copiedAnew,
-  loses(
+  reinitialized,
+  leaderOutage(
     "the leader's host loses power",
     (c, id) => c.host(id).losePower(),
     (c, id) => c.host(id).powerOn(),
   ),
-  loses(
+  leaderOutage(
     "the leader's host is rebooted",
     (c, id) => c.host(id).shutDown(),
     (c, id) => c.host(id).powerOn(),
   ),
-  loses(
+  leaderOutage(
     "the leader's host is disconnected from the network",
-    (c, id) => c.host(id).unplug(),
-    (c, id) => c.host(id).plugIn(),
+    (c, id) => c.host(id).disconnect(),
+    (c, id) => c.host(id).reconnect(),
   ),
-  loses(
+  leaderOutage(
     "the leader is partitioned from the other hosts, but not from its clients",
     async (c, id) =>
       void (await c
@@ -195,7 +195,7 @@ export const SCENES: readonly Scene[] = [
         .run(`iptables -A INPUT -s ${others(c, id)} -j DROP; iptables -A OUTPUT -d ${others(c, id)} -j DROP`)),
     async (c, id) => void (await c.host(id).run("iptables -F")),
   ),
-  loses(
+  leaderOutage(
     "the leader's host is frozen",
     (c, id) => c.host(id).freeze(),
     (c, id) => c.host(id).thaw(),

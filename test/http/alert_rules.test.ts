@@ -3,7 +3,7 @@ import { parser } from "@prometheus-io/lezer-promql";
 import { beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import * as z from "zod";
-import { gaugesText } from "../../src/http/gauges.js";
+import { renderGauges } from "../../src/http/gauges.js";
 import { EventMetrics } from "../../src/telemetry/prometheus.js";
 import { leader } from "./fake_view.js";
 
@@ -25,7 +25,7 @@ const { groups } = ruleFile.parse(
 );
 const rules = groups.flatMap((group) => group.rules);
 /** Series that Prometheus generates for each target. */
-const OF_PROMETHEUS = ["up"];
+const BUILT_IN_SERIES = ["up"];
 
 interface Used {
   readonly metrics: readonly string[];
@@ -34,18 +34,18 @@ interface Used {
 }
 
 /** Parses an expression with the PromQL grammar of Prometheus. */
-function read(expr: string): Used {
-  const found = { metrics: [] as string[], labels: [] as string[], errors: 0 };
+function parseExpression(expr: string): Used {
+  const used = { metrics: [] as string[], labels: [] as string[], errors: 0 };
   parser.parse(expr).iterate({
     enter(node) {
       const text = expr.slice(node.from, node.to);
-      if (node.type.isError) found.errors += 1;
+      if (node.type.isError) used.errors += 1;
       // A metric name inside a selector.
-      if (node.name === "Identifier" && node.node.parent?.name === "VectorSelector") found.metrics.push(text);
-      if (node.name === "LabelName") found.labels.push(text);
+      if (node.name === "Identifier" && node.node.parent?.name === "VectorSelector") used.metrics.push(text);
+      if (node.name === "LabelName") used.labels.push(text);
     },
   });
-  return found;
+  return used;
 }
 
 /** The names of all series that a leader exports, with their labels. */
@@ -56,7 +56,7 @@ beforeAll(async () => {
   const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
   const options = { cluster: "shop", node: "n1", version: "0", nodeVersion: "0" };
   const text =
-    (await gaugesText({ kind: "seen", view: leader() }, figures, options)) + (await metrics.registry.metrics());
+    (await renderGauges({ kind: "seen", view: leader() }, figures, options)) + (await metrics.registry.metrics());
   for (const line of text.split("\n")) {
     const [, name, labels = ""] = /^([a-z_]+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
     if (name === undefined) continue;
@@ -73,19 +73,19 @@ describe("deploy/quorate.rules.yml", () => {
   });
 
   test("the expression parser reports syntax errors", () => {
-    expect(read("max by (cluster) (quorate_primary) == ").errors).toBeGreaterThan(0);
-    expect(read("sum(rate(a{b='c'}[5m]))")).toEqual({ metrics: ["a"], labels: ["b"], errors: 0 });
+    expect(parseExpression("max by (cluster) (quorate_primary) == ").errors).toBeGreaterThan(0);
+    expect(parseExpression("sum(rate(a{b='c'}[5m]))")).toEqual({ metrics: ["a"], labels: ["b"], errors: 0 });
   });
 
   test.each(rules.map(({ alert, expr }) => [alert, expr]))(
     "%s uses only metrics and labels that a sidecar exports",
     (_alert, expr) => {
-      const { metrics, labels, errors } = read(expr);
+      const { metrics, labels, errors } = parseExpression(expr);
       expect(errors).toBe(0);
       expect(metrics.length).toBeGreaterThan(0);
       const known = new Set(["job", "instance", "le"]);
       for (const metric of metrics) {
-        if (OF_PROMETHEUS.includes(metric)) continue;
+        if (BUILT_IN_SERIES.includes(metric)) continue;
         expect([...series.keys()]).toContain(metric);
         for (const label of series.get(metric) ?? []) known.add(label);
       }

@@ -1,13 +1,13 @@
 import type { Snapshot } from "../../src/api/status_snapshot.js";
-import { NOTHING_FOUND } from "../../src/core/messages/informational.js";
+import { NO_FINDINGS } from "../../src/core/messages/informational.js";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import { NEVER_PAUSED } from "../../src/core/messages/nodes.js";
-import type { Own, View } from "../../src/http/view.js";
+import type { LocalNodeView, View } from "../../src/http/view.js";
 
 /** View fixtures for n1 and n2 in a cluster of three: n1 leads term 3, and the others are streaming. */
 
 export const STATUS: NodeStatus = {
-  ...NOTHING_FOUND,
+  ...NO_FINDINGS,
   node: "n1",
   incarnation: "n1-a",
   sidecarStart: "b",
@@ -66,11 +66,11 @@ export const STATUS: NodeStatus = {
   },
 };
 
-const LEADS: Own = {
+const LEADER_STATE: LocalNodeView = {
   id: "n1",
   leads: true,
   alive: true,
-  doorOpen: true,
+  clientAccessOpen: true,
   standby: false,
   status: STATUS,
   leaseLeftMs: null,
@@ -83,8 +83,8 @@ const LEADS: Own = {
   },
 };
 
-const FOLLOWS: Own = {
-  ...LEADS,
+const FOLLOWER_STATE: LocalNodeView = {
+  ...LEADER_STATE,
   id: "n2",
   leads: false,
   standby: true,
@@ -102,7 +102,7 @@ const FOLLOWS: Own = {
 };
 
 /** The recent history of a sidecar that has just started. */
-export const NOTHING_SEEN = { nowMs: Date.UTC(2026, 0, 2), sights: [], terms: [] };
+export const EMPTY_HISTORY = { nowMs: Date.UTC(2026, 0, 2), samples: [], terms: [] };
 
 type Row = Snapshot["nodes"][number];
 
@@ -182,20 +182,20 @@ export const CLUSTER: Snapshot = {
   nodes: ["n1", "n2", "n3"].map((id) => row(id)),
 };
 
-export function view(own: Own, cluster: Partial<Snapshot> = {}): View {
-  return { own, cluster: () => ({ ...CLUSTER, ...cluster }) };
+export function view(own: LocalNodeView, cluster: Partial<Snapshot> = {}): View {
+  return { local: own, cluster: () => ({ ...CLUSTER, ...cluster }) };
 }
 
-export function leader(change: Partial<Own> = {}, cluster: Partial<Snapshot> = {}): View {
-  return view({ ...LEADS, ...change }, cluster);
+export function leader(change: Partial<LocalNodeView> = {}, cluster: Partial<Snapshot> = {}): View {
+  return view({ ...LEADER_STATE, ...change }, cluster);
 }
 
-export function follower(change: Partial<Own> = {}, cluster: Partial<Snapshot> = {}): View {
-  return view({ ...FOLLOWS, ...change }, cluster);
+export function follower(change: Partial<LocalNodeView> = {}, cluster: Partial<Snapshot> = {}): View {
+  return view({ ...FOLLOWER_STATE, ...change }, cluster);
 }
 
 /** A standby that has promised a term and stopped replication: in recovery, but without a leader. */
-export function stillStandby(): View {
-  const status: NodeStatus = { ...FOLLOWS.status, role: "none", term: 0n, leader: null, streaming: false };
+export function detachedStandby(): View {
+  const status: NodeStatus = { ...FOLLOWER_STATE.status, role: "none", term: 0n, leader: null, streaming: false };
   return follower({ status }, { leader: null, established: false });
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { bytesOf, isHealthy } from "../../src/http/health.js";
+import { isHealthy, parseByteSize } from "../../src/http/health.js";
 import type { View } from "../../src/http/view.js";
-import { follower, leader, row, stillStandby } from "./fake_view.js";
+import { detachedStandby, follower, leader, row } from "./fake_view.js";
 
 function ok(url: string, view: View): boolean {
   const [path = "", search = ""] = url.split("?");
@@ -29,14 +29,14 @@ describe("health endpoints", () => {
   });
 
   test("of a standby without a leader, which still serves stale reads", () => {
-    expect(endpoints(stillStandby())).toBe("/replica /read-only /health /liveness /async");
+    expect(endpoints(detachedStandby())).toBe("/replica /read-only /health /liveness /async");
   });
 
   test.each<[string, View, string]>([
-    ["a leader that rejects clients", leader({ doorOpen: false }), "/leader /health /liveness"],
+    ["a leader that rejects clients", leader({ clientAccessOpen: false }), "/leader /health /liveness"],
     ["a leader that is not established or is stopping", leader({ leads: false }), "/health /liveness"],
     ["a leader whose PostgreSQL is unresponsive", leader({ alive: false }), "/leader /liveness"],
-    ["a follower that rejects clients", follower({ doorOpen: false }), "/health /liveness"],
+    ["a follower that rejects clients", follower({ clientAccessOpen: false }), "/health /liveness"],
     ["a follower whose PostgreSQL is unresponsive", follower({ alive: false }), "/liveness"],
     // Its PostgreSQL may still be a primary that is about to be fenced.
     ["a former leader that does not follow yet", follower({ standby: false }), "/health /liveness"],
@@ -45,8 +45,8 @@ describe("health endpoints", () => {
   });
 
   test("the noloadbalance label excludes a follower from reads, and does not affect a leader", () => {
-    const labelled = ({ own }: View, noloadbalance: string) => ({
-      status: { ...own.status, facts: { ...own.status.facts, labels: { noloadbalance } } },
+    const labelled = ({ local }: View, noloadbalance: string) => ({
+      status: { ...local.status, facts: { ...local.status.facts, labels: { noloadbalance } } },
     });
     for (const yes of ["true", "True", "yes", "on", "1"])
       expect(endpoints(follower(labelled(follower(), yes)))).toBe("/health /liveness /readiness");
@@ -85,7 +85,7 @@ describe("health endpoints", () => {
 
   test("?replication_state= and ?tag_NAME= apply to followers, but not to /primary", () => {
     expect(ok("/replica?replication_state=streaming", follower())).toBe(true);
-    expect(ok("/replica?replication_state=streaming", stillStandby())).toBe(false);
+    expect(ok("/replica?replication_state=streaming", detachedStandby())).toBe(false);
     expect(ok("/replica?tag_zone=a", follower())).toBe(true);
     expect(ok("/replica?tag_zone=b", follower())).toBe(false);
     expect(ok("/read-only?tag_rack=1", leader())).toBe(false);
@@ -93,7 +93,7 @@ describe("health endpoints", () => {
   });
 
   test("sizes are parsed with PostgreSQL units", () => {
-    expect(["0", "1kB", "2 MB", "1GB", "1B", "x", "", "-1", "1PB"].map(bytesOf)).toEqual([
+    expect(["0", "1kB", "2 MB", "1GB", "1B", "x", "", "-1", "1PB"].map(parseByteSize)).toEqual([
       ...[0, 1024, 2 * 1024 * 1024, 1024 ** 3, 1, null, null, null, null],
     ]);
   });

@@ -1,24 +1,24 @@
 import { describe, expect, test } from "vitest";
-import type { Note } from "../../src/core/messages/effects.js";
-import { gaugesText } from "../../src/http/gauges.js";
-import { type PatroniFacts, patroniText } from "../../src/http/patroni_metrics.js";
-import type { Look, View } from "../../src/http/view.js";
+import type { LogEvent } from "../../src/core/messages/effects.js";
+import { renderGauges } from "../../src/http/gauges.js";
+import { type PatroniMetricsInput, renderPatroniMetrics } from "../../src/http/patroni_metrics.js";
+import type { View, ViewResult } from "../../src/http/view.js";
 import { EventMetrics } from "../../src/telemetry/prometheus.js";
 import { follower, leader, row } from "./fake_view.js";
 
 const OPTIONS = { cluster: "shop", node: "n1", version: "0.1.0", nodeVersion: "20.20.2" };
 const FIGURES = { cpuSeconds: 1.5, residentBytes: 5e7, startedUnixSeconds: 1.7e9 };
 
-const FACTS: PatroniFacts = {
+const FACTS: PatroniMetricsInput = {
   scope: "shop",
   nowUnixMs: 1_800_000_000_000,
   times: { startedUnixSeconds: 1_700_000_000.5, replayedUnixSeconds: null, replayPaused: false },
 };
 
 /** Returns the values by metric name, including only the labels that are not common to all metrics. */
-async function gauges(look: View | Look): Promise<Record<string, number>> {
-  const seen: Look = "kind" in look ? look : { kind: "seen", view: look };
-  return valuesOf(await gaugesText(seen, FIGURES, OPTIONS));
+async function gauges(look: View | ViewResult): Promise<Record<string, number>> {
+  const observed: ViewResult = "kind" in look ? look : { kind: "seen", view: look };
+  return valuesOf(await renderGauges(observed, FIGURES, OPTIONS));
 }
 
 function valuesOf(text: string): Record<string, number> {
@@ -26,22 +26,22 @@ function valuesOf(text: string): Record<string, number> {
   for (const line of text.split("\n")) {
     const [, name, labels = "", value] = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/.exec(line) ?? [];
     if (name === undefined) continue;
-    const own = labels.split(",").filter((label) => !/^(cluster|node|scope|name)="/.test(label));
-    values[own.join() === "" ? name : `${name} ${own.join()}`] = Number(value);
+    const specific = labels.split(",").filter((label) => !/^(cluster|node|scope|name)="/.test(label));
+    values[specific.join() === "" ? name : `${name} ${specific.join()}`] = Number(value);
   }
   return values;
 }
 
-function note(mark: string, data: Note["data"] = {}): Note {
+function logEvent(mark: string, data: LogEvent["data"] = {}): LogEvent {
   return { kind: "note", level: "info", mark, text: mark, data };
 }
 
 describe("gauges", () => {
   test("of a witness omit the PostgreSQL metrics", async () => {
-    const { own } = follower();
-    const witness = follower({ standby: false, status: { ...own.status, witness: { from: 0x1000000n } } });
+    const { local } = follower();
+    const witness = follower({ standby: false, status: { ...local.status, witness: { from: 0x1000000n } } });
     expect(await gauges(witness)).not.toHaveProperty("quorate_postgres_up");
-    const compat = valuesOf(await patroniText(witness, FACTS));
+    const compat = valuesOf(await renderPatroniMetrics(witness, FACTS));
     expect(compat).toMatchObject({ patroni_postgres_running: 0, patroni_replica: 0 });
     expect(compat).not.toHaveProperty("patroni_postgres_state");
     expect(compat).not.toHaveProperty("patroni_xlog_replayed_location");
@@ -137,7 +137,7 @@ describe("gauges", () => {
   });
 
   test("are also exported under the names of Patroni", async () => {
-    const text = await patroniText(leader(), FACTS);
+    const text = await renderPatroniMetrics(leader(), FACTS);
     expect(text).toContain('patroni_primary{scope="shop",name="n1"} 1');
     expect(valuesOf(text)).toMatchObject({
       patroni_version: 40_104,
@@ -154,7 +154,7 @@ describe("gauges", () => {
       patroni_failover_priority: 1,
     });
     const times = { startedUnixSeconds: 1_700_000_000, replayedUnixSeconds: 1_800_000_000.25, replayPaused: true };
-    expect(valuesOf(await patroniText(follower(), { ...FACTS, times }))).toMatchObject({
+    expect(valuesOf(await renderPatroniMetrics(follower(), { ...FACTS, times }))).toMatchObject({
       patroni_primary: 0,
       patroni_replica: 1,
       patroni_quorum_standby: 1,
@@ -168,31 +168,31 @@ describe("gauges", () => {
 
   test("all Patroni metrics exist, except those that need a response from an unresponsive PostgreSQL", async () => {
     const names = async (times: typeof FACTS.times | null) =>
-      Object.keys(valuesOf(await patroniText(leader(), { ...FACTS, times }))).sort();
+      Object.keys(valuesOf(await renderPatroniMetrics(leader(), { ...FACTS, times }))).sort();
     const all = await names(FACTS.times);
     expect(all).toEqual([...PATRONI_NAMES, "master"].map((name) => `patroni_${name}`).sort());
-    const silent = await names(null);
+    const withoutTimes = await names(null);
     const missing = ["postmaster_start_time", "xlog_paused", "xlog_replayed_timestamp"].map(
       (name) => `patroni_${name}`,
     );
-    expect(all.filter((name) => !silent.includes(name))).toEqual(missing);
+    expect(all.filter((name) => !withoutTimes.includes(name))).toEqual(missing);
   });
 
   test("patroni_dcs_last_seen is the last time that enough nodes for an election were reachable", async () => {
-    const seen = async (ages: readonly (number | null)[]) => {
+    const observed = async (ages: readonly (number | null)[]) => {
       const nodes = ages.map((age, i) => row(`n${i + 1}`, { seen_age_ms: age }));
-      return valuesOf(await patroniText(leader({}, { nodes }), FACTS)).patroni_dcs_last_seen;
+      return valuesOf(await renderPatroniMetrics(leader({}, { nodes }), FACTS)).patroni_dcs_last_seen;
     };
-    expect(await seen([0, 100, 90_000])).toBe(1_799_999_999);
-    expect(await seen([0, 60_000, 90_000])).toBe(1_799_999_940);
-    expect(await seen([0, null, null])).toBeUndefined();
+    expect(await observed([0, 100, 90_000])).toBe(1_799_999_999);
+    expect(await observed([0, 60_000, 90_000])).toBe(1_799_999_940);
+    expect(await observed([0, null, null])).toBeUndefined();
   });
 
   test("the priority of a node that is not eligible to lead is 0", async () => {
     const members = ["n1", "n2"].map((id) => ({ id, labels: {}, lead: id === "n2", priority: 5 }));
     const ruleset = { number: [3, 0], decided: true, policy: "majority" as const, cohort: ["n1", "n2"], members };
     const priority = async (of: typeof leader) =>
-      valuesOf(await patroniText(of({}, { ruleset }), FACTS)).patroni_failover_priority;
+      valuesOf(await renderPatroniMetrics(of({}, { ruleset }), FACTS)).patroni_failover_priority;
     expect([await priority(leader), await priority(follower)]).toEqual([0, 5]);
   });
 });
@@ -215,15 +215,15 @@ const PATRONI_NAMES = [
 describe("counters", () => {
   test("count log events, elections by result and cause, phase durations, and rejoins by method", async () => {
     const metrics = new EventMetrics({ cluster: "shop", node: "n1" });
-    metrics.note(note("recruiting", { first_hand: true }));
-    metrics.note(note("chosen", { recruit_ms: 90 }));
-    metrics.note(note("established", { promote_ms: 250, establish_ms: 40 }));
-    metrics.note(note("elected"));
-    metrics.note(note("recruiting", { first_hand: false }));
-    metrics.note(note("election_ended"));
-    for (const mark of ["cloning", "swapped"]) metrics.note(note(mark));
-    metrics.note(note("streaming", { method: "clone" }));
-    metrics.persisted(3);
+    metrics.recordEvent(logEvent("recruiting", { first_hand: true }));
+    metrics.recordEvent(logEvent("chosen", { recruit_ms: 90 }));
+    metrics.recordEvent(logEvent("established", { promote_ms: 250, establish_ms: 40 }));
+    metrics.recordEvent(logEvent("elected"));
+    metrics.recordEvent(logEvent("recruiting", { first_hand: false }));
+    metrics.recordEvent(logEvent("election_ended"));
+    for (const mark of ["cloning", "swapped"]) metrics.recordEvent(logEvent(mark));
+    metrics.recordEvent(logEvent("streaming", { method: "clone" }));
+    metrics.recordStateWrite(3);
     const values = valuesOf(await metrics.registry.metrics());
     expect(values).toMatchObject({
       'quorate_notes_total mark="recruiting",level="info"': 2,

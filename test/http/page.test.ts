@@ -1,33 +1,33 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { pageOf } from "../../src/http/page.js";
-import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
-import type { Look, View } from "../../src/http/view.js";
-import { at, sight, term } from "../drawing/pictures.js";
-import { follower, leader, NOTHING_SEEN, row } from "./fake_view.js";
+import { renderPage } from "../../src/http/page.js";
+import { type RouteOptions, routeRequest } from "../../src/http/routes.js";
+import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
+import type { View, ViewResult } from "../../src/http/view.js";
+import { at, sampleAt, term } from "../drawing/pictures.js";
+import { EMPTY_HISTORY, follower, leader, row } from "./fake_view.js";
 
-const PAGE = { self: "n1", cluster: "shop", version: "0.1.0", lately: () => NOTHING_SEEN };
-const STUCK: Look = { kind: "stuck", reason: "the disk <b>hangs</b>" };
+const PAGE = { self: "n1", cluster: "shop", version: "0.1.0", recentActivity: () => EMPTY_HISTORY };
+const STUCK: ViewResult = { kind: "stuck", reason: "the disk <b>hangs</b>" };
 const BROWSER = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-function get(url: string, view: View | Look, accept?: string) {
-  const look: Look = "kind" in view ? view : { kind: "seen", view };
+function get(url: string, view: View | ViewResult, accept?: string) {
+  const look: ViewResult = "kind" in view ? view : { kind: "seen", view };
   const options: RouteOptions = {
     ...PAGE,
-    source: { look: () => Promise.resolve(look) },
-    kept: new KeptAnswers({ turns: new Turns(), nowMs: () => 0 }),
+    source: { readView: () => Promise.resolve(look) },
+    cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => 0 }),
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
-    shownSettings: () => ({}),
-    termsBegun: () => Promise.resolve([]),
+    publicSettings: () => ({}),
+    termStarts: () => Promise.resolve([]),
     metrics: () => Promise.resolve({ type: "text/plain", body: "" }),
   };
-  return answer({ method: "GET", url, ...(accept === undefined ? {} : { accept }) }, options);
+  return routeRequest({ method: "GET", url, ...(accept === undefined ? {} : { accept }) }, options);
 }
 
 function main(view: View): string {
-  const page = pageOf({ kind: "seen", view }, PAGE);
+  const page = renderPage({ kind: "seen", view }, PAGE);
   return page.slice(page.indexOf("<main>"), page.indexOf("</main>"));
 }
 
@@ -51,7 +51,7 @@ describe("the status page", () => {
     const page = main(leader({}, { nodes: [row("n1"), row("n2", { reachable: false, seen_age_ms: null })] }));
     expect(page).toContain(">degraded: see n2 and n3</span>");
     expect(page).toContain('<td class="n">never</td>');
-    expect(pageOf(STUCK, PAGE)).toContain("this sidecar hangs");
+    expect(renderPage(STUCK, PAGE)).toContain("this sidecar hangs");
   });
 
   test("shows a pause as degraded, with the command that ends it", () => {
@@ -76,34 +76,34 @@ describe("the status page", () => {
   });
 
   test("highlights the leader, and shows each reason in a full-width row", () => {
-    const away = row("n2", { reachable: false, why_not: "its sidecar is silent" });
-    const page = main(leader({}, { nodes: [row("n1"), away] }));
+    const unreachable = row("n2", { reachable: false, why_not: "its sidecar is silent" });
+    const page = main(leader({}, { nodes: [row("n1"), unreachable] }));
     expect(page).toMatch(/class="leads"><td[^>]*>n1</);
     expect(page.match(/class="leads"/g)).toHaveLength(1);
     expect(page).toContain('class="why"><td colspan="7"><p>its sidecar is silent</p></td></tr>');
   });
 
   test("shows problems and pending requests, each with its next step", () => {
-    const trouble = { code: "hba", text: "a line was refused", next: "write host all all" };
-    const order = {
+    const problem = { code: "hba", text: "a line was refused", next: "write host all all" };
+    const request = {
       node: "n1",
       order: "join n4: by ada on db1",
       waits_for: "n4 is not heard",
       left_ms: 100,
       cancellable: true,
     };
-    const page = main(leader({}, { nodes: [row("n1", { troubles: [trouble] })], orders: [order] }));
-    expect(page).toMatch(new RegExp(`n1.*${trouble.text}.*${trouble.next}`));
-    expect(page).toMatch(new RegExp(`${order.order}.*${order.waits_for}.*quorate cancel`));
+    const page = main(leader({}, { nodes: [row("n1", { troubles: [problem] })], orders: [request] }));
+    expect(page).toMatch(new RegExp(`n1.*${problem.text}.*${problem.next}`));
+    expect(page).toMatch(new RegExp(`${request.order}.*${request.waits_for}.*quorate cancel`));
   });
 
   test("draws the leader, lag and fault tolerance charts, and escapes their input", () => {
     const lately = () => ({
       nowMs: at(60),
-      sights: [sight(59, "n1", { n1: 0, n2: 10 })],
+      samples: [sampleAt(59, "n1", { n1: 0, n2: 10 })],
       terms: [term(1, "n1", 0), term(2, "n1", 30, { cause: "<b>" })],
     });
-    const page = pageOf({ kind: "seen", view: leader() }, { ...PAGE, lately });
+    const page = renderPage({ kind: "seen", view: leader() }, { ...PAGE, recentActivity: lately });
     expect(page.match(/class="drawing" width="100%"/g)).toHaveLength(3);
     expect(page).toContain("&#60;b&#62;");
     const ids = [...page.matchAll(/<section\sid="(\w+)"/g)].map(([, id]) => id);
@@ -111,8 +111,8 @@ describe("the status page", () => {
   });
 
   test("fits both time axes to a cluster that is two minutes old", () => {
-    const lately = () => ({ nowMs: at(2), sights: [sight(0, "n1", { n1: 0 })], terms: [term(1, "n1", 0)] });
-    const page = pageOf({ kind: "seen", view: leader() }, { ...PAGE, lately });
+    const lately = () => ({ nowMs: at(2), samples: [sampleAt(0, "n1", { n1: 0 })], terms: [term(1, "n1", 0)] });
+    const page = renderPage({ kind: "seen", view: leader() }, { ...PAGE, recentActivity: lately });
     expect(page.match(/x="0%"[^>]*>12:00:00</g)).toHaveLength(2);
     expect(page.match(/x="100%"[^>]*>12:02:00</g)).toHaveLength(2);
   });

@@ -1,57 +1,57 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
+import { type RouteOptions, routeRequest } from "../../src/http/routes.js";
+import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
 import { HttpServer } from "../../src/http/server.js";
-import { at, sight, term } from "../drawing/pictures.js";
+import { at, sampleAt, term } from "../drawing/pictures.js";
 import { skipUnless } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 import { leader, row } from "./fake_view.js";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 const BROWSER = NAMES.find((name) => spawnSync(name, ["--version"]).status === 0);
-const WHAT = "a real browser renders and refreshes the page without any other request";
-const WITHIN_MS = 120_000;
+const TITLE = "a real browser renders and refreshes the page without any other request";
+const TIMEOUT_MS = 120_000;
 
-test(WHAT, {
+test(TITLE, {
   ...skipUnless(BROWSER !== undefined, `none of ${NAMES.join(", ")} is installed`),
-  timeout: WITHIN_MS,
+  timeout: TIMEOUT_MS,
 }, async () => {
-  const asked: string[] = [];
-  const turns = new Turns();
-  const pages = () => asked.filter((url) => url === "/ui").length;
+  const requestedUrls: string[] = [];
+  const turns = new RequestScheduler();
+  const pages = () => requestedUrls.filter((url) => url === "/ui").length;
   const options: RouteOptions = {
     self: "n1",
     cluster: "shop",
     version: "0.1.0",
     source: {
       // The content changes from the second request on.
-      look: async () => {
+      readView: async () => {
         const nodes = [row("n1"), row("n2", { why_not: pages() > 1 ? "it came later" : null })];
         return { kind: "seen", view: leader({}, { nodes }) };
       },
     },
     // The browser uses virtual time, so advance the cache's clock to expire the previous response.
-    kept: new KeptAnswers({ turns, nowMs: () => 60_000 * pages() }),
-    lately: () => ({
+    cache: new ResponseCache({ scheduler: turns, nowMs: () => 60_000 * pages() }),
+    recentActivity: () => ({
       nowMs: at(60),
-      sights: [sight(58, "n1", { n1: 0, n2: 9_000_000 }), sight(58.1, "n1", { n1: 0, n2: 5 })],
+      samples: [sampleAt(58, "n1", { n1: 0, n2: 9_000_000 }), sampleAt(58.1, "n1", { n1: 0, n2: 5 })],
       terms: [term(1, "n1", 0), term(2, "n2", 20), term(3, "n1", 40)],
     }),
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
-    shownSettings: () => ({}),
-    termsBegun: async () => [],
+    publicSettings: () => ({}),
+    termStarts: async () => [],
     metrics: async () => ({ type: "text/plain", body: "" }),
   };
   const server = new HttpServer({
     host: "127.0.0.1",
     port: 0,
-    turns,
-    answer: (request) => {
-      asked.push(request.url);
-      return answer(request, options);
+    scheduler: turns,
+    handleRequest: (request) => {
+      requestedUrls.push(request.url);
+      return routeRequest(request, options);
     },
     log: { warn: () => {}, info: () => {} },
   });
@@ -64,11 +64,11 @@ test(WHAT, {
       ...["--enable-logging=stderr", `--user-data-dir=${await tempDir()}`, "--virtual-time-budget=20000", "--dump-dom"],
       `http://127.0.0.1:${server.port}/ui`,
     ],
-    { timeout: WITHIN_MS, maxBuffer: 64 * 2 ** 20 },
+    { timeout: TIMEOUT_MS, maxBuffer: 64 * 2 ** 20 },
   );
   // The script allowed by the content security policy has run and replaced the changed part.
   expect(stdout).toContain("it came later");
   expect(stdout.match(/class="drawing" width="100%"/g)).toHaveLength(3);
   expect(stderr).not.toMatch(/CONSOLE.*(Content Security Policy|Error)/);
-  expect(asked.filter((url) => url !== "/favicon.ico" && url !== "/ui")).toEqual([]);
+  expect(requestedUrls.filter((url) => url !== "/favicon.ico" && url !== "/ui")).toEqual([]);
 });

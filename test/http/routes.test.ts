@@ -1,31 +1,31 @@
 import { describe, expect, test } from "vitest";
-import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
-import type { Look, View } from "../../src/http/view.js";
-import { CLUSTER, follower, leader, NOTHING_SEEN, row } from "./fake_view.js";
+import { type RouteOptions, routeRequest } from "../../src/http/routes.js";
+import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
+import type { View, ViewResult } from "../../src/http/view.js";
+import { CLUSTER, EMPTY_HISTORY, follower, leader, row } from "./fake_view.js";
 
-const BEGUN = [{ term: 3, leader: "n1", cause: "n2 says that it leads no more", at: "2026-01-02T03:04:05.678Z" }];
-const STUCK: Look = { kind: "stuck", reason: "the disk hangs" };
+const TERM_STARTS = [{ term: 3, leader: "n1", cause: "n2 says that it leads no more", at: "2026-01-02T03:04:05.678Z" }];
+const STUCK: ViewResult = { kind: "stuck", reason: "the disk hangs" };
 
-function options(view: View | Look): RouteOptions {
-  const look: Look = "kind" in view ? view : { kind: "seen", view };
+function options(view: View | ViewResult): RouteOptions {
+  const look: ViewResult = "kind" in view ? view : { kind: "seen", view };
   return {
-    self: look.kind === "seen" ? look.view.own.id : "n1",
+    self: look.kind === "seen" ? look.view.local.id : "n1",
     cluster: "shop",
     version: "0.1.0",
-    source: { look: () => Promise.resolve(look) },
-    kept: new KeptAnswers({ turns: new Turns(), nowMs: () => 0 }),
+    source: { readView: () => Promise.resolve(look) },
+    cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => 0 }),
     startedUnixSeconds: () => 1_704_103_200.000_007,
     apiUrlOf: (id) => (id === "n3" ? null : `http://${id}:8008/patroni`),
-    shownSettings: () => ({}),
-    lately: () => NOTHING_SEEN,
-    termsBegun: () => Promise.resolve(BEGUN),
+    publicSettings: () => ({}),
+    recentActivity: () => EMPTY_HISTORY,
+    termStarts: () => Promise.resolve(TERM_STARTS),
     metrics: (seen, compat) => Promise.resolve({ type: "text/plain", body: `${seen.kind} ${compat}` }),
   };
 }
 
-async function get(url: string, view: View | Look, method = "GET") {
-  const { status, type, body } = await answer({ method, url }, options(view));
+async function get(url: string, view: View | ViewResult, method = "GET") {
+  const { status, type, body } = await routeRequest({ method, url }, options(view));
   return { status, type, json: type === "application/json" ? JSON.parse(body) : body };
 }
 
@@ -67,7 +67,7 @@ describe("HTTP routes", () => {
   });
 
   test("/patroni returns 200 even for a follower that rejects clients", async () => {
-    const { status, json } = await get("/patroni", follower({ doorOpen: false }));
+    const { status, json } = await get("/patroni", follower({ clientAccessOpen: false }));
     expect(status).toBe(200);
     expect(json).toMatchObject({
       role: "replica",
@@ -95,8 +95,8 @@ describe("HTTP routes", () => {
   });
 
   test("a witness reports no running PostgreSQL, but /health returns 200 for container checks", async () => {
-    const { own } = follower();
-    const witness = follower({ standby: false, status: { ...own.status, witness: { from: 0x1000000n } } });
+    const { local } = follower();
+    const witness = follower({ standby: false, status: { ...local.status, witness: { from: 0x1000000n } } });
     const { status, json } = await get("/health", witness);
     expect([status, json]).toEqual([200, expect.objectContaining({ state: "unknown", role: "uninitialized" })]);
   });
@@ -105,7 +105,8 @@ describe("HTTP routes", () => {
     const { ruleset } = CLUSTER;
     if (ruleset === null) throw new Error("the fixture has no ruleset");
     const text = async (view: View, settings: Record<string, string> = { work_mem: "7MB", jit: "off" }) =>
-      (await answer({ method: "GET", url: "/config" }, { ...options(view), shownSettings: () => settings })).body;
+      (await routeRequest({ method: "GET", url: "/config" }, { ...options(view), publicSettings: () => settings }))
+        .body;
     const first = await text(leader());
     expect(JSON.parse(first)).toMatchObject({
       postgresql: { parameters: { work_mem: "7MB" } },

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
-import { answer, type RouteOptions } from "../../src/http/routes.js";
-import { KeptAnswers, Turns } from "../../src/http/scheduling.js";
+import { type RouteOptions, routeRequest } from "../../src/http/routes.js";
+import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
 import type { View } from "../../src/http/view.js";
-import { follower, leader, NOTHING_SEEN } from "./fake_view.js";
+import { EMPTY_HISTORY, follower, leader } from "./fake_view.js";
 
-const KEPT = ["/metrics", "/metrics?compat=patroni", "/ui", "/cluster", "/config", "/history"];
+const CACHED = ["/metrics", "/metrics?compat=patroni", "/ui", "/cluster", "/config", "/history"];
 const LIVE = ["/", "/primary", "/replica", "/leader", "/health", "/readiness", "/patroni"];
 
 /** Creates a node that counts its polls and queries, with a clock that the test advances. */
-function counted() {
+function countingNode() {
   const node = { nowMs: 0, looks: 0, queries: 0, view: leader() as View, fails: false };
   const options: RouteOptions = {
     self: "n1",
@@ -16,29 +16,29 @@ function counted() {
     version: "0.1.0",
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
-    shownSettings: () => ({}),
+    publicSettings: () => ({}),
     source: {
-      look: () => {
+      readView: () => {
         node.looks += 1;
         return node.fails ? Promise.reject(new Error("planted")) : Promise.resolve({ kind: "seen", view: node.view });
       },
     },
-    kept: new KeptAnswers({ turns: new Turns(), nowMs: () => node.nowMs }),
-    lately: () => NOTHING_SEEN,
-    termsBegun: () => {
+    cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => node.nowMs }),
+    recentActivity: () => EMPTY_HISTORY,
+    termStarts: () => {
       node.queries += 1;
       return Promise.resolve([]);
     },
     metrics: (_look, compat) => Promise.resolve({ type: "text/plain", body: String(compat) }),
   };
-  return { node, get: (url: string, accept = "") => answer({ method: "GET", url, accept }, options) };
+  return { node, get: (url: string, accept = "") => routeRequest({ method: "GET", url, accept }, options) };
 }
 
 describe("response caching", () => {
-  test.each(KEPT)("%s is rendered once for 100 clients, and again after the cache expires", async (url) => {
-    const { node, get } = counted();
-    const answers = await Promise.all(Array.from({ length: 100 }, () => get(url)));
-    expect(new Set(answers).size).toBe(1);
+  test.each(CACHED)("%s is rendered once for 100 clients, and again after the cache expires", async (url) => {
+    const { node, get } = countingNode();
+    const responses = await Promise.all(Array.from({ length: 100 }, () => get(url)));
+    expect(new Set(responses).size).toBe(1);
     await get(`${url}${url.includes("?") ? "&" : "?"}any=thing`);
     expect(node.looks).toBe(1);
     node.nowMs = 1000;
@@ -48,9 +48,9 @@ describe("response caching", () => {
   });
 
   test.each(LIVE)("%s is never cached", async (url) => {
-    const { node, get } = counted();
+    const { node, get } = countingNode();
     const before = await get(url);
-    node.view = follower({ alive: false, doorOpen: false, standby: false });
+    node.view = follower({ alive: false, clientAccessOpen: false, standby: false });
     const after = await get(url);
     expect(JSON.parse(before.body)).toMatchObject({ role: "primary" });
     expect(JSON.parse(after.body)).toMatchObject({ role: "uninitialized" });
@@ -58,14 +58,14 @@ describe("response caching", () => {
   });
 
   test("a browser at / gets the cached page with the current status code", async () => {
-    const { node, get } = counted();
+    const { node, get } = countingNode();
     expect((await get("/", "text/html")).status).toBe(200);
     node.view = leader({ leads: false });
     expect((await get("/", "text/html")).status).toBe(503);
   });
 
   test("an error is not cached", async () => {
-    const { node, get } = counted();
+    const { node, get } = countingNode();
     node.fails = true;
     await expect(get("/metrics")).rejects.toThrow("planted");
     node.fails = false;

@@ -1,45 +1,45 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type { Answer, Request } from "../../src/http/connection.js";
-import { Turns } from "../../src/http/scheduling.js";
+import type { HttpResponse, Request } from "../../src/http/connection.js";
+import { RequestScheduler } from "../../src/http/scheduling.js";
 import { type HttpLimits, HttpServer } from "../../src/http/server.js";
 
 const HOST = "127.0.0.1";
 const DEADLINE_MS = 5000;
-const QUICK: Partial<HttpLimits> = { requestMs: 200, answerMs: 300, listenAgainMs: 20 };
+const QUICK: Partial<HttpLimits> = { requestMs: 200, responseMs: 300, listenRetryMs: 20 };
 
 const open: { close(): unknown }[] = [];
 afterEach(async () => {
-  for (const one of open.splice(0).reverse()) await one.close();
+  for (const resource of open.splice(0).reverse()) await resource.close();
 });
 
-const OK: Answer = { status: 200, type: "application/json", body: '{"a":1}' };
+const OK: HttpResponse = { status: 200, type: "application/json", body: '{"a":1}' };
 
 function serverOf(
-  answer: (request: Request) => Promise<Answer> = () => Promise.resolve(OK),
+  answer: (request: Request) => Promise<HttpResponse> = () => Promise.resolve(OK),
   limits = QUICK,
   port = 0,
   host = HOST,
 ) {
-  const said: string[] = [];
-  const say = (text: string) => void said.push(text);
+  const logged: string[] = [];
+  const logLine = (text: string) => void logged.push(text);
   const server = new HttpServer({
     host,
     port,
-    answer,
+    handleRequest: answer,
     limits,
-    turns: new Turns(),
-    log: { warn: say, info: say },
+    scheduler: new RequestScheduler(),
+    log: { warn: logLine, info: logLine },
   });
   open.push(server);
-  return { server, said };
+  return { server, logged };
 }
 
-async function started(answer?: (request: Request) => Promise<Answer>, limits?: Partial<HttpLimits>) {
-  const { server, said } = serverOf(answer, limits);
+async function started(answer?: (request: Request) => Promise<HttpResponse>, limits?: Partial<HttpLimits>) {
+  const { server, logged } = serverOf(answer, limits);
   await server.start();
-  return { port: server.port ?? 0, said };
+  return { port: server.port ?? 0, logged };
 }
 
 /** A raw TCP client: `text` is what it has received, `closed` resolves when the connection ends. */
@@ -84,24 +84,24 @@ async function check(port: number, line: string): Promise<string> {
 
 describe("the HTTP server", () => {
   test("listening on :: accepts IPv4 clients, with or without IPv6 in the kernel", async () => {
-    const { server, said } = serverOf(undefined, undefined, 0, "::");
+    const { server, logged } = serverOf(undefined, undefined, 0, "::");
     await server.start();
-    expect(said).toEqual([]);
+    expect(logged).toEqual([]);
     const { socket, text } = client(server.port ?? 0);
     socket.write("GET / HTTP/1.1\r\n\r\n");
     await until("a response", () => text().startsWith("HTTP/1.1 200"));
   });
 
   test("responds to HAProxy health checks", async () => {
-    const seen: Request[] = [];
+    const received: Request[] = [];
     const { port } = await started((request) => {
-      seen.push(request);
+      received.push(request);
       return Promise.resolve({ ...OK, status: request.url === "/primary" ? 200 : 503 });
     });
     expect(await check(port, "OPTIONS /primary")).toBe("HTTP/1.1 200 OK");
     expect(await check(port, "OPTIONS /replica")).toBe("HTTP/1.1 503 Service Unavailable");
     expect(await check(port, "HEAD /primary")).toBe("HTTP/1.1 200 OK");
-    expect(seen.map(({ method, url }) => `${method} ${url}`)).toEqual([
+    expect(received.map(({ method, url }) => `${method} ${url}`)).toEqual([
       ...["OPTIONS /primary", "OPTIONS /replica", "HEAD /primary"],
     ]);
   });
@@ -155,7 +155,7 @@ describe("the HTTP server", () => {
   });
 
   test("at the connection limit, closes the least recently served connection", async () => {
-    const { port } = await started(undefined, { connectionsMax: 3, requestMs: 60_000, answerMs: 60_000 });
+    const { port } = await started(undefined, { connectionsMax: 3, requestMs: 60_000, responseMs: 60_000 });
     const [first, second, third] = [client(port), client(port), client(port)];
     for (const { socket, text } of [second, first, third]) {
       socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -269,20 +269,20 @@ describe("the HTTP server", () => {
 
   test("an internal error is logged and returns 500, and the next request succeeds", async () => {
     let times = 0;
-    const { port, said } = await started(() =>
+    const { port, logged } = await started(() =>
       times++ === 0 ? Promise.reject(new Error("planted")) : Promise.resolve(OK),
     );
     expect(await check(port, "GET /")).toBe("HTTP/1.1 500 Internal Server Error");
-    expect(said).toEqual([expect.stringContaining("planted")]);
+    expect(logged).toEqual([expect.stringContaining("planted")]);
     expect(await check(port, "GET /")).toBe("HTTP/1.1 200 OK");
   });
 
   test("an accept error is logged and the server keeps running", async () => {
-    const { server, said } = serverOf();
+    const { server, logged } = serverOf();
     await server.start();
     const { server: inner } = server as unknown as { server: { emit(name: string, error: Error): boolean } };
     expect(inner.emit("error", new Error("accept EMFILE"))).toBe(true);
-    expect(said).toEqual([expect.stringContaining("accept EMFILE")]);
+    expect(logged).toEqual([expect.stringContaining("accept EMFILE")]);
     expect(await check(server.port ?? 0, "HEAD /")).toBe("HTTP/1.1 200 OK");
   });
 
@@ -291,10 +291,10 @@ describe("the HTTP server", () => {
     await new Promise<void>((resolve) => other.listen({ host: HOST, port: 0 }, resolve));
     const address = other.address();
     const port = typeof address === "object" && address !== null ? address.port : 0;
-    const { server, said } = serverOf(undefined, QUICK, port);
+    const { server, logged } = serverOf(undefined, QUICK, port);
     await server.start();
     expect(server.port).toBeNull();
-    expect(said).toEqual([expect.stringMatching(/EADDRINUSE.*127.0.0.1/)]);
+    expect(logged).toEqual([expect.stringMatching(/EADDRINUSE.*127.0.0.1/)]);
     // Node.js warns about a leak at the eleventh listener, and Patroni may hold the port for hours.
     const warned = vi.spyOn(process, "emitWarning");
     const tries = vi.spyOn(server, "start");
@@ -304,6 +304,6 @@ describe("the HTTP server", () => {
     await new Promise<void>((resolve) => other.close(() => resolve()));
     await until("the server to listen", () => server.port === port);
     expect(await check(port, "HEAD /")).toBe("HTTP/1.1 200 OK");
-    expect(said).toHaveLength(2);
+    expect(logged).toHaveLength(2);
   });
 });

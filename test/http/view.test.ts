@@ -4,7 +4,7 @@ import type { Leading } from "../../src/core/state/leading.js";
 import type { LeaderTransfer } from "../../src/core/state/orders.js";
 import type { Peer, State, Volatile } from "../../src/core/state/state.js";
 import { servesReads, servesWrites } from "../../src/http/health.js";
-import { viewOf } from "../../src/http/view.js";
+import { buildView } from "../../src/http/view.js";
 import { freshState } from "../runtime/scripted_ports.js";
 import { CLUSTER, STATUS } from "./fake_view.js";
 
@@ -23,31 +23,31 @@ function leading(stage: Leading["stage"], term = 3n): Leading {
     startedMs: 0,
     quorumLsn: 0n,
     senders: {},
-    rulesInForce: [],
+    effectiveRulesets: [],
     change: null,
     syncStandbyNames: "",
   };
   return parts as Leading;
 }
 
-const UP = { process: "running", door: "open" } as const;
-const STILL = {
+const UP = { process: "running", clientAccess: "open" } as const;
+const FINAL_POSITION = {
   position: { timeline: 2n, lsn: 1n },
   rulesets: [],
   replayLsn: null,
   partialRecord: false,
   receivedMore: false,
   emptyTimelines: [],
-  afresh: false,
+  restarted: false,
 };
-const DIALLED = { leader: "n2", term: 3n, dialledMs: 0, streamsSinceMs: null };
+const RECEIVER = { leader: "n2", term: 3n, connectStartedMs: 0, streamsSinceMs: null };
 
 /** Returns which clients may be routed to the node: w for writers, r for readers. */
 function serves(state: State, observedAgoMs = 0): string {
-  const { own } = viewOf(state, { nowMs: state.volatile.nowMs, observedAgoMs }, () => {
+  const { local } = buildView(state, { nowMs: state.volatile.nowMs, observedAgoMs }, () => {
     throw new Error("unexpected call of the cluster snapshot");
   });
-  return `${servesWrites(own) ? "w" : "-"}${servesReads(own) ? "r" : "-"}`;
+  return `${servesWrites(local) ? "w" : "-"}${servesReads(local) ? "r" : "-"}`;
 }
 
 function peer(status: Partial<NodeStatus>): Peer {
@@ -57,7 +57,7 @@ function peer(status: Partial<NodeStatus>): Peer {
     lost: null,
     electingSinceMs: 0,
     seen: null,
-    forgotPromise: false,
+    lostPromise: false,
     status: { ...STATUS, node: "n2", incarnation: "n2-a", ...status },
   };
 }
@@ -68,16 +68,16 @@ describe("client routing by core state", () => {
   });
 
   test("an established leader that rejects clients, or whose PostgreSQL is stopped or unresponsive", () => {
-    const office = { leading: leading("established") };
-    expect(serves(stateOf(office, { ...UP, door: "shut" }))).toBe("--");
-    expect(serves(stateOf(office, { ...UP, process: "stopped" }))).toBe("--");
-    expect(serves(stateOf(office, UP), 60_000)).toBe("--");
-    expect(serves(stateOf({ ...office, stopping: true }, UP))).toBe("--");
+    const leadership = { leading: leading("established") };
+    expect(serves(stateOf(leadership, { ...UP, clientAccess: "shut" }))).toBe("--");
+    expect(serves(stateOf(leadership, { ...UP, process: "stopped" }))).toBe("--");
+    expect(serves(stateOf(leadership, UP), 60_000)).toBe("--");
+    expect(serves(stateOf({ ...leadership, stopping: true }, UP))).toBe("--");
   });
 
   test("a leader that is about to reject clients for a switchover", () => {
-    const office = { leading: leading("established") };
-    const order = (stage: LeaderTransfer["stage"]): Partial<Volatile> => ({
+    const leadership = { leading: leading("established") };
+    const transfer = (stage: LeaderTransfer["stage"]): Partial<Volatile> => ({
       leaderTransfer: {
         kind: "switchover",
         stage,
@@ -88,12 +88,12 @@ describe("client routing by core state", () => {
         cause: "a test",
         sinceMs: 0,
         untilMs: 1000,
-        looks: 0,
+        polls: 0,
         waitsFor: "",
       },
     });
-    expect(serves(stateOf({ ...office, ...order("waiting") }, UP))).toBe("w-");
-    expect(serves(stateOf({ ...office, ...order("draining") }, UP))).toBe("--");
+    expect(serves(stateOf({ ...leadership, ...transfer("waiting") }, UP))).toBe("w-");
+    expect(serves(stateOf({ ...leadership, ...transfer("draining") }, UP))).toBe("--");
   });
 
   test("an established leader that has observed a leader of a higher term", () => {
@@ -106,17 +106,18 @@ describe("client routing by core state", () => {
   });
 
   test("a witness is not a standby", () => {
-    const { config, ...state } = stateOf({}, { ...UP, receiver: DIALLED });
+    const { config, ...state } = stateOf({}, { ...UP, receiver: RECEIVER });
     const moment = { nowMs: 0, observedAgoMs: 0 };
-    const seen = (witness: boolean) => viewOf({ ...state, config: { ...config, witness } }, moment, () => CLUSTER).own;
-    expect([seen(false).standby, seen(true).standby]).toEqual([true, false]);
+    const localView = (witness: boolean) =>
+      buildView({ ...state, config: { ...config, witness } }, moment, () => CLUSTER).local;
+    expect([localView(false).standby, localView(true).standby]).toEqual([true, false]);
   });
 
   test("a standby serves reads with or without an upstream, but a possible primary does not", () => {
-    expect(serves(stateOf({}, { ...UP, receiver: DIALLED }))).toBe("-r");
-    expect(serves(stateOf({}, { ...UP, finalPosition: STILL }))).toBe("-r");
+    expect(serves(stateOf({}, { ...UP, receiver: RECEIVER }))).toBe("-r");
+    expect(serves(stateOf({}, { ...UP, finalPosition: FINAL_POSITION }))).toBe("-r");
     expect(serves(stateOf({}, UP))).toBe("--");
-    expect(serves(stateOf({}, { ...UP, receiver: DIALLED, door: "shut" }))).toBe("--");
-    expect(serves(stateOf({ leading: leading("promoting") }, { ...UP, finalPosition: STILL }))).toBe("--");
+    expect(serves(stateOf({}, { ...UP, receiver: RECEIVER, clientAccess: "shut" }))).toBe("--");
+    expect(serves(stateOf({ leading: leading("promoting") }, { ...UP, finalPosition: FINAL_POSITION }))).toBe("--");
   });
 });

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { DemoStatus } from "../../src/local_cluster/cluster_status.js";
-import { cutOutage, mergePhases } from "../../src/local_cluster/failover.js";
+import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
+import { mergePhases, splitOutage } from "../../src/local_cluster/failover.js";
 
 const NONE = { recruit_ms: 0, promote_ms: 0, establish_ms: 0, detect_ms: 0 };
 
-function statusWith(...phases: readonly (object | null)[]): DemoStatus {
-  return { nodes: phases.map((entry) => ({ phases: entry })) } as unknown as DemoStatus;
+function statusWith(...phases: readonly (object | null)[]): LocalStatus {
+  return { nodes: phases.map((entry) => ({ phases: entry })) } as unknown as LocalStatus;
 }
 
 describe("phases", () => {
@@ -30,7 +30,7 @@ describe("phases", () => {
 
   test("the last phase covers the rest of the outage, up to the first acknowledgement", () => {
     const phases = { started_unix_ms: 1010, recruit_ms: 20, promote_ms: 30 };
-    expect(cutOutage(1000, 100, phases)).toEqual({ detect_ms: 10, recruit_ms: 20, promote_ms: 30, establish_ms: 40 });
+    expect(splitOutage(1000, 100, phases)).toEqual({ detect_ms: 10, recruit_ms: 20, promote_ms: 30, establish_ms: 40 });
   });
 
   test("are never negative, and add up to the outage", () => {
@@ -38,7 +38,7 @@ describe("phases", () => {
     fc.assert(
       fc.property(ms, fc.double({ min: -50, max: 5000, noNaN: true }), ms, ms, (outage, detected, recruit, promote) => {
         const phases = { started_unix_ms: 1_000_000 + detected, recruit_ms: recruit, promote_ms: promote };
-        const parts = Object.values(cutOutage(1_000_000, outage, phases));
+        const parts = Object.values(splitOutage(1_000_000, outage, phases));
         expect(Math.min(...parts)).toBeGreaterThanOrEqual(0);
         // Each part is rounded to a tenth.
         expect(Math.abs(parts.reduce((sum, part) => sum + part, 0) - outage)).toBeLessThan(0.2);

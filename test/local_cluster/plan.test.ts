@@ -2,16 +2,16 @@ import { writeFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
 import { loadConfig } from "../../src/config/load.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
-import { homeAt } from "../../src/local_cluster/home.js";
+import { clusterPathsAt } from "../../src/local_cluster/home.js";
 import {
   type ClusterPlan,
   configText,
-  lastIsWitness,
+  LOW_MEMORY_SETTINGS,
   parsePolicy,
   planNodes,
   portsNeeded,
-  SMALL,
   startingText,
+  withLastAsWitness,
 } from "../../src/local_cluster/plan.js";
 import { parseSegments } from "../../src/local_cluster/shared_memory.js";
 import { tempDir } from "../temp_dir.js";
@@ -32,25 +32,27 @@ describe("plan", () => {
   });
 
   test("the startup message distinguishes a witness from nodes with PostgreSQL", { tags: ["wording"] }, async () => {
-    const nodes = planNodes(homeAt(await tempDir()), 3, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    const nodes = planNodes(clusterPathsAt(await tempDir()), 3, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     expect(startingText(nodes)).toMatch(/^starting 3 sidecars, each with a Postgres of its own: n1 .*, n2 .*, n3 on/);
-    expect(startingText(lastIsWitness(nodes))).toMatch(/n1 .* and n2 .*, each with a Postgres of its own, and n3, a w/);
+    expect(startingText(withLastAsWitness(nodes))).toMatch(
+      /n1 .* and n2 .*, each with a Postgres of its own, and n3, a w/,
+    );
   });
 
   test("the generated configuration is valid and has the planned values", async () => {
-    const home = homeAt(await tempDir());
-    const nodes = planNodes(home, 3, await freePorts(portsNeeded(3)));
+    const clusterDir = clusterPathsAt(await tempDir());
+    const nodes = planNodes(clusterDir, 3, await freePorts(portsNeeded(3)));
     const plan: ClusterPlan = {
       cluster: "demo",
       declaredNew: true,
       nodes,
       policy: { at_least: 2 },
-      settings: SMALL,
+      settings: LOW_MEMORY_SETTINGS,
       binDir: null,
       password: "p",
     };
-    await writeFile(home.config, configText(plan));
-    const loaded = await loadConfig({ file: home.config, env: {}, secrets: "skip" });
+    await writeFile(clusterDir.config, configText(plan));
+    const loaded = await loadConfig({ file: clusterDir.config, env: {}, secrets: "skip" });
     if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded.problems));
     expect(loaded.warnings).toEqual([]);
     expect(loaded.config.policy).toEqual({ at_least: 2 });
@@ -63,19 +65,19 @@ describe("plan", () => {
   });
 
   test("a two-zone policy spreads the nodes over three zones", async () => {
-    const home = homeAt(await tempDir());
+    const clusterDir = clusterPathsAt(await tempDir());
     const policy = { spread: "zone", at_least: 2 };
-    const nodes = planNodes(home, 5, await freePorts(portsNeeded(5)), policy);
+    const nodes = planNodes(clusterDir, 5, await freePorts(portsNeeded(5)), policy);
     const plan = {
       cluster: "demo",
       nodes,
       policy,
-      settings: SMALL,
+      settings: LOW_MEMORY_SETTINGS,
       binDir: null,
       password: null,
     } as const;
-    await writeFile(home.config, configText(plan));
-    const loaded = await loadConfig({ file: home.config, env: {}, secrets: "skip" });
+    await writeFile(clusterDir.config, configText(plan));
+    const loaded = await loadConfig({ file: clusterDir.config, env: {}, secrets: "skip" });
     if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded.problems));
     expect(loaded.warnings).toEqual([]);
     expect(loaded.config.nodes.map(({ labels }) => labels.zone)).toEqual(["a", "b", "c", "a", "b"]);

@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { until } from "../../src/local_cluster/waiting.js";
 
 it("a wait continues while its probe returns null or undefined", async () => {
-  const answers = [null, undefined, 0];
+  const results = [null, undefined, 0];
   const wait = { what: "a probe result", deadlineMs: 10_000, everyMs: 1, signal: new AbortController().signal };
-  expect(await until(() => answers.shift(), wait)).toBe(0);
-  expect(answers).toEqual([]);
+  expect(await until(() => results.shift(), wait)).toBe(0);
+  expect(results).toEqual([]);
 });

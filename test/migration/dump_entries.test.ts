@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type ArchiveEntry, readArchive } from "../../src/migration/schema/archive.js";
-import { dumpOf, oppositeOf, ownerStatement } from "../../src/migration/schema/dump_entries.js";
+import { dumpOf, inverseOf, ownerStatement } from "../../src/migration/schema/dump_entries.js";
 
 const entry = (fields: Partial<ArchiveEntry>): ArchiveEntry => ({
   id: 1,
@@ -79,5 +79,5 @@ test.each([
   ["ALTER ROLE a IN DATABASE d SET work_mem TO '5MB';", "ALTER ROLE a IN DATABASE d RESET work_mem;"],
   ["CREATE INDEX i ON s.t USING btree (a);", null],
 ])("the inverse of %s", (statement, opposite) => {
-  expect(oppositeOf(statement)).toBe(opposite);
+  expect(inverseOf(statement)).toBe(opposite);
 });

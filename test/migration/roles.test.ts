@@ -8,13 +8,13 @@ test("user roles are copied, including those with the prefix quorate_", () => {
     "CREATE ROLE quorate_feeder;",
     "GRANT quorate_app TO shop WITH INHERIT TRUE GRANTED BY postgres;",
   ];
-  const own = [
+  const internal = [
     "CREATE ROLE quorate_feed;",
     "ALTER ROLE quorate_move WITH LOGIN;",
     "GRANT pg_monitor TO quorate_sidecar;",
     "GRANT quorate_feed TO shop;",
   ];
-  expect(rolesToCopy([...own, ...users].join("\n"), "postgres")).toEqual(users);
+  expect(rolesToCopy([...internal, ...users].join("\n"), "postgres")).toEqual(users);
 });
 
 test("the superuser keeps its password, also if its name has to be quoted", () => {

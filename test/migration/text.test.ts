@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isClose, progressText, waitLine } from "../../src/cli/migration/text.js";
+import { hasLowLag, progressText, waitLine } from "../../src/cli/migration/text.js";
 import type { DatabaseProgress, Progress } from "../../src/migration/api.js";
 
 const MB = 1024 ** 2;
@@ -48,5 +48,5 @@ test("a failing worker is shown with its error and remedy, also while it is conn
   const failure = { worker: "apply", table: null, cause: "other", error: "ERROR", log: "", next: "REMEDY" } as const;
   const failing = progress("following", { failure });
   for (const text of [progressText(failing), waitLine(failing, null, 0)]) expect(text).toMatch(/shop.*ERROR.*REMEDY/s);
-  expect(isClose(failing)).toBe(false);
+  expect(hasLowLag(failing)).toBe(false);
 });

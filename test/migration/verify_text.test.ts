@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { verifiedText, withProgress } from "../../src/cli/migration/verify.js";
 
-async function shown(isTTY: boolean): Promise<string> {
+async function printedProgress(isTTY: boolean): Promise<string> {
   let text = "";
   const write = (more: string) => {
     text += more;
@@ -14,10 +14,10 @@ async function shown(isTTY: boolean): Promise<string> {
 }
 
 test("progress is redrawn on a terminal and printed as lines elsewhere, with control characters escaped", async () => {
-  const [line = "", ...rest] = (await shown(false)).split("\n");
+  const [line = "", ...rest] = (await printedProgress(false)).split("\n");
   expect(line).toMatch(/50 %.*public\.\\u001b\[2Jorders/);
   expect(rest).toEqual(["waiting", ""]);
-  expect((await shown(true)).split("\r\u001b[K")).toEqual(["", line, "waiting\n", ""]);
+  expect((await printedProgress(true)).split("\r\u001b[K")).toEqual(["", line, "waiting\n", ""]);
 });
 
 test("the report names key ranges and the tables that were not compared", { tags: ["wording"] }, () => {

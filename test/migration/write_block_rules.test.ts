@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import {
   type Access,
   type Attempt,
+  applyStep,
   STEPS,
   type StepName,
-  take,
   turnToEnter,
 } from "../../src/migration/cutover/write_block_rules.js";
 
@@ -13,63 +13,63 @@ import {
  * application. A command can crash at any point, which is modeled by taking no further step.
  */
 
-type SideName = "old" | "new";
+type ClusterName = "old" | "new";
 
-interface Side {
+interface ClusterState {
   readonly door: Access;
   /** One bit for each acknowledged row. */
   readonly rows: number;
 }
 
 interface Command {
-  readonly from: SideName;
+  readonly from: ClusterName;
   readonly at: "reads" | "finishes" | "shuts" | "brings" | "leaves" | "enters" | "ended";
   readonly knows: Attempt;
   /** The write block state of `from` when the command first read it. */
   readonly seen: Access | null;
 }
 
-interface World {
-  readonly old: Side;
-  readonly new: Side;
+interface ModelState {
+  readonly old: ClusterState;
+  readonly new: ClusterState;
   readonly commands: readonly Command[];
   readonly written: number;
 }
 
 interface Rules {
-  readonly take: typeof take;
+  readonly take: typeof applyStep;
   /** @param other the write block state of the cluster that is to take over, read later. */
   readonly turnToEnter: (left: Access, other: Access) => number;
 }
 
-const RULES: Rules = { take, turnToEnter };
+const RULES: Rules = { take: applyStep, turnToEnter };
 
 const ROWS_MAX = 3;
-const other = (side: SideName): SideName => (side === "old" ? "new" : "old");
+const other = (side: ClusterName): ClusterName => (side === "old" ? "new" : "old");
 
-function withDoor(world: World, side: SideName, door: Access): World {
-  return { ...world, [side]: { ...world[side], door } };
+function withWriteBlock(model: ModelState, side: ClusterName, writeBlock: Access): ModelState {
+  return { ...model, [side]: { ...model[side], door: writeBlock } };
 }
 
 /** Executes one step of a command, in the same order as the cutover in src/migration. */
-function goOn(world: World, i: number, rules: Rules): World {
-  const command = world.commands[i];
-  if (command === undefined || command.at === "ended") return world;
+function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
+  const command = model.commands[i];
+  if (command === undefined || command.at === "ended") return model;
   const { from, knows, seen } = command;
   const to = other(from);
-  const at = (next: Partial<Command>, changed = world): World => ({
+  const at = (next: Partial<Command>, changed = model): ModelState => ({
     ...changed,
     commands: changed.commands.map((one, j) => (j === i ? { ...one, ...next } : one)),
   });
-  const tries = (side: SideName, name: StepName, what: Attempt, next: Command["at"]): World => {
-    const door = rules.take(world[side].door, name, what);
-    return door === null ? at({ at: "ended" }) : at({ at: next }, withDoor(world, side, door));
+  const tryStep = (side: ClusterName, name: StepName, what: Attempt, next: Command["at"]): ModelState => {
+    const writeBlock = rules.take(model[side].door, name, what);
+    return writeBlock === null ? at({ at: "ended" }) : at({ at: next }, withWriteBlock(model, side, writeBlock));
   };
   if (command.at === "reads") {
-    const left = world[from].door;
+    const left = model[from].door;
     if (left.state === "shut") {
-      const door = rules.take(left, "takeBack", { turn: left.turn, attempt: left.attempt ?? "" });
-      return door === null ? world : withDoor(world, from, door);
+      const writeBlock = rules.take(left, "takeBack", { turn: left.turn, attempt: left.attempt ?? "" });
+      return writeBlock === null ? model : withWriteBlock(model, from, writeBlock);
     }
     const decided = left.state === "follows" && left.turn > 0;
     const next = left.state === "open" ? "shuts" : decided ? "finishes" : "ended";
@@ -77,70 +77,70 @@ function goOn(world: World, i: number, rules: Rules): World {
   }
   // Other steps can interleave between the reads of the two clusters.
   if (command.at === "finishes" && seen !== null)
-    return at({ at: "enters", knows: { ...knows, turn: rules.turnToEnter(seen, world[to].door) } });
-  if (command.at === "shuts") return tries(from, "shut", knows, "brings");
+    return at({ at: "enters", knows: { ...knows, turn: rules.turnToEnter(seen, model[to].door) } });
+  if (command.at === "shuts") return tryStep(from, "shut", knows, "brings");
   // Rows written later are not replicated, because replication ends with the decision.
   if (command.at === "brings")
-    return at({ at: "leaves" }, { ...world, [to]: { ...world[to], rows: world[to].rows | world[from].rows } });
-  if (command.at === "leaves") return tries(from, "leave", knows, "enters");
-  return tries(to, "enter", knows, "ended");
+    return at({ at: "leaves" }, { ...model, [to]: { ...model[to], rows: model[to].rows | model[from].rows } });
+  if (command.at === "leaves") return tryStep(from, "leave", knows, "enters");
+  return tryStep(to, "enter", knows, "ended");
 }
 
-function nextOf(world: World, rules: Rules): readonly World[] {
-  const next = world.commands.map((_, i) => goOn(world, i, rules));
+function successors(model: ModelState, rules: Rules): readonly ModelState[] {
+  const next = model.commands.map((_, i) => stepCommand(model, i, rules));
   for (const side of ["old", "new"] as const) {
-    const { door, rows } = world[side];
-    if (serves(door) && world.written < ROWS_MAX)
+    const { door: writeBlock, rows } = model[side];
+    if (serves(writeBlock) && model.written < ROWS_MAX)
       next.push({
-        ...world,
-        [side]: { door, rows: rows | (1 << world.written) },
-        written: world.written + 1,
+        ...model,
+        [side]: { writeBlock, rows: rows | (1 << model.written) },
+        written: model.written + 1,
       });
     // An administrator ends the migration prematurely.
-    const ended = rules.take(door, "end", { turn: door.turn, attempt: "end" });
-    if (ended !== null) next.push(withDoor(world, side, ended));
-    const back = rules.take(door, "takeBack", { turn: door.turn, attempt: door.attempt ?? "" });
-    if (back !== null) next.push(withDoor(world, side, back));
+    const ended = rules.take(writeBlock, "end", { turn: writeBlock.turn, attempt: "end" });
+    if (ended !== null) next.push(withWriteBlock(model, side, ended));
+    const back = rules.take(writeBlock, "takeBack", { turn: writeBlock.turn, attempt: writeBlock.attempt ?? "" });
+    if (back !== null) next.push(withWriteBlock(model, side, back));
   }
   return next;
 }
 
 const serves = ({ state }: Access) => state === "open" || state === "ended";
 
-function wrongIn({ old, new: fresh, written }: World): string | null {
+function findViolation({ old, new: fresh, written }: ModelState): string | null {
   if (serves(old.door) && serves(fresh.door)) return "both clusters accept writes";
   const all = (1 << written) - 1;
-  for (const { door, rows } of [old, fresh])
-    if (serves(door) && rows !== all) return "a cluster accepts writes but is missing an acknowledged row";
+  for (const { door: writeBlock, rows } of [old, fresh])
+    if (serves(writeBlock) && rows !== all) return "a cluster accepts writes but is missing an acknowledged row";
   return null;
 }
 
 /** @param enough a violation at which the search stops. @returns all violations found, and the number of states. */
-function explore(directions: readonly SideName[], rules: Rules, enough = "") {
+function explore(directions: readonly ClusterName[], rules: Rules, stopAt = "") {
   const reads = { at: "reads", knows: { turn: 0, attempt: "" }, seen: null } as const;
-  const first: World = {
+  const first: ModelState = {
     old: { door: { state: "open", turn: 0, attempt: null }, rows: 0 },
     new: { door: { state: "follows", turn: 0, attempt: null }, rows: 0 },
     commands: directions.map((from) => ({ from, ...reads })),
     written: 0,
   };
-  const seen = new Set([JSON.stringify(first)]);
+  const visited = new Set([JSON.stringify(first)]);
   const open = [first];
-  const wrong = new Set<string>();
-  for (let world = open.pop(); world !== undefined && !wrong.has(enough); world = open.pop()) {
-    const found = wrongIn(world);
-    if (found !== null) wrong.add(found);
-    for (const next of nextOf(world, rules)) {
+  const violations = new Set<string>();
+  for (let model = open.pop(); model !== undefined && !violations.has(stopAt); model = open.pop()) {
+    const violation = findViolation(model);
+    if (violation !== null) violations.add(violation);
+    for (const next of successors(model, rules)) {
       const key = JSON.stringify(next);
-      if (seen.has(key)) continue;
-      seen.add(key);
+      if (visited.has(key)) continue;
+      visited.add(key);
       open.push(next);
     }
   }
-  return { wrong: [...wrong], worlds: seen.size };
+  return { violations: [...violations], stateCount: visited.size };
 }
 
-const COMMANDS: readonly (readonly SideName[])[] = [
+const COMMANDS: readonly (readonly ClusterName[])[] = [
   ["old", "old"],
   ["old", "new"],
   ["old", "new", "old"],
@@ -149,49 +149,55 @@ const COMMANDS: readonly (readonly SideName[])[] = [
 test.each(COMMANDS.map((directions) => ({ directions })))(
   "at most one cluster accepts writes and no row is lost, with cutovers from $directions",
   ({ directions }) => {
-    const { wrong, worlds } = explore(directions, RULES);
-    expect(wrong).toEqual([]);
-    expect(worlds).toBeGreaterThan(150);
+    const { violations, stateCount } = explore(directions, RULES);
+    expect(violations).toEqual([]);
+    expect(stateCount).toBeGreaterThan(150);
   },
 );
 
-const [LOST, TWO] = ["a cluster accepts writes but is missing an acknowledged row", "both clusters accept writes"];
+const [DATA_LOSS, SPLIT_BRAIN] = [
+  "a cluster accepts writes but is missing an acknowledged row",
+  "both clusters accept writes",
+];
 
 /** @param blind alters the actual state or the command's attempt so that the precondition of the step holds. */
-function careless(name: StepName, blind: (door: Access, knows: Attempt) => readonly [Access, Attempt]): Rules {
-  const changed: Rules["take"] = (door, step, knows) => {
-    const [seen, known] = step === name ? blind(door, knows) : [door, knows];
-    return take(seen, step, known);
+function withFaultyStep(
+  name: StepName,
+  bypass: (writeBlock: Access, knows: Attempt) => readonly [Access, Attempt],
+): Rules {
+  const changed: Rules["take"] = (writeBlock, step, knows) => {
+    const [seen, known] = step === name ? bypass(writeBlock, knows) : [writeBlock, knows];
+    return applyStep(seen, step, known);
   };
   return { ...RULES, take: changed };
 }
 const anyState = (name: StepName) =>
-  careless(name, (door, knows) => [
-    { ...door, state: STEPS[name].before, attempt: door.attempt ?? knows.attempt },
+  withFaultyStep(name, (writeBlock, knows) => [
+    { ...writeBlock, state: STEPS[name].before, attempt: writeBlock.attempt ?? knows.attempt },
     knows,
   ]);
 
-const BROKEN: readonly (readonly [string, Rules, string])[] = [
+const MUTANTS: readonly (readonly [string, Rules, string])[] = [
   [
     "the leave step ignores which attempt blocked writes",
-    careless("leave", (door, knows) => [{ ...door, attempt: knows.attempt }, knows]),
-    LOST,
+    withFaultyStep("leave", (writeBlock, knows) => [{ ...writeBlock, attempt: knows.attempt }, knows]),
+    DATA_LOSS,
   ],
-  ["the leave step ignores that writes were unblocked", anyState("leave"), LOST],
-  ["the rollback step ignores that the cluster has already left", anyState("takeBack"), TWO],
-  ["the end step ignores that the cluster has already left", anyState("end"), TWO],
+  ["the leave step ignores that writes were unblocked", anyState("leave"), DATA_LOSS],
+  ["the rollback step ignores that the cluster has already left", anyState("takeBack"), SPLIT_BRAIN],
+  ["the end step ignores that the cluster has already left", anyState("end"), SPLIT_BRAIN],
   [
     "the enter step ignores the cutover number",
-    careless("enter", (door, knows) => [door, { ...knows, turn: door.turn }]),
-    TWO,
+    withFaultyStep("enter", (writeBlock, knows) => [writeBlock, { ...knows, turn: writeBlock.turn }]),
+    SPLIT_BRAIN,
   ],
   [
     "the cutover number is read from the cluster that takes over",
     { ...RULES, turnToEnter: (_, other) => other.turn },
-    TWO,
+    SPLIT_BRAIN,
   ],
 ];
 
-test.each(BROKEN)("the model detects a violation if %s", (_, rules, harm) => {
-  expect(explore(["old", "new", "old"], rules, harm).wrong).toContain(harm);
+test.each(MUTANTS)("the model detects a violation if %s", (_, rules, expectedViolation) => {
+  expect(explore(["old", "new", "old"], rules, expectedViolation).violations).toContain(expectedViolation);
 });

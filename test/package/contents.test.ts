@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const LEFT_OUT = new Set([".git", "node_modules", "dist"]);
+const EXCLUDED = new Set([".git", "node_modules", "dist"]);
 const manifest = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as Readonly<Record<string, unknown>>;
 
 /**
@@ -17,12 +17,12 @@ const manifest = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as
 async function packedFiles(): Promise<ReadonlySet<string>> {
   const copy = await mkdtemp(join(tmpdir(), "quorate-test-"));
   try {
-    await cp(ROOT, copy, { recursive: true, filter: (path) => !LEFT_OUT.has(relative(ROOT, path)) });
+    await cp(ROOT, copy, { recursive: true, filter: (path) => !EXCLUDED.has(relative(ROOT, path)) });
     await writeFile(join(copy, "package.json"), JSON.stringify({ ...manifest, bundleDependencies: false }));
     const pack = ["pack", "--dry-run", "--json", "--ignore-scripts"];
     const { stdout } = await promisify(execFile)("npm", pack, { cwd: copy });
-    const [made] = JSON.parse(stdout) as readonly { readonly files: readonly { readonly path: string }[] }[];
-    return new Set(made?.files.map(({ path }) => path));
+    const [tarball] = JSON.parse(stdout) as readonly { readonly files: readonly { readonly path: string }[] }[];
+    return new Set(tarball?.files.map(({ path }) => path));
   } finally {
     await rm(copy, { recursive: true, force: true });
   }
@@ -51,9 +51,9 @@ describe("the package", () => {
   });
 
   test("contains the license, changelog, JSON Schema, executable, systemd units and alert rules", () => {
-    const ofSystemd = ["deploy/quorate.service", "deploy/quorate-pooler.service"];
+    const systemdUnits = ["deploy/quorate.service", "deploy/quorate-pooler.service"];
     const documents = ["LICENSE", "CHANGELOG.md", "docs/reference/quorate.schema.json"];
-    const needed = [...documents, "bin/quorate.js", ...ofSystemd, "deploy/quorate.rules.yml"];
+    const needed = [...documents, "bin/quorate.js", ...systemdUnits, "deploy/quorate.rules.yml"];
     expect([...packed]).toEqual(expect.arrayContaining(needed));
     expect(manifest.license).toBe("Apache-2.0");
     expect(readFileSync(join(ROOT, "LICENSE"), "utf8")).toMatch(/^\s+Apache License\n\s+Version 2\.0, January 2004\n/);

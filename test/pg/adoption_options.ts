@@ -1,17 +1,17 @@
 import type { AdoptionOptions } from "../../src/postgres/adoption/session.js";
 import { type Node, SUPERUSER } from "./replication_node.js";
 
-export const FOLLOWERS_ROLE = "quorate_replication";
+export const REPLICATION_ROLE = "quorate_replication";
 
 /** The options with which this node's sidecar would inspect its server before an adoption. */
-export function optionsOf({ cluster, id, dataDir, home, port }: Node): AdoptionOptions {
+export function adoptionOptionsOf({ cluster, id, dataDir, rootDir, port }: Node): AdoptionOptions {
   const { binaries, user } = cluster;
-  const hba = { superuser: SUPERUSER, replicationUser: FOLLOWERS_ROLE };
+  const hba = { superuser: SUPERUSER, replicationUser: REPLICATION_ROLE };
   return {
-    start: { binaries, user, dataDir, stateDir: home, port, listenAddresses: [], hba, deadlineMs: 1 },
+    start: { binaries, user, dataDir, stateDir: rootDir, port, listenAddresses: [], hba, deadlineMs: 1 },
     password: null,
     replicationPassword: null,
-    rules: () => ({ policy: "majority", cohort: [{ id, incarnation: "i", labels: {}, eligible: true }] }),
+    initialRuleset: () => ({ policy: "majority", cohort: [{ id, incarnation: "i", labels: {}, eligible: true }] }),
     samples: () => [],
   };
 }

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { adoptShape } from "../../src/api/operation_schemas.js";
 import { DIVERGED, severalPrimaries } from "../../src/core/orders/adopt.js";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster/cluster.js";
 import { HEAL_MS } from "./cluster/cluster.js";
@@ -12,20 +12,20 @@ import { quorate } from "./cluster/command.js";
 import { historyOf } from "./cluster/insight.js";
 import { Load } from "./cluster/load.js";
 import {
-  copyPlain,
-  makePlain,
+  copyUnmanaged,
+  createUnmanaged,
   makeStandby,
-  plainDir,
-  plainWithStandbys,
-  startPlain,
-  stopPlain,
+  startUnmanaged,
+  startUnmanagedWithStandbys,
+  stopUnmanaged,
+  unmanagedDataDir,
 } from "./cluster/plain.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
-async function adopt(cluster: TestCluster, ...more: string[]) {
+async function adopt(cluster: TestCluster, ...extraArgs: string[]) {
   const { code, stdout, stderr } = await quorate(
-    ["adopt", "-c", cluster.home.config, "-o", "json", "--yes", "--wait-for-clones", ...more],
+    ["adopt", "-c", cluster.home.config, "-o", "json", "--yes", "--wait-for-clones", ...extraArgs],
     HEAL_MS,
   );
   // The command prints no JSON if no sidecar responds.
@@ -33,7 +33,7 @@ async function adopt(cluster: TestCluster, ...more: string[]) {
 }
 
 /** Repeats the dry run until the sidecars have finished inspecting their data and a plan is available. */
-function planned(cluster: TestCluster) {
+function waitForPlan(cluster: TestCluster) {
   let last = "";
   return waitForValue(
     () => `an adoption plan: ${last}`,
@@ -47,7 +47,7 @@ function planned(cluster: TestCluster) {
 }
 
 /** Measures the longest interval without an acknowledged write, in milliseconds. */
-function longestPause(load: Load): () => number {
+function measureWriteDowntime(load: Load): () => number {
   const acked = load.ledger.get("acked");
   let [count, sinceMs, longest] = [acked.length, performance.now(), 0];
   const timer = setInterval(() => {
@@ -62,8 +62,8 @@ function longestPause(load: Load): () => number {
 test("adopts a primary with two standbys under load, without data loss or cloning", {
   tags: ["gate"],
 }, async (context) => {
-  const cluster = await ownCluster(context);
-  await plainWithStandbys(cluster, ["n2", "n3"]);
+  const cluster = await dedicatedCluster(context);
+  await startUnmanagedWithStandbys(cluster, ["n2", "n3"]);
   const postmasters = cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
   cluster.startAll();
   await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
@@ -71,19 +71,19 @@ test("adopts a primary with two standbys under load, without data loss or clonin
   expect(stdout).toContain("quorate adopt");
   const load = await Load.startOn(cluster, "n1");
   onTestFinished(() => load.abandon());
-  expect((await planned(cluster)).nodes.map(({ does }) => does)).toEqual(["leads", "follows", "follows"]);
+  expect((await waitForPlan(cluster)).nodes.map(({ does }) => does)).toEqual(["leads", "follows", "follows"]);
   expect(cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid)).toEqual(postmasters);
-  const pause = longestPause(load);
+  const downtimeMs = measureWriteDowntime(load);
   const { code, json, stderr } = await adopt(cluster);
   expect(code, stderr).toBe(0);
   // On a busy disk the first term may fail. The nodes then retry automatically.
   expect(json).toMatchObject({ ok: true, leader: "n1" });
-  await load.goesOn();
-  process.stderr.write(`adopted in ${json?.took_ms} ms; write downtime: ${Math.round(pause())} ms\n`);
-  await load.settle();
+  await load.expectProgress();
+  process.stderr.write(`adopted in ${json?.took_ms} ms; write downtime: ${Math.round(downtimeMs())} ms\n`);
+  await load.stopAndVerify();
   for (const id of cluster.ids) {
-    expect(await cluster.askPostgres(id, "select count(*) from kept")).toBe("1000");
-    expect(cluster.marks(id, "cloning")).toEqual([]);
+    expect(await cluster.queryValue(id, "select count(*) from kept")).toBe("1000");
+    expect(cluster.logEvents(id, "cloning")).toEqual([]);
   }
   const adopted = await waitForValue("the history to record the adoption", HEAL_MS, async () =>
     (await historyOf(cluster, "n1"))?.find((term) => term.adopted === true),
@@ -92,23 +92,23 @@ test("adopts a primary with two standbys under load, without data loss or clonin
 });
 
 test("refuses diverged data, a foreign system identifier and a running Patroni, and changes nothing", async (context) => {
-  const cluster = await ownCluster(context);
-  await plainWithStandbys(cluster, []);
+  const cluster = await dedicatedCluster(context);
+  await startUnmanagedWithStandbys(cluster, []);
   // n2 is a disk copy that once ran standalone: it has the same system identifier and timeline, but different rows.
-  await stopPlain(cluster, "n1");
-  await copyPlain(cluster, "n1", "n2");
-  await startPlain(cluster, "n2");
-  await cluster.askPostgres("n2", "insert into kept select generate_series(2001, 3000)");
-  await stopPlain(cluster, "n2");
+  await stopUnmanaged(cluster, "n1");
+  await copyUnmanaged(cluster, "n1", "n2");
+  await startUnmanaged(cluster, "n2");
+  await cluster.queryValue("n2", "insert into kept select generate_series(2001, 3000)");
+  await stopUnmanaged(cluster, "n2");
   await makeStandby(cluster, "n2", "n1");
-  await makePlain(cluster, "n3");
-  for (const id of cluster.ids) await startPlain(cluster, id);
+  await createUnmanaged(cluster, "n3");
+  for (const id of cluster.ids) await startUnmanaged(cluster, id);
   const patroni = await connect({ host: HOST, port: cluster.node("n1").pgPort }, HEAL_MS);
-  onTestFinished(() => hangUp(patroni));
+  onTestFinished(() => disconnect(patroni));
   await patroni.query("set application_name = 'Patroni'");
   const postmasters = cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid);
   cluster.startAll();
-  const system = await cluster.askPostgres("n3", "select system_identifier from pg_control_system()");
+  const systemIdentifier = await cluster.queryValue("n3", "select system_identifier from pg_control_system()");
   let reason = "";
   await waitForValue(
     () => `all refusals: ${reason}`,
@@ -117,23 +117,28 @@ test("refuses diverged data, a foreign system identifier and a running Patroni, 
       const { code, json } = await adopt(cluster);
       reason = json?.refusal?.reason ?? "";
       expect(code).not.toBe(0);
-      const all = [severalPrimaries(["n1", "n3"]).reason, `n2 ${DIVERGED}`, String(system), "Patroni"];
-      return all.every((part) => reason.includes(part)) ? true : null;
+      const expectedParts = [
+        severalPrimaries(["n1", "n3"]).reason,
+        `n2 ${DIVERGED}`,
+        String(systemIdentifier),
+        "Patroni",
+      ];
+      return expectedParts.every((part) => reason.includes(part)) ? true : null;
     },
   );
   for (const id of cluster.ids) await cluster.stopSidecar(id, "SIGINT");
   expect(cluster.ids.map((id) => cluster.postgresOf(id)[0]?.pid)).toEqual(postmasters);
-  expect(await cluster.askPostgres("n1", "select count(*) from kept")).toBe("1000");
+  expect(await cluster.queryValue("n1", "select count(*) from kept")).toBe("1000");
   // Stop the primary last, because its shutdown waits for the standbys.
-  for (const id of ["n2", "n3", "n1"]) await stopPlain(cluster, id);
+  for (const id of ["n2", "n3", "n1"]) await stopUnmanaged(cluster, id);
 });
 
 test("adopts a stopped primary in a custom data directory, as after a restore, and clones the empty nodes", async (context) => {
-  const cluster = await ownCluster(context);
-  await plainWithStandbys(cluster, []);
-  await stopPlain(cluster, "n1");
+  const cluster = await dedicatedCluster(context);
+  await startUnmanagedWithStandbys(cluster, []);
+  await stopUnmanaged(cluster, "n1");
   const restored = join(cluster.home.dir, "n1", "main");
-  await rename(plainDir(cluster, "n1"), restored);
+  await rename(unmanagedDataDir(cluster, "n1"), restored);
   const config = parse(await readFile(cluster.home.config, "utf8")) as {
     nodes: Record<string, { postgres: Record<string, unknown>; data_dir: string }>;
   };
@@ -141,9 +146,9 @@ test("adopts a stopped primary in a custom data directory, as after a restore, a
   Object.assign(config.nodes.n1 ?? {}, { data_dir: "n1/quorate" });
   await writeFile(cluster.home.config, stringify(config));
   cluster.startAll();
-  expect((await planned(cluster)).nodes.map(({ does }) => does)).toEqual(["leads", "clones", "clones"]);
+  expect((await waitForPlan(cluster)).nodes.map(({ does }) => does)).toEqual(["leads", "clones", "clones"]);
   expect((await adopt(cluster)).json).toMatchObject({ ok: true, leader: "n1", term: 2 });
-  await cluster.healed();
-  for (const id of cluster.ids) expect(await cluster.askPostgres(id, "select count(*) from kept")).toBe("1000");
+  await cluster.untilHealthy();
+  for (const id of cluster.ids) expect(await cluster.queryValue(id, "select count(*) from kept")).toBe("1000");
   expect(await readFile(join(restored, "PG_VERSION"), "utf8")).toMatch(/^\d+\n$/);
 });

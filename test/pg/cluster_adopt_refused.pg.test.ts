@@ -3,20 +3,20 @@ import { adoptShape } from "../../src/api/operation_schemas.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { plainWithStandbys } from "./cluster/plain.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { startUnmanagedWithStandbys } from "./cluster/plain.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 
 const { major } = await clusterBinaries();
 
-const FORBIDS = [
+const FORBID_DDL = [
   "create function no_ddl() returns event_trigger language plpgsql as $$begin raise 'ddl_forbidden'; end$$",
   "create event trigger no_ddl on ddl_command_start execute function no_ddl()",
   "alter event trigger no_ddl enable always",
 ];
 
-async function adopt(cluster: TestCluster, ...more: string[]) {
+async function adopt(cluster: TestCluster, ...extraArgs: string[]) {
   const { code, stdout, stderr } = await quorate(
-    ["adopt", "-c", cluster.home.config, "-o", "json", "--wait-for-clones", ...more],
+    ["adopt", "-c", cluster.home.config, "-o", "json", "--wait-for-clones", ...extraArgs],
     HEAL_MS,
   );
   return { code, stderr, json: adoptShape.parse(JSON.parse(stdout)) };
@@ -25,14 +25,14 @@ async function adopt(cluster: TestCluster, ...more: string[]) {
 // Since PostgreSQL 17, event triggers do not fire in the sidecar's sessions.
 test("refuses adoption while an event trigger rejects the first record, and leaves the primary running", async (context) => {
   context.skip(major >= 17, "applies only before PostgreSQL 17");
-  const cluster = await ownCluster(context, await TestCluster.create(2));
-  await plainWithStandbys(cluster, []);
-  for (const statement of FORBIDS) await cluster.askPostgres("n1", statement);
+  const cluster = await dedicatedCluster(context, await TestCluster.create(2));
+  await startUnmanagedWithStandbys(cluster, []);
+  for (const statement of FORBID_DDL) await cluster.queryValue("n1", statement);
   const postmaster = cluster.postgresOf("n1")[0]?.pid;
   cluster.startAll();
   await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
-  for (const how of ["--dry-run", "--yes"]) {
-    const { code, json } = await adopt(cluster, how);
+  for (const option of ["--dry-run", "--yes"]) {
+    const { code, json } = await adopt(cluster, option);
     expect(code).toBe(4);
     expect(json.refusal).toMatchObject({
       code: "not_adoptable",
@@ -42,11 +42,11 @@ test("refuses adoption while an event trigger rejects the first record, and leav
     });
   }
   expect(cluster.postgresOf("n1")[0]?.pid).toBe(postmaster);
-  await cluster.askPostgres("n1", "alter event trigger no_ddl enable");
+  await cluster.queryValue("n1", "alter event trigger no_ddl enable");
   // Each request inspects the server again, so there is no need to wait.
   const { code, json, stderr } = await adopt(cluster, "--yes");
   expect(code, stderr).toBe(0);
   expect(json).toMatchObject({ ok: true, leader: "n1" });
-  await cluster.healed();
-  expect(await cluster.askPostgres("n1", "select count(*) from kept")).toBe("1000");
+  await cluster.untilHealthy();
+  expect(await cluster.queryValue("n1", "select count(*) from kept")).toBe("1000");
 });

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { Backrest, findBackrest } from "./cluster/backrest.js";
@@ -9,66 +9,66 @@ import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { freezeAt } from "./cluster/freeze.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
-const program = findBackrest();
+const backrestBinary = findBackrest();
 /** The newest PostgreSQL version that the distribution's pgBackRest supports. */
 const MAJOR_MAX = 15;
 const { major } = await clusterBinaries();
 
 describe("archiving with pgBackRest", () => {
-  skipAllIf(program === null, "pgBackRest is not installed");
+  skipAllIf(backrestBinary === null, "pgBackRest is not installed");
   skipAllIf(major > MAJOR_MAX, "the installed pgBackRest does not support this PostgreSQL");
   test("point-in-time recovery loses no row across failovers, an archive backlog and a failed promotion", async (context) => {
-    const cluster = await ownCluster(context);
-    const backrest = await Backrest.create(program ?? "", join(cluster.home.dir, "pgbackrest"));
+    const cluster = await dedicatedCluster(context);
+    const backrest = await Backrest.create(backrestBinary ?? "", join(cluster.home.dir, "pgbackrest"));
     await cluster.configure({ archive_command: backrest.archiveCommand });
     await backrest.configure(cluster);
     cluster.startAll();
     // Until the stanza exists, archive_command fails and the status is degraded.
     await cluster.untilStatus("all nodes to stream", isHealthy);
-    await backrest.do(await cluster.untilLed(), "stanza-create");
-    const { leader: first, term } = await cluster.healed();
-    await cluster.askPostgres(first, "create table archived (n int primary key)");
+    await backrest.runCommand(await cluster.untilLeader(), "stanza-create");
+    const { leader: first, term } = await cluster.untilHealthy();
+    await cluster.queryValue(first, "create table archived (n int primary key)");
     await insert(cluster, first, 1);
-    await backrest.do(first, "backup", "--type=full", "--start-fast");
+    await backrest.runCommand(first, "backup", "--type=full", "--start-fast");
 
     // These rows are acknowledged but not archived. The followers nevertheless mark their segments as archived.
-    await backrest.shut();
+    await backrest.blockArchiving();
     await insert(cluster, first, 2);
-    const lost = await cluster.askPostgres(first, "select pg_walfile_name(pg_switch_wal())");
+    const unarchivedSegment = await cluster.queryValue(first, "select pg_walfile_name(pg_switch_wal())");
     await insert(cluster, first, 3);
     await cluster.killNode(first);
     const before = (await backrest.archived()).length;
-    await backrest.open();
-    const second = await cluster.untilLed([first]);
+    await backrest.unblockArchiving();
+    const second = await cluster.untilLeader([first]);
     await insert(cluster, second, 4);
     await waitFor("the dead leader's segment to be archived", HEAL_MS, async () =>
-      (await backrest.archived()).some(({ node, file }) => node === second && file === lost),
+      (await backrest.archived()).some(({ node, file }) => node === second && file === unarchivedSegment),
     );
     expect((await backrest.archived()).slice(before).map(({ node }) => node)).not.toContain(first);
     cluster.start(first);
-    await cluster.healed();
+    await cluster.untilHealthy();
 
-    const burnt = await promoteInVain(cluster, second);
-    const third = await cluster.untilLed([burnt.node]);
-    await cluster.askPostgres(third, "select pg_create_restore_point('wanted')");
+    const failedPromotion = await killDuringPromotion(cluster, second);
+    const third = await cluster.untilLeader([failedPromotion.node]);
+    await cluster.queryValue(third, "select pg_create_restore_point('wanted')");
     await insert(cluster, third, 5);
-    cluster.start(burnt.node);
-    await cluster.healed();
+    cluster.start(failedPromotion.node);
+    await cluster.untilHealthy();
     await cluster.killPostmaster(third);
-    const fourth = await cluster.untilLed([third]);
+    const fourth = await cluster.untilLeader([third]);
     await insert(cluster, fourth, 6);
-    const status = await cluster.healed();
+    const status = await cluster.untilHealthy();
     expect(status.term).toBe((term ?? 0) + 4);
-    await cluster.askPostgres(fourth, "select pg_switch_wal()");
-    const waiting = "select count(*) from pg_ls_archive_statusdir() where name like '%.ready'";
+    await cluster.queryValue(fourth, "select pg_switch_wal()");
+    const backlogSql = "select count(*) from pg_ls_archive_statusdir() where name like '%.ready'";
     await waitFor(
       "the archive backlog to be empty",
       HEAL_MS,
-      async () => (await cluster.askPostgres(fourth, waiting)) === "0",
+      async () => (await cluster.queryValue(fourth, backlogSql)) === "0",
     );
     const leaders = new Set([first, second, third, fourth]);
     const { nodes } = status;
@@ -80,16 +80,20 @@ describe("archiving with pgBackRest", () => {
     // No leader was established in this term, so the archive has no complete segment of its timeline. If the next
     // leader had received its first record, PostgreSQL archived that as a partial segment. The history file is always
     // archived.
-    const ofBurnt = (await backrest.stored()).filter((file) => file.startsWith(timelineName(burnt.term)));
-    expect(ofBurnt.filter((file) => !file.includes(".partial"))).toEqual([`${timelineName(burnt.term)}.history`]);
+    const failedTermFiles = (await backrest.stored()).filter((file) =>
+      file.startsWith(timelineName(failedPromotion.term)),
+    );
+    expect(failedTermFiles.filter((file) => !file.includes(".partial"))).toEqual([
+      `${timelineName(failedPromotion.term)}.history`,
+    ]);
 
     const dir = join(cluster.home.dir, "restored");
-    const timeline = Number((await cluster.healed()).timeline?.id);
+    const timeline = Number((await cluster.untilHealthy()).timeline?.id);
     expect(timeline).toBe(nodes.find(({ id }) => id === fourth)?.timeline);
     const [port = 0] = await freePorts(1);
     onTestFinished(() => backrest.stopRestored(dir));
-    const socket = await backrest.restored({ id: fourth, point: "wanted", timeline, dir, port });
-    const client = await connect({ host: socket, port }, CONNECT_PATIENTLY_MS);
+    const socket = await backrest.restore({ id: fourth, point: "wanted", timeline, dir, port });
+    const client = await connect({ host: socket, port }, LONG_CONNECT_TIMEOUT_MS);
     try {
       // PostgreSQL accepts read-only connections during recovery, and exits if it never reaches the recovery target.
       await waitFor("the restored server to reach the recovery target", HEAL_MS, async () => {
@@ -99,7 +103,7 @@ describe("archiving with pgBackRest", () => {
       const { rows } = await client.query("select count(*)::int as n, max(n) as last from archived");
       expect(rows).toEqual([{ n: 400, last: 400 }]);
     } finally {
-      hangUp(client);
+      disconnect(client);
       await backrest.stopRestored(dir);
     }
   });
@@ -109,19 +113,19 @@ describe("archiving with pgBackRest", () => {
  * Kills a node during promotion, before its sidecar sees the result, so that no leader is ever established in that
  * term.
  */
-async function promoteInVain(cluster: TestCluster, leader: string): Promise<{ node: string; term: number }> {
-  const { term: before } = await cluster.healed();
+async function killDuringPromotion(cluster: TestCluster, leader: string): Promise<{ node: string; term: number }> {
+  const { term: before } = await cluster.untilHealthy();
   const term = (before ?? 0) + 1;
   const [node = ""] = cluster.others(leader);
   const history = `${timelineName(term)}.history`;
   const historyOf = (id: string) => join(cluster.node(id).dataDir, "pgdata", "pg_wal", history);
   const sidecar = cluster.sidecarOf(node);
   const frozen = freezeAt({ sidecar, path: historyOf(node), text: "\t", deadlineMs: HEAL_MS });
-  const ordered = quorate(["switchover", "--to", node, "-c", cluster.home.config]);
+  const switchover = quorate(["switchover", "--to", node, "-c", cluster.home.config]);
   expect(await frozen, "the node was frozen during promotion").toBe(true);
   await cluster.killNode(node);
-  expect((await ordered).code).not.toBe(0);
-  const next = await cluster.untilLed([node]);
+  expect((await switchover).code).not.toBe(0);
+  const next = await cluster.untilLeader([node]);
   expect(cluster.logs().filter(({ mark, data }) => mark === "established" && data.term === term)).toEqual([]);
   expect(await readFile(historyOf(node), "utf8"), "history file on the killed node").toContain(`${before}\t`);
   // A follower was already connected. It becomes the next leader, and may or may not have received the first record of
@@ -137,18 +141,18 @@ function timelineName(term: number): string {
 }
 
 /** Inserts 100 rows. Retries, because a leader opens client access shortly after it is established. */
-async function insert(cluster: TestCluster, id: string, hundred: number): Promise<void> {
-  const from = (hundred - 1) * 100 + 1;
+async function insert(cluster: TestCluster, id: string, batch: number): Promise<void> {
+  const from = (batch - 1) * 100 + 1;
   const rows = `insert into archived select generate_series(${from}, ${from + 99}) on conflict do nothing`;
-  let refused = "";
+  let lastError = "";
   await waitFor(
-    () => `${id} to accept the insert: ${refused}`,
+    () => `${id} to accept the insert: ${lastError}`,
     HEAL_MS,
     () =>
-      cluster.askPostgres(id, rows).then(
+      cluster.queryValue(id, rows).then(
         () => true,
         (error: unknown) => {
-          refused = String(error);
+          lastError = String(error);
           return false;
         },
       ),
@@ -156,5 +160,5 @@ async function insert(cluster: TestCluster, id: string, hundred: number): Promis
 }
 
 function termsOf(cluster: TestCluster, id: string): readonly number[] {
-  return cluster.marks(id, "established").map(({ data }) => Number(data.term));
+  return cluster.logEvents(id, "established").map(({ data }) => Number(data.term));
 }

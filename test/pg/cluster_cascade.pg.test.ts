@@ -19,9 +19,9 @@ describe("a second failure before recovery from the first", () => {
     const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
     await killAndWaitForCommits(cluster, load, first);
-    const second = await cluster.untilLed();
+    const second = await cluster.untilLeader();
     await cluster.killPostmaster(second);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("replaces a killed new leader or reports it as missing, and recovers once it is restarted", async () => {
@@ -29,7 +29,7 @@ describe("a second failure before recovery from the first", () => {
     const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
     await killAndWaitForCommits(cluster, load, first);
-    const second = await cluster.untilLed();
+    const second = await cluster.untilLeader();
     await cluster.killNode(second);
     await cluster.untilStatus(
       `a leader other than ${second}, or ${second} to be reported as missing`,
@@ -37,14 +37,14 @@ describe("a second failure before recovery from the first", () => {
         (leader !== null && leader !== second && established) || (blocked?.missing.includes(second) ?? false),
     );
     cluster.start(second);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("reports two killed nodes as missing, and elects a leader once one of them is restarted", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const first = await cluster.leader();
-    const [second = "", left = ""] = cluster.others(first);
+    const [second = "", survivor = ""] = cluster.others(first);
     await cluster.killNodes([first, second]);
     await cluster.untilStatus(
       "the missing nodes to be reported",
@@ -52,39 +52,39 @@ describe("a second failure before recovery from the first", () => {
         leader === null && blocked !== null && [first, second].every((id) => blocked.missing.includes(id)),
     );
     expect((await quorate(["status", "-c", cluster.home.config])).code).toBe(2);
-    expect(cluster.postgresOf(left).length).toBeGreaterThan(0);
+    expect(cluster.postgresOf(survivor).length).toBeGreaterThan(0);
     cluster.start(second);
-    await cluster.untilLed([first]);
-    await load.goesOn();
+    await cluster.untilLeader([first]);
+    await load.expectProgress();
     cluster.start(first);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("recovers when a frozen follower sidecar resumes during another node's election", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const { leader, term } = await cluster.healed();
-    const [sleeper = ""] = cluster.others(leader);
-    const sidecar = cluster.sidecarOf(sleeper);
+    const { leader, term } = await cluster.untilHealthy();
+    const [frozenNode = ""] = cluster.others(leader);
+    const sidecar = cluster.sidecarOf(frozenNode);
     sendSignal(sidecar, "SIGSTOP");
     await cluster.killPostmaster(leader);
-    const recruits = ({ node, mark, data }: LogEntry) =>
-      node !== sleeper && mark === "recruiting" && Number(data.term) > (term ?? 0);
-    await waitFor("an election", HEAL_MS, () => cluster.logs().some(recruits), 2);
+    const isRecruitment = ({ node, mark, data }: LogEntry) =>
+      node !== frozenNode && mark === "recruiting" && Number(data.term) > (term ?? 0);
+    await waitFor("an election", HEAL_MS, () => cluster.logs().some(isRecruitment), 2);
     sendSignal(sidecar, "SIGCONT");
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("elects one leader when both followers suspect the leader at the same time", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const { leader: victim, term } = await cluster.healed();
+    const { leader: victim, term } = await cluster.untilHealthy();
     const coordinators = cluster.others(victim).map((id) => cluster.sidecarOf(id));
     for (const sidecar of coordinators) sendSignal(sidecar, "SIGSTOP");
     await cluster.killPostmaster(victim);
     for (const sidecar of coordinators) sendSignal(sidecar, "SIGCONT");
-    await cluster.untilLedAfter(term);
-    await load.settle();
+    await cluster.untilLeaderAfter(term);
+    await load.stopAndVerify();
   });
 
   test("recovers when five consecutive leaders lose their postmaster as soon as they are established", async () => {
@@ -98,19 +98,19 @@ describe("a second failure before recovery from the first", () => {
       if (leader === null || term === null)
         throw new Error("status has no leader or term although a leader is established");
       await cluster.killPostmaster(leader);
-      await cluster.untilLedAfter(term);
+      await cluster.untilLeaderAfter(term);
     }
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("recovers when all three nodes are killed and restarted in reverse order", async () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const { system_identifier } = await cluster.healed();
+    const { system_identifier } = await cluster.untilHealthy();
     await cluster.killNodes(cluster.ids);
     for (const id of [...cluster.ids].reverse()) cluster.start(id);
-    await load.settle();
-    expect((await cluster.healed()).system_identifier).toBe(system_identifier);
+    await load.stopAndVerify();
+    expect((await cluster.untilHealthy()).system_identifier).toBe(system_identifier);
   });
 });
 

@@ -1,7 +1,7 @@
 import { readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, test } from "vitest";
-import { expectFencedAnew } from "./cluster/expectations.js";
+import { expectFencedAndRestarted } from "./cluster/expectations.js";
 import { expectExplained, expectHistory } from "./cluster/insight.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 
@@ -13,8 +13,8 @@ describe("a process or node is killed under load", () => {
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     await cluster.killPostmaster(victim);
-    const successor = await cluster.untilLed([victim]);
-    await load.settle();
+    const successor = await cluster.untilLeader([victim]);
+    await load.stopAndVerify();
     await expectHistory(cluster, victim, successor);
   });
 
@@ -25,21 +25,21 @@ describe("a process or node is killed under load", () => {
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
     await cluster.killNode(victim);
-    await cluster.untilLed([victim]);
-    await load.goesOn();
+    await cluster.untilLeader([victim]);
+    await load.expectProgress();
     cluster.start(victim);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("follower's postmaster: restarts automatically under the same leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const [victim = ""] = cluster.others(leader);
     const [before] = cluster.postgresOf(victim);
     await cluster.killPostmaster(victim);
-    await load.settle();
-    const after = await cluster.healed();
+    await load.stopAndVerify();
+    const after = await cluster.untilHealthy();
     expect([after.leader, after.term]).toEqual([leader, term]);
     expect(cluster.postgresOf(victim)[0]?.pid).not.toBe(before?.pid);
   });
@@ -47,17 +47,17 @@ describe("a process or node is killed under load", () => {
   test("follower's node: commits continue, and the follower rejoins when restarted", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const [victim = ""] = cluster.others(leader);
     await cluster.killNode(victim);
     await cluster.untilStatus(`${victim} to be unreachable`, ({ nodes }) =>
       nodes.some(({ id, reachable }) => id === victim && !reachable),
     );
     await expectExplained(cluster, leader, victim);
-    await load.goesOn();
+    await load.expectProgress();
     cluster.start(victim);
-    await load.settle();
-    const after = await cluster.healed();
+    await load.stopAndVerify();
+    const after = await cluster.untilHealthy();
     expect([after.leader, after.term]).toEqual([leader, term]);
   });
 
@@ -68,10 +68,10 @@ describe("a process or node is killed under load", () => {
     const orphaned = cluster.postgresOf(victim);
     await cluster.killSidecar(victim);
     // Without its sidecar the old primary still accepts writes but acknowledges none, so some clients hang on it.
-    await cluster.untilLed([victim]);
+    await cluster.untilLeader([victim]);
     cluster.start(victim);
-    await load.settle();
-    expectFencedAnew(cluster, victim, orphaned);
+    await load.stopAndVerify();
+    expectFencedAndRestarted(cluster, victim, orphaned);
   });
 
   test("leader's sidecar, restarted before it is suspected: fences the orphaned server", async () => {
@@ -81,8 +81,8 @@ describe("a process or node is killed under load", () => {
     const orphaned = cluster.postgresOf(victim);
     await cluster.killSidecar(victim);
     cluster.start(victim);
-    await load.settle();
-    expectFencedAnew(cluster, victim, orphaned);
+    await load.stopAndVerify();
+    expectFencedAndRestarted(cluster, victim, orphaned);
   });
 
   test("leader's node, with truncated WAL files afterwards: reclones and keeps the damaged data", {
@@ -96,14 +96,14 @@ describe("a process or node is killed under load", () => {
     const segments = (await readdir(join(pgdata, "pg_wal"))).filter((name) => /^[0-9A-F]{24}$/.test(name));
     for (const name of segments) await truncate(join(pgdata, "pg_wal", name));
     cluster.start(victim);
-    await cluster.untilLed([victim]);
-    await load.settle();
-    const { nodes } = await cluster.healed();
+    await cluster.untilLeader([victim]);
+    await load.stopAndVerify();
+    const { nodes } = await cluster.untilHealthy();
     expect(nodes.find(({ id }) => id === victim)).toMatchObject({
       voter: true,
       troubles: expect.arrayContaining([expect.objectContaining({ code: "damaged_data_kept" })]),
     });
-    expect(cluster.marks(victim, "wal_damaged")).toHaveLength(1);
+    expect(cluster.logEvents(victim, "wal_damaged")).toHaveLength(1);
     expect((await stat(join(`${pgdata}.damaged`, "pg_wal", segments.toSorted().at(-1) ?? ""))).size).toBe(0);
     await rm(`${pgdata}.damaged`, { recursive: true });
   });
@@ -113,13 +113,13 @@ describe("a process or node is killed under load", () => {
   test("follower's sidecar: commits continue, and after a restart it follows the same leader", async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const [victim = ""] = cluster.others(leader);
     await cluster.killSidecar(victim);
-    await load.goesOn();
+    await load.expectProgress();
     cluster.start(victim);
-    await load.settle();
-    const after = await cluster.healed();
+    await load.stopAndVerify();
+    const after = await cluster.untilHealthy();
     expect([after.leader, after.term]).toEqual([leader, term]);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
-import { HOST, SMALL } from "../../src/local_cluster/plan.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
+import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
@@ -11,45 +11,49 @@ import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 const { major } = await clusterBinaries();
 /** Since PostgreSQL 17, the consumer's slot is synchronized to the followers. */
-const GOES_ON = major >= 17;
+const SYNCS_SLOTS = major >= 17;
 
 describe("quorate/feed", () => {
-  const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
+  const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
-  function mirror(...args: ConstructorParameters<typeof Mirror>): Mirror {
-    const made = new Mirror(...args);
+  function startMirror(...args: ConstructorParameters<typeof Mirror>): Mirror {
+    const created = new Mirror(...args);
     onTestFinished(async ({ task }) => {
-      await made.stop();
+      await created.stop();
       if (task.result?.state !== "fail") await dropSlot(shared(), args[2].slot);
     });
-    return made;
+    return created;
   }
 
   /** Drops the slot, because `quorate status` reports abandoned slots. */
   async function dropSlot(cluster: TestCluster, slot: string): Promise<void> {
     const drop = `select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = '${slot}'`;
-    await cluster.askPostgres(await cluster.untilLed(), drop);
+    await cluster.queryValue(await cluster.untilLeader(), drop);
   }
 
   async function run(cluster: TestCluster, id: string, ...statements: string[]): Promise<void> {
-    for (const sql of statements) await cluster.askPostgres(id, sql);
+    for (const sql of statements) await cluster.queryValue(id, sql);
   }
 
   /** Waits until the slot is synchronized to every follower. */
-  async function survives(cluster: TestCluster, slot: string): Promise<void> {
-    const { leader } = await cluster.healed();
-    const copy = `select count(*) from pg_replication_slots where slot_name = '${slot}' and synced and not temporary`;
+  async function waitForSlotSync(cluster: TestCluster, slot: string): Promise<void> {
+    const { leader } = await cluster.untilHealthy();
+    const syncedSql = `select count(*) from pg_replication_slots where slot_name = '${slot}' and synced and not temporary`;
     for (const id of cluster.others(leader))
-      await waitFor(`${id} to have slot ${slot}`, HEAL_MS, async () => (await cluster.askPostgres(id, copy)) === "1");
+      await waitFor(
+        `${id} to have slot ${slot}`,
+        HEAL_MS,
+        async () => (await cluster.queryValue(id, syncedSql)) === "1",
+      );
   }
 
-  async function rowsOf(cluster: TestCluster, sql: string): Promise<readonly Record<string, unknown>[]> {
+  async function queryLeader(cluster: TestCluster, sql: string): Promise<readonly Record<string, unknown>[]> {
     const leader = await cluster.leader();
     const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
     try {
       return (await client.query(sql)).rows;
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 
@@ -64,15 +68,15 @@ describe("quorate/feed", () => {
       "create publication kinds for table kinds",
       "insert into kinds values (1, repeat('x', 10000), 1.10, '2026-01-02 03:04:05.678901+00')",
     );
-    const consumer = mirror(cluster, "id", { publication: "kinds", slot: "kinds", start: "snapshot" });
-    await consumer.has(1, HEAL_MS);
+    const consumer = startMirror(cluster, "id", { publication: "kinds", slot: "kinds", start: "snapshot" });
+    await consumer.untilRow(1, HEAL_MS);
     const row = (id: string) => Object.entries(consumer.rows.get(id) ?? {});
     const large = ["body", "x".repeat(10_000)];
     const at = ["at", "2026-01-02 03:04:05.678901+00"];
     expect(row("1")).toEqual([["id", "1"], large, ["__proto__", "1.10"], at]);
     // PostgreSQL does not resend an unchanged TOASTed value.
     await run(cluster, leader, "update kinds set id = 2, at = null where id = 1");
-    await consumer.has(2, HEAL_MS);
+    await consumer.untilRow(2, HEAL_MS);
     expect(row("2")).toEqual([["id", "2"], large, ["__proto__", "1.10"], ["at", null]]);
     await run(
       cluster,
@@ -80,13 +84,13 @@ describe("quorate/feed", () => {
       "alter table kinds add more jsonb",
       `insert into kinds (id, body, more) values (3, E'\\uFEFF"é', '{"a": 1}')`,
     );
-    await consumer.has(3, HEAL_MS);
+    await consumer.untilRow(3, HEAL_MS);
     expect(consumer.rows.get("3")).toMatchObject({ body: '\uFEFF"é', more: '{"a": 1}' });
     await run(cluster, leader, "delete from kinds where id = 3", "insert into kinds (id) values (4)");
-    await consumer.has(4, HEAL_MS);
+    await consumer.untilRow(4, HEAL_MS);
     expect([...consumer.rows.keys()]).toEqual(["2", "4"]);
     await run(cluster, leader, "truncate kinds", "insert into kinds (id) values (5)");
-    await consumer.has(5, HEAL_MS);
+    await consumer.untilRow(5, HEAL_MS);
     expect([...consumer.rows.keys()]).toEqual(["5"]);
   });
 
@@ -94,80 +98,82 @@ describe("quorate/feed", () => {
     const cluster = shared();
     const leader = await cluster.leader();
     const load = await loadOn(cluster);
-    await cluster.askPostgres(leader, "create publication copied for table demo_ledger");
-    const consumer = mirror(cluster, "n", { publication: "copied", slot: "copied", start: "snapshot" });
-    await load.goesOn();
-    await waitFor("changes after the snapshot", HEAL_MS, () => consumer.shown.size > 0);
-    await load.settle();
+    await cluster.queryValue(leader, "create publication copied for table demo_ledger");
+    const consumer = startMirror(cluster, "n", { publication: "copied", slot: "copied", start: "snapshot" });
+    await load.expectProgress();
+    await waitFor("changes after the snapshot", HEAL_MS, () => consumer.insertedKeys.size > 0);
+    await load.stopAndVerify();
     const before = process.memoryUsage().rss;
-    await cluster.askPostgres(leader, "insert into demo_ledger select -i from generate_series(1, 300000) i");
-    await consumer.has(-300_000, HEAL_MS);
+    await cluster.queryValue(leader, "insert into demo_ledger select -i from generate_series(1, 300000) i");
+    await consumer.untilRow(-300_000, HEAL_MS);
     // The rows that the consumer stores take about 100 MB.
     expect(process.memoryUsage().rss - before).toBeLessThan(400e6);
-    const rows = await rowsOf(cluster, "select n::text from demo_ledger");
+    const rows = await queryLeader(cluster, "select n::text from demo_ledger");
     expect(new Set(consumer.rows.keys())).toEqual(new Set(rows.map(({ n }) => n)));
   });
 
   test("withholds a commit that no quorum has flushed, unlike plain logical decoding", async () => {
     const cluster = shared();
-    const { leader } = await cluster.healed();
-    const ask = (sql: string) => cluster.askPostgres(leader, sql);
+    const { leader } = await cluster.untilHealthy();
+    const query = (sql: string) => cluster.queryValue(leader, sql);
     await run(
       cluster,
       leader,
       "create table undecided (n int primary key)",
       "create publication undecided for table undecided",
     );
-    const consumer = mirror(cluster, "n", { publication: "undecided", slot: "undecided", start: "now" });
+    const consumer = startMirror(cluster, "n", { publication: "undecided", slot: "undecided", start: "now" });
     await waitFor("the consumer's slot to be active", HEAL_MS, async () => {
-      return (await ask("select count(*) from pg_replication_slots where slot_name = 'undecided' and active")) === "1";
+      return (
+        (await query("select count(*) from pg_replication_slots where slot_name = 'undecided' and active")) === "1"
+      );
     });
-    await ask("insert into undecided values (1)");
-    await consumer.has(1, HEAL_MS);
-    if (GOES_ON) await survives(cluster, "undecided");
-    await ask("select pg_create_logical_replication_slot('plain', 'test_decoding')");
+    await query("insert into undecided values (1)");
+    await consumer.untilRow(1, HEAL_MS);
+    if (SYNCS_SLOTS) await waitForSlotSync(cluster, "undecided");
+    await query("select pg_create_logical_replication_slot('plain', 'test_decoding')");
 
     // Connect first, because a leader without a quorum soon rejects clients.
     const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
-    const read = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
+    const reader = await connect({ host: HOST, port: cluster.node(leader).pgPort }, HEAL_MS);
     const others = cluster.others(leader);
     for (const entry of others.flatMap((id) => cluster.processesOf(id))) sendSignal(entry, "SIGKILL");
     // This commit never returns.
     client.query("insert into undecided values (2)").catch(() => undefined);
     const decoded = "select count(*) from pg_logical_slot_peek_changes('plain', null, null) where data like '%:2'";
     await waitFor("plain logical decoding to return the row", HEAL_MS, async () => {
-      const { rows } = await read.query<{ count: string }>(decoded);
+      const { rows } = await reader.query<{ count: string }>(decoded);
       return rows[0]?.count === "1";
     });
     await cluster.killNodes(cluster.ids);
     for (const id of others) cluster.start(id);
-    for (const one of [client, read]) hangUp(one);
-    const next = await cluster.untilLed([leader]);
+    for (const connection of [client, reader]) disconnect(connection);
+    const next = await cluster.untilLeader([leader]);
     // A leader opens client access shortly after it is established.
-    const found = await waitForValue("the next leader to accept clients", HEAL_MS, () =>
-      cluster.askPostgres(next, "select string_agg(n::text, ' ') from undecided").catch(() => null),
+    const stored = await waitForValue("the next leader to accept clients", HEAL_MS, () =>
+      cluster.queryValue(next, "select string_agg(n::text, ' ') from undecided").catch(() => null),
     );
-    expect(found).toBe("1");
-    await cluster.askPostgres(next, "insert into undecided values (3)");
-    if (GOES_ON) await consumer.has(3, HEAL_MS);
+    expect(stored).toBe("1");
+    await cluster.queryValue(next, "insert into undecided values (3)");
+    if (SYNCS_SLOTS) await consumer.untilRow(3, HEAL_MS);
     else {
       await waitFor("the consumer to fail", HEAL_MS, () => consumer.failure !== null);
       expect(consumer.failure).toMatchObject({ code: "place_lost" });
     }
-    expect([...consumer.shown]).toEqual(GOES_ON ? ["1", "3"] : ["1"]);
+    expect([...consumer.insertedKeys]).toEqual(SYNCS_SLOTS ? ["1", "3"] : ["1"]);
     cluster.start(leader);
-    await cluster.healed();
+    await cluster.untilHealthy();
   });
 
   test("resumes without missing a change after a kill, a freeze and a switchover of the leader", {
     tags: ["gate-newest"],
   }, async ({ skip }) => {
-    skip(!GOES_ON, "requires PostgreSQL 17");
+    skip(!SYNCS_SLOTS, "requires PostgreSQL 17");
     const cluster = shared();
     const load = await loadOn(cluster);
-    await cluster.askPostgres(await cluster.leader(), "create publication followed for table demo_ledger");
-    const consumer = mirror(cluster, "n", { publication: "followed", slot: "followed", start: "snapshot" });
-    const blows: Record<string, (leader: string) => Promise<() => void>> = {
+    await cluster.queryValue(await cluster.leader(), "create publication followed for table demo_ledger");
+    const consumer = startMirror(cluster, "n", { publication: "followed", slot: "followed", start: "snapshot" });
+    const faults: Record<string, (leader: string) => Promise<() => void>> = {
       kill: async (leader) => {
         await cluster.killNode(leader);
         return () => cluster.start(leader);
@@ -178,25 +184,25 @@ describe("quorate/feed", () => {
         return () => undefined;
       },
     };
-    for (const [name, blow] of Object.entries(blows)) {
-      await survives(cluster, "followed");
+    for (const [name, injectFault] of Object.entries(faults)) {
+      await waitForSlotSync(cluster, "followed");
       const leader = await cluster.leader();
-      const heal = await blow(leader);
-      await cluster.untilLed([leader]);
-      const shown = consumer.shown.size;
+      const heal = await injectFault(leader);
+      await cluster.untilLeader([leader]);
+      const deliveredCount = consumer.insertedKeys.size;
       await waitFor(`changes after the ${name}`, HEAL_MS, () => {
         if (consumer.failure !== null) throw consumer.failure;
-        return consumer.shown.size > shown;
+        return consumer.insertedKeys.size > deliveredCount;
       });
       heal();
     }
-    await load.settle();
-    const rows = await rowsOf(cluster, "select n::text from demo_ledger");
-    const found = new Set(rows.map(({ n }) => n));
-    await waitFor("the consumer to receive all rows", HEAL_MS, () => consumer.rows.size >= found.size);
-    expect(new Set(consumer.rows.keys())).toEqual(found);
+    await load.stopAndVerify();
+    const rows = await queryLeader(cluster, "select n::text from demo_ledger");
+    const stored = new Set(rows.map(({ n }) => n));
+    await waitFor("the consumer to receive all rows", HEAL_MS, () => consumer.rows.size >= stored.size);
+    expect(new Set(consumer.rows.keys())).toEqual(stored);
     expect(
-      [...consumer.shown].filter((n) => !found.has(n)),
+      [...consumer.insertedKeys].filter((n) => !stored.has(n)),
       "delivered rows that no longer exist",
     ).toEqual([]);
   });

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
 interface Step {
@@ -14,7 +14,7 @@ interface Step {
 const STEPS: readonly Step[] = [
   {
     name: "after its promise",
-    reachedBy: (cluster) => firstNodeWhere(cluster, (id) => noted(cluster, id, "promised")),
+    reachedBy: (cluster) => firstNodeWhere(cluster, (id) => hasLogged(cluster, id, "promised")),
   },
   {
     name: "during initdb",
@@ -30,31 +30,31 @@ const STEPS: readonly Step[] = [
     // The bootstrap node sends `Follow` once the ruleset is in its WAL, and a new follower starts by cloning.
     name: "after the first ruleset record, before it is established",
     reachedBy: (cluster) =>
-      cluster.logs().some(({ mark }) => mark === "cloning")
-        ? firstNodeWhere(cluster, (id) => noted(cluster, id, "promoted"))
+      cluster.logs().some(({ mark: event }) => event === "cloning")
+        ? firstNodeWhere(cluster, (id) => hasLogged(cluster, id, "promoted"))
         : null,
   },
   {
     name: "right after it is established",
-    reachedBy: (cluster) => firstNodeWhere(cluster, (id) => noted(cluster, id, "established")),
+    reachedBy: (cluster) => firstNodeWhere(cluster, (id) => hasLogged(cluster, id, "established")),
   },
 ];
 
-const LOOK_EVERY_MS = 2;
+const POLL_INTERVAL_MS = 2;
 
 describe("the bootstrap node is killed", () => {
   for (const { name, reachedBy } of STEPS) {
     test(`${name}: bootstrap completes after a restart`, async (context) => {
-      const cluster = await ownCluster(context);
+      const cluster = await dedicatedCluster(context);
       cluster.startAll();
-      const founder = await waitForValue(name, HEAL_MS, () => reachedBy(cluster), LOOK_EVERY_MS);
-      await cluster.killNode(founder);
-      cluster.start(founder);
+      const bootstrapNode = await waitForValue(name, HEAL_MS, () => reachedBy(cluster), POLL_INTERVAL_MS);
+      await cluster.killNode(bootstrapNode);
+      cluster.start(bootstrapNode);
       const load = await loadOn(cluster);
-      await load.settle();
+      await load.stopAndVerify();
       for (const id of cluster.ids)
         expect(leftovers(cluster, id), `leftovers next to the data directory of ${id}`).toEqual([]);
-      expect(await cluster.askPostgres(await cluster.untilLed(), "select lower('Ü')")).toBe("ü");
+      expect(await cluster.queryValue(await cluster.untilLeader(), "select lower('Ü')")).toBe("ü");
     });
   }
 });
@@ -63,8 +63,8 @@ function firstNodeWhere(cluster: TestCluster, reached: (id: string) => boolean):
   return cluster.ids.find(reached) ?? null;
 }
 
-function noted(cluster: TestCluster, id: string, mark: string): boolean {
-  return cluster.marks(id, mark).length > 0;
+function hasLogged(cluster: TestCluster, id: string, event: string): boolean {
+  return cluster.logEvents(id, event).length > 0;
 }
 
 function hasFile(cluster: TestCluster, id: string, file: string): boolean {

@@ -1,7 +1,7 @@
 import { readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { hasCode } from "../../src/platform/errors.js";
 import { NotifySocket } from "../platform/systemd/notify_socket.js";
@@ -22,7 +22,7 @@ async function get(cluster: TestCluster, id: string, path: string): Promise<stri
 }
 
 /** Connects to `port`. Returns whether the server behind it is a primary, and that server's port. */
-async function through(port: number): Promise<{ readonly writes: boolean; readonly pgPort: number } | null> {
+async function probeBackend(port: number): Promise<{ readonly writes: boolean; readonly pgPort: number } | null> {
   try {
     const client = await connect({ host: HOST, port });
     try {
@@ -31,7 +31,7 @@ async function through(port: number): Promise<{ readonly writes: boolean; readon
       );
       return rows[0] === undefined ? null : { writes: rows[0].writes, pgPort: rows[0].port };
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   } catch {
     // No server is currently reachable through this port.
@@ -46,22 +46,23 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
-    const { leader: old } = await cluster.healed();
+    const { leader: oldLeader } = await cluster.untilHealthy();
     const prober = new Prober(new Map(cluster.plan.nodes.map(({ id, httpPort }) => [id, httpPort])));
-    const says = (leader: string) => () =>
-      prober.saying("/primary").join() === leader && prober.saying("/replica").join() === cluster.others(leader).join();
+    const rolesMatch = (leader: string) => () =>
+      prober.passing("/primary").join() === leader &&
+      prober.passing("/replica").join() === cluster.others(leader).join();
     try {
-      await waitFor("each node to report its role", HEAL_MS, says(old));
-      await cluster.killPostmaster(old);
-      const next = await cluster.untilLed([old]);
-      await waitFor("the new leader's /primary", HEAL_MS, () => prober.saying("/primary").join() === next);
-      await cluster.healed();
-      await waitFor("each node to report its new role", HEAL_MS, says(next));
+      await waitFor("each node to report its role", HEAL_MS, rolesMatch(oldLeader));
+      await cluster.killPostmaster(oldLeader);
+      const next = await cluster.untilLeader([oldLeader]);
+      await waitFor("the new leader's /primary", HEAL_MS, () => prober.passing("/primary").join() === next);
+      await cluster.untilHealthy();
+      await waitFor("each node to report its new role", HEAL_MS, rolesMatch(next));
       await prober.stop();
-      expect(prober.primaries.map(({ id }) => id)).toEqual([old, next]);
+      expect(prober.primaries.map(({ id }) => id)).toEqual([oldLeader, next]);
       expect(prober.violations).toEqual([]);
 
-      const { nodes } = await cluster.healed();
+      const { nodes } = await cluster.untilHealthy();
       for (const id of cluster.ids) {
         const history = JSON.parse(await get(cluster, id, "/history")) as [number, number, string, string, string][];
         expect(history[0]?.[0]).toBe(1);
@@ -69,9 +70,11 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
           ...[expect.any(Number), expect.any(Number), expect.any(String), expect.stringMatching(/^20.*Z$/), next],
         ]);
         // The cause names the leader that failed.
-        expect(history.at(-1)?.[2]).toContain(old);
-        const seen = JSON.parse(await get(cluster, id, "/cluster")) as { members: { name: string; role: string }[] };
-        expect(seen.members.map(({ name, role }) => [name, role])).toEqual(
+        expect(history.at(-1)?.[2]).toContain(oldLeader);
+        const clusterJson = JSON.parse(await get(cluster, id, "/cluster")) as {
+          members: { name: string; role: string }[];
+        };
+        expect(clusterJson.members.map(({ name, role }) => [name, role])).toEqual(
           nodes.map((node) => [node.id, node.id === next ? "leader" : "quorum_standby"]),
         );
         const metrics = await get(cluster, id, "/metrics");
@@ -88,7 +91,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
           text = await get(cluster, id, "/metrics?compat=patroni");
           return metric("dcs_last_seen") >= afterFailoverS;
         });
-        const started = await cluster.askPostgres(id, "select extract(epoch from pg_postmaster_start_time())");
+        const started = await cluster.queryValue(id, "select extract(epoch from pg_postmaster_start_time())");
         expect(metric("postmaster_start_time")).toBeCloseTo(Number(started), 3);
         const body = JSON.parse(await get(cluster, id, "/patroni")) as { postmaster_start_time: string };
         expect(Date.parse(body.postmaster_start_time) / 1000).toBeCloseTo(Number(started), 2);
@@ -104,26 +107,26 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
-    const { leader: old } = await cluster.healed();
-    const { dataDir, httpPort } = cluster.node(old);
+    const { leader: oldLeader } = await cluster.untilHealthy();
+    const { dataDir, httpPort } = cluster.node(oldLeader);
     const file = join(dataDir, "pgdata", "global", "pg_filenode.map");
-    const order = async (verb: string) => expect((await quorate([verb, "-c", cluster.home.config])).code).toBe(0);
-    await order("pause");
+    const runCommand = async (verb: string) => expect((await quorate([verb, "-c", cluster.home.config])).code).toBe(0);
+    await runCommand("pause");
     await rename(file, `${file}.away`);
     try {
       await waitFor("/primary to fail", HEAL_MS, async () => (await probe(httpPort, "HEAD /primary")).code === 503);
       const { stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
       const status = JSON.parse(stdout) as { leader: string; nodes: { id: string; troubles?: unknown[] }[] };
-      expect(status.leader).toBe(old);
-      expect(status.nodes.find(({ id }) => id === old)?.troubles).toContainEqual(
+      expect(status.leader).toBe(oldLeader);
+      expect(status.nodes.find(({ id }) => id === oldLeader)?.troubles).toContainEqual(
         expect.objectContaining({ code: "cannot_connect", text: expect.stringContaining("58P01") }),
       );
-      await order("resume");
-      expect(await cluster.untilLed([old])).not.toBe(old);
+      await runCommand("resume");
+      expect(await cluster.untilLeader([oldLeader])).not.toBe(oldLeader);
     } finally {
       await rename(`${file}.away`, file);
     }
-    await cluster.healed();
+    await cluster.untilHealthy();
   });
 
   test("notifies systemd of readiness, liveness and shutdown, and hides NOTIFY_SOCKET from PostgreSQL", async () => {
@@ -139,10 +142,10 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
       delete process.env.NOTIFY_SOCKET;
       delete process.env.WATCHDOG_USEC;
     }
-    const now = await cluster.healed();
+    const now = await cluster.untilHealthy();
     const namesLeader = new RegExp(`^WATCHDOG=1\tSTATUS=.*\\b${now.leader}\\b.*\\b${now.term}\\b`);
-    const told = () => socket.messages.filter((message) => namesLeader.test(message));
-    await socket.until("two watchdog messages that name the leader and its term", () => told().length >= 2);
+    const watchdogMessages = () => socket.messages.filter((message) => namesLeader.test(message));
+    await socket.until("two watchdog messages that name the leader and its term", () => watchdogMessages().length >= 2);
     expect(socket.messages[0]).toMatch(/^READY=1\t/);
     const environments = await Promise.all(
       cluster.postgresOf(follower).map(({ pid }) => readFile(`/proc/${pid}/environ`, "latin1").catch(() => "")),
@@ -153,7 +156,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     await socket.until("the STOPPING=1 notification", () => socket.count("STOPPING=1") === 1);
     expect((await probe(cluster.node(follower).httpPort, "HEAD /liveness")).code).toBe(0);
     cluster.start(follower);
-    await cluster.healed();
+    await cluster.untilHealthy();
   });
 
   test("HAProxy with Patroni's configuration routes clients correctly across a failover", { tags: ["gate"] }, async ({
@@ -161,24 +164,24 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
   }) => {
     skip(haproxy === null, "HAProxy is not installed");
     const cluster = shared();
-    const { leader: old } = await cluster.healed();
+    const { leader: oldLeader } = await cluster.untilHealthy();
     const ports = await startHaproxy(haproxy ?? "", cluster.plan.nodes);
-    const leads = (id: string) => async () => {
-      const found = await through(ports.primary);
-      return found?.writes === true && found.pgPort === cluster.node(id).pgPort;
+    const routesWritesTo = (id: string) => async () => {
+      const backend = await probeBackend(ports.primary);
+      return backend?.writes === true && backend.pgPort === cluster.node(id).pgPort;
     };
-    const reads = (except: string) => async () => {
-      const found = await through(ports.replicas);
-      return found !== null && !found.writes && found.pgPort !== cluster.node(except).pgPort;
+    const routesReadsExcept = (except: string) => async () => {
+      const backend = await probeBackend(ports.replicas);
+      return backend !== null && !backend.writes && backend.pgPort !== cluster.node(except).pgPort;
     };
-    await waitFor("writers to reach the leader", HEAL_MS, leads(old));
-    await waitFor("readers to reach a follower", HEAL_MS, reads(old));
+    await waitFor("writers to reach the leader", HEAL_MS, routesWritesTo(oldLeader));
+    await waitFor("readers to reach a follower", HEAL_MS, routesReadsExcept(oldLeader));
     const session = await connect({ host: HOST, port: ports.primary }, HEAL_MS);
-    await cluster.killPostmaster(old);
-    const next = await cluster.untilLed([old]);
-    await waitFor("writers to reach the new leader", HEAL_MS, leads(next));
+    await cluster.killPostmaster(oldLeader);
+    const next = await cluster.untilLeader([oldLeader]);
+    await waitFor("writers to reach the new leader", HEAL_MS, routesWritesTo(next));
     await expect(session.query("select 1")).rejects.toThrow();
-    hangUp(session);
+    disconnect(session);
     const written = await waitForValue("a write through the proxy", HEAL_MS, async () => {
       const client = await connect({ host: HOST, port: ports.primary }).catch(() => null);
       if (client === null) return null;
@@ -191,11 +194,11 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
         if (hasCode(error, READ_ONLY)) return null;
         throw error;
       } finally {
-        hangUp(client);
+        disconnect(client);
       }
     });
     expect(written).toBe(1);
-    await waitFor("readers to reach a follower of the new leader", HEAL_MS, reads(next));
-    await cluster.healed();
+    await waitFor("readers to reach a follower of the new leader", HEAL_MS, routesReadsExcept(next));
+    await cluster.untilHealthy();
   });
 });

@@ -9,20 +9,26 @@ import { parse } from "yaml";
 import { leaveShape } from "../../src/api/operation_schemas.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
-import { giveTo, spawnIdentity } from "../../src/platform/os_user.js";
-import { NOT_KNOWN } from "../../src/postgres/adoption/plan_stopped.js";
+import { chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
+import { NOT_RUNNING_NOTE } from "../../src/postgres/adoption/plan_stopped.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { makeDebian } from "./cluster/debian.js";
+import { createDebianServer } from "./cluster/debian.js";
 import { Load } from "./cluster/load.js";
-import { adoptPlain, plainDir, plainWithStandbys, startAsConfigured, stopPlain } from "./cluster/plain.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import {
+  adoptUnmanaged,
+  startAsConfigured,
+  startUnmanagedWithStandbys,
+  stopUnmanaged,
+  unmanagedDataDir,
+} from "./cluster/plain.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 import { testUser } from "./harness/instance.js";
 
-async function leave(cluster: TestCluster, id: string, ...more: string[]) {
+async function leave(cluster: TestCluster, id: string, ...extraArgs: string[]) {
   const { code, stdout, stderr } = await quorate(
-    ["leave", id, "-c", cluster.home.config, "-o", "json", "--yes", ...more],
+    ["leave", id, "-c", cluster.home.config, "-o", "json", "--yes", ...extraArgs],
     HEAL_MS,
   );
   const json = stdout === "" ? null : leaveShape.parse(JSON.parse(stdout));
@@ -34,26 +40,26 @@ async function pause(cluster: TestCluster): Promise<void> {
 }
 
 /** Runs the exact start command that `quorate leave` printed. */
-async function startAsTold(steps: readonly string[]): Promise<void> {
+async function runPrintedStartCommand(steps: readonly string[]): Promise<void> {
   const [, command = "no command"] = /sudo -u \S+ (.+ start)$/m.exec(steps.join("\n")) ?? [];
   await promisify(exec)(command, { ...spawnIdentity(testUser), cwd: "/" });
 }
 
-const OURS = `select (select count(*) from pg_replication_slots) + (select count(*) from pg_namespace where nspname = 'quorate')
+const QUORATE_OBJECT_COUNT = `select (select count(*) from pg_replication_slots) + (select count(*) from pg_namespace where nspname = 'quorate')
   + (select count(*) from pg_roles where rolname like 'quorate%')`;
 
 test("converts an adopted cluster under load to a standalone primary and standbys without data loss", {
   tags: ["gate"],
 }, async (context) => {
-  const cluster = await ownCluster(context);
+  const cluster = await dedicatedCluster(context);
   await cluster.configure({ work_mem: "5MB" });
-  await plainWithStandbys(cluster, ["n2", "n3"]);
+  await startUnmanagedWithStandbys(cluster, ["n2", "n3"]);
   cluster.startAll();
-  await adoptPlain(cluster);
-  await cluster.healed();
+  await adoptUnmanaged(cluster);
+  await cluster.untilHealthy();
   const load = await Load.start(cluster);
   onTestFinished(() => load.abandon());
-  await load.goesOn();
+  await load.expectProgress();
   // A node cannot leave while the cluster is active.
   expect((await leave(cluster, "n1")).refused).toBe("sidecar_runs");
   expect((await leave(cluster, "n3", "--standby")).refused).toBe("member");
@@ -63,12 +69,12 @@ test("converts an adopted cluster under load to a standalone primary and standby
   const { code, json, stderr } = await leave(cluster, "n1");
   expect(code, stderr).toBe(0);
   expect(json).toMatchObject({ ok: true, as: "primary", timeline: 3 });
-  await startAsTold(json?.next_steps ?? []);
-  await load.goesOn();
-  expect(await cluster.askPostgres("n1", "select count(*) from kept")).toBe("1000");
-  expect(await cluster.askPostgres("n1", OURS)).toBe("0");
-  expect(await cluster.askPostgres("n1", "show work_mem")).toBe("5MB");
-  await cluster.askPostgres("n1", "create role standby login replication password 'secret'");
+  await runPrintedStartCommand(json?.next_steps ?? []);
+  await load.expectProgress();
+  expect(await cluster.queryValue("n1", "select count(*) from kept")).toBe("1000");
+  expect(await cluster.queryValue("n1", QUORATE_OBJECT_COUNT)).toBe("0");
+  expect(await cluster.queryValue("n1", "show work_mem")).toBe("5MB");
+  await cluster.queryValue("n1", "create role standby login replication password 'secret'");
   const passfile = join(cluster.home.dir, "standby.pgpass");
   await writeFile(passfile, `${HOST}:*:*:standby:secret\n`, { mode: 0o644 });
   for (const id of ["n2", "n3"]) {
@@ -78,43 +84,47 @@ test("converts an adopted cluster under load to a standalone primary and standby
         "password_file",
       );
       await chmod(passfile, 0o600);
-      await giveTo(testUser, passfile);
+      await chownToUser(testUser, passfile);
     }
     // A restore from an archive leaves this setting behind. If it stayed in effect, the standby would never follow.
-    await appendFile(join(plainDir(cluster, id), "postgresql.auto.conf"), "recovery_target_timeline = '1'\n");
+    await appendFile(join(unmanagedDataDir(cluster, id), "postgresql.auto.conf"), "recovery_target_timeline = '1'\n");
     const conninfo = `host=${HOST} port=${cluster.node("n1").pgPort} user=standby passfile='${passfile}'`;
-    const left = await leave(cluster, id, "--standby", conninfo);
-    expect(left.code, left.stderr).toBe(0);
+    const result = await leave(cluster, id, "--standby", conninfo);
+    expect(result.code, result.stderr).toBe(0);
     await startAsConfigured(cluster, id);
   }
-  await load.settleOn(cluster.ids, "n1");
-  for (const id of ["n2", "n3", "n1"]) await stopPlain(cluster, id);
+  await load.stopAndVerifyOn(cluster.ids, "n1");
+  for (const id of ["n2", "n3", "n1"]) await stopUnmanaged(cluster, id);
 });
 
 test("lets only the confirmed last leader leave as primary, and resumes an interrupted leave", async (context) => {
-  const cluster = await ownCluster(context);
+  const cluster = await dedicatedCluster(context);
   cluster.startAll();
-  const { leader } = await cluster.healed();
+  const { leader } = await cluster.untilHealthy();
   const [follower = "", other = ""] = cluster.others(leader);
-  await cluster.askPostgres(leader, "create table kept as select generate_series(1, 1000) as n");
+  await cluster.queryValue(leader, "create table kept as select generate_series(1, 1000) as n");
   const stop = async (id: string) => expect(await cluster.stopSidecar(id, "SIGINT")).toBe("exit code 130");
   await stop(follower);
   // The two remaining nodes could still elect a leader.
   expect((await leave(cluster, follower)).refused).toBe("not_paused");
-  await cluster.askPostgres(leader, "create table written_without_it ()");
+  await cluster.queryValue(leader, "create table written_without_it ()");
   await pause(cluster);
   expect((await leave(cluster, follower)).refused).toBe("has_more");
   // A restarted node refrains from elections only if it has received the pause.
   cluster.start(follower);
-  await waitForValue("the follower to receive the pause", HEAL_MS, () => cluster.marks(follower, "paused")[0] ?? null);
+  await waitForValue(
+    "the follower to receive the pause",
+    HEAL_MS,
+    () => cluster.logEvents(follower, "paused")[0] ?? null,
+  );
   for (const id of [follower, other, leader]) await stop(id);
   expect(await leave(cluster, leader, "--dry-run")).toMatchObject({ refused: "silent", code: 4 });
   expect(await leave(cluster, leader)).toMatchObject({ refused: "silent", code: 4 });
   // A refusal leaves the node unchanged.
   cluster.start(follower);
   await cluster.untilStatus("the follower to respond", ({ paused }) => paused);
-  const dry = await leave(cluster, leader, "--dry-run");
-  expect(dry.json, dry.stderr).toMatchObject({ ok: true, dry_run: true, as: "primary", kept: [] });
+  const dryRun = await leave(cluster, leader, "--dry-run");
+  expect(dryRun.json, dryRun.stderr).toMatchObject({ ok: true, dry_run: true, as: "primary", kept: [] });
   expect(cluster.postgresOf(leader)).toEqual([]);
   expect(existsSync(join(cluster.node(leader).dataDir, "state", "quorate.state"))).toBe(true);
   const leaving = spawn(process.execPath, [quorateCommand(), "leave", leader, "-c", cluster.home.config, "--yes"]);
@@ -129,16 +139,16 @@ test("lets only the confirmed last leader leave as primary, and resumes an inter
   expect(json?.kept.length).toBeGreaterThan(0);
   expect((await leave(cluster, leader)).refused).toBe("not_here");
   await startAsConfigured(cluster, leader);
-  expect(await cluster.askPostgres(leader, "insert into kept values (1001) returning n")).toBe("1001");
-  expect(await cluster.askPostgres(leader, "select count(*) from kept")).toBe("1001");
-  expect(await cluster.askPostgres(leader, OURS)).toBe("0");
+  expect(await cluster.queryValue(leader, "insert into kept values (1001) returning n")).toBe("1001");
+  expect(await cluster.queryValue(leader, "select count(*) from kept")).toBe("1001");
+  expect(await cluster.queryValue(leader, QUORATE_OBJECT_COUNT)).toBe("0");
   // A sidecar started by mistake does not touch the standalone server.
   const postmaster = cluster.postgresOf(leader)[0]?.pid;
   cluster.start(leader);
-  await waitForValue("the sidecar to start", HEAL_MS, () => cluster.marks(leader, "started").at(1) ?? null);
+  await waitForValue("the sidecar to start", HEAL_MS, () => cluster.logEvents(leader, "started").at(1) ?? null);
   await stop(leader);
   expect(cluster.postgresOf(leader)[0]?.pid).toBe(postmaster);
-  await stopPlain(cluster, leader);
+  await stopUnmanaged(cluster, leader);
 });
 
 test("plans and adopts a stopped server in Debian's layout, and pg_ctlcluster starts it after leave", (context) =>
@@ -149,16 +159,21 @@ test("adopts and leaves a Debian cluster whose configuration only root may write
   await leaveDebian(context, true);
 });
 
-async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void> {
-  const cluster = await ownCluster(context, await TestCluster.create(2));
+async function leaveDebian(context: TestContext, rootOwned: boolean): Promise<void> {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(2));
   // Without archive_mode the command has no effect, so the plan can omit it.
-  const idle = { archive_command: "'cp %p /archive/%f'" };
-  const debian = await makeDebian(cluster, "n1", { ...idle, work_mem: "'6MB'", datestyle: "'iso, dmy'" }, ofRoot);
+  const unusedArchiving = { archive_command: "'cp %p /archive/%f'" };
+  const debian = await createDebianServer(
+    cluster,
+    "n1",
+    { ...unusedArchiving, work_mem: "'6MB'", datestyle: "'iso, dmy'" },
+    rootOwned,
+  );
   vi.stubEnv("PG_CLUSTER_CONF_ROOT", debian.root);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { stdout, stderr, code } = await quorate(["adopt", "--plan", plainDir(cluster, "n1")]);
+  const { stdout, stderr, code } = await quorate(["adopt", "--plan", unmanagedDataDir(cluster, "n1")]);
   expect(code, stderr).toBe(0);
-  expect(stdout.replaceAll(/[\s#]+/g, " ")).toContain(NOT_KNOWN);
+  expect(stdout.replaceAll(/[\s#]+/g, " ")).toContain(NOT_RUNNING_NOTE);
   const { postgres } = parse(stdout) as { postgres: { settings: Record<string, string>; port: number; hba: string[] } };
   expect(postgres).toMatchObject({ port: cluster.node("n1").pgPort, hba: [`host all all ${HOST}/32 trust`] });
   expect(postgres.settings).toMatchObject({ work_mem: "6MB", datestyle: "ISO, DMY" });
@@ -167,19 +182,19 @@ async function leaveDebian(context: TestContext, ofRoot: boolean): Promise<void>
   await cluster.configure(settings);
   await debian.start();
   cluster.startAll();
-  await adoptPlain(cluster);
+  await adoptUnmanaged(cluster);
   // The command returns once the leader is established. PostgreSQL accepts clients shortly afterwards.
-  await waitForValue("n1 to accept clients", HEAL_MS, () => cluster.askPostgres("n1", "select 1").catch(() => null));
-  expect(await cluster.askPostgres("n1", "create table kept as select 1 as n")).toBeNull();
+  await waitForValue("n1 to accept clients", HEAL_MS, () => cluster.queryValue("n1", "select 1").catch(() => null));
+  expect(await cluster.queryValue("n1", "create table kept as select 1 as n")).toBeNull();
   await pause(cluster);
   expect(await cluster.stopSidecar("n1", "SIGINT")).toBe("exit code 130");
-  const left = await leave(cluster, "n1");
-  expect(left.code, left.stderr).toBe(0);
-  expect(left.json?.next_steps.join("\n")).toContain(`pg_ctlcluster ${debian.name} start`);
+  const result = await leave(cluster, "n1");
+  expect(result.code, result.stderr).toBe(0);
+  expect(result.json?.next_steps.join("\n")).toContain(`pg_ctlcluster ${debian.name} start`);
   await debian.start();
-  expect(await cluster.askPostgres("n1", "insert into kept values (2) returning n")).toBe("2");
-  expect(await cluster.askPostgres("n1", "select current_setting('work_mem') || current_setting('datestyle')")).toBe(
+  expect(await cluster.queryValue("n1", "insert into kept values (2) returning n")).toBe("2");
+  expect(await cluster.queryValue("n1", "select current_setting('work_mem') || current_setting('datestyle')")).toBe(
     "6MBISO, DMY",
   );
-  await stopPlain(cluster, "n1");
+  await stopUnmanaged(cluster, "n1");
 }

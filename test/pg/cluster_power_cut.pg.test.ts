@@ -4,13 +4,13 @@ import { execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { controlFilesAfterCut, LoopDisk, whyNoPowerCuts, withTemporaryDisk } from "./cluster/loop_disk.js";
+import { controlFilesAfterCut, LoopDisk, powerCutUnsupportedReason, withTemporaryDisk } from "./cluster/loop_disk.js";
 import { onLoopDisks } from "./cluster/power.js";
-import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 
-const UNAVAILABLE = await whyNoPowerCuts();
-if (UNAVAILABLE !== null) process.stderr.write(`skipping power cut tests: ${UNAVAILABLE}\n`);
-beforeEach(({ skip }) => skip(UNAVAILABLE !== null, UNAVAILABLE ?? ""));
+const SKIP_REASON = await powerCutUnsupportedReason();
+if (SKIP_REASON !== null) process.stderr.write(`skipping power cut tests: ${SKIP_REASON}\n`);
+beforeEach(({ skip }) => skip(SKIP_REASON !== null, SKIP_REASON ?? ""));
 
 test("a power cut keeps a synced file and drops an unsynced one", async () => {
   const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
@@ -32,12 +32,12 @@ test("another file system at the mount point is not shut down", () =>
   }));
 
 test("all nodes lose power under load, seconds after the bootstrap: no acknowledged row is lost", async (context) => {
-  const cluster = await ownCluster(context);
+  const cluster = await dedicatedCluster(context);
   const cutPower = await onLoopDisks(cluster);
   cluster.startAll();
   const load = await loadOn(cluster, "saturating");
-  await load.goesOn();
+  await load.expectProgress();
   await cutPower(cluster.ids);
   cluster.startAll();
-  await load.settle();
+  await load.stopAndVerify();
 });

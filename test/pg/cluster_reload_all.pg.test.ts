@@ -7,52 +7,52 @@ import type { TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 
-const WITHIN_MS = 240_000;
+const COMMAND_TIMEOUT_MS = 240_000;
 
 const shared = sharedCluster({ detect: "4s" });
 
 /** Runs the command with a separate configuration file, like the valid copy on an administrator's machine. */
 async function reloadAll(cluster: TestCluster, file: string): Promise<{ code: number | null; json: ReloadAllJson }> {
-  const { code, stdout, stderr } = await quorate(["reload", "--all", "-c", file, "-o", "json"], WITHIN_MS);
-  expect(stdout, `${stderr}\n${cluster.story()}`).toContain("quorate.reload_all/1");
+  const { code, stdout, stderr } = await quorate(["reload", "--all", "-c", file, "-o", "json"], COMMAND_TIMEOUT_MS);
+  expect(stdout, `${stderr}\n${cluster.logTail()}`).toContain("quorate.reload_all/1");
   return { code, json: reloadAllShape.parse(JSON.parse(stdout)) };
 }
 
 test("reload --all causes no election, client error or restart, and an invalid file changes nothing", async () => {
   const cluster = shared();
-  const { leader, term } = await cluster.healed();
+  const { leader, term } = await cluster.untilHealthy();
   const load = await loadOn(cluster);
   // Initially the clients search for the leader and the followers refuse them. Do not count those errors.
-  await load.goesOn();
-  const troubles = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
-  const [troubled, before] = [troubles(), postmasters(cluster)];
-  const own = join(cluster.home.dir, "administrator.yaml");
-  await copyFile(cluster.home.config, own);
+  await load.expectProgress();
+  const countErrors = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
+  const [errorsBefore, before] = [countErrors(), postmasters(cluster)];
+  const adminConfig = join(cluster.home.dir, "administrator.yaml");
+  await copyFile(cluster.home.config, adminConfig);
 
   await cluster.configure({ work_mem: "6MB", max_connections: "120" });
-  const { code, json } = await reloadAll(cluster, own);
+  const { code, json } = await reloadAll(cluster, adminConfig);
   expect([code, json.ok, json.nodes.at(-1)?.node], JSON.stringify(json)).toEqual([0, true, leader]);
   for (const { node, changed, pending, postgres_restarted } of json.nodes) {
     expect(changed).toEqual([{ path: "postgres.settings.work_mem", from: null, to: '"6MB"' }]);
     expect([pending, postgres_restarted]).toEqual([[{ name: "max_connections", from: "100", to: "120" }], false]);
-    expect(await cluster.askPostgres(node, "show work_mem")).toBe("6MB");
+    expect(await cluster.queryValue(node, "show work_mem")).toBe("6MB");
   }
 
-  const right = await readFile(cluster.home.config, "utf8");
+  const validConfig = await readFile(cluster.home.config, "utf8");
   await appendFile(cluster.home.config, "\npolicy_: 2\n");
-  const refused = await reloadAll(cluster, own);
+  const refused = await reloadAll(cluster, adminConfig);
   expect([refused.code, refused.json.nodes.map(({ refusal }) => refusal?.code)]).toEqual([
     4,
     cluster.ids.map(() => "configuration_refused"),
   ]);
   expect(refused.json.nodes[0]?.refusal?.reason).toContain("policy_");
-  await writeFile(cluster.home.config, right);
+  await writeFile(cluster.home.config, validConfig);
 
-  const again = await reloadAll(cluster, own);
+  const again = await reloadAll(cluster, adminConfig);
   expect([again.code, again.json.nodes.map(({ changed }) => changed)]).toEqual([0, cluster.ids.map(() => [])]);
-  await load.settle();
-  const after = await cluster.healed();
-  expect([after.leader, after.term, postmasters(cluster), troubles()]).toEqual([leader, term, before, troubled]);
+  await load.stopAndVerify();
+  const after = await cluster.untilHealthy();
+  expect([after.leader, after.term, postmasters(cluster), countErrors()]).toEqual([leader, term, before, errorsBefore]);
 });
 
 function postmasters(cluster: TestCluster) {

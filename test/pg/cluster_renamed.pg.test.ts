@@ -3,11 +3,11 @@ import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { configText } from "../../src/local_cluster/plan.js";
 import { TestCluster } from "./cluster/cluster.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 
 /** Creates a cluster whose data directories contain the cluster and node names, like the default `data_dir`. */
-async function namedFolders(context: Parameters<typeof ownCluster>[0]): Promise<TestCluster> {
-  const cluster = await ownCluster(context, await TestCluster.create());
+async function createClusterWithNamedDirs(context: Parameters<typeof dedicatedCluster>[0]): Promise<TestCluster> {
+  const cluster = await dedicatedCluster(context, await TestCluster.create());
   cluster.plan = { ...cluster.plan, cluster: basename(cluster.home.dir) };
   await writeFile(cluster.home.config, configText(cluster.plan));
   // The mode that the sidecar uses under /var/lib.
@@ -15,17 +15,17 @@ async function namedFolders(context: Parameters<typeof ownCluster>[0]): Promise<
   return cluster;
 }
 
-const foundNothing = (cluster: TestCluster, names: RegExp) =>
-  cluster.untilStatus(`every node to report ${names}`, ({ leader, nodes }) => {
+const expectNoBootstrap = (cluster: TestCluster, pattern: RegExp) =>
+  cluster.untilStatus(`every node to report ${pattern}`, ({ leader, nodes }) => {
     expect(leader).toBeNull();
-    return nodes.length === 3 && nodes.every(({ reachable, why_not }) => reachable && names.test(why_not ?? ""));
+    return nodes.length === 3 && nodes.every(({ reachable, why_not }) => reachable && pattern.test(why_not ?? ""));
   });
 
 test("renaming the cluster or its nodes bootstraps no empty cluster, and the old names restore the data", async (context) => {
-  const cluster = await namedFolders(context);
+  const cluster = await createClusterWithNamedDirs(context);
   cluster.startAll();
-  const { leader } = await cluster.healed();
-  await cluster.askPostgres(leader, "create table kept as select generate_series(1, 1000) as n");
+  const { leader } = await cluster.untilHealthy();
+  await cluster.queryValue(leader, "create table kept as select generate_series(1, 1000) as n");
   await cluster.killNodes(cluster.ids);
   const { plan } = cluster;
   const renamed = `${cluster.home.dir}-new`;
@@ -36,12 +36,12 @@ test("renaming the cluster or its nodes bootstraps no empty cluster, and the old
   for (const id of cluster.ids) cluster.configs.set(id, file);
   cluster.plan = { ...plan, cluster: basename(renamed) };
   // A recording covers only one cluster, so move the existing ones out of the way.
-  for (const id of cluster.ids) await rename(cluster.record(id), `${cluster.record(id)}.kept`);
+  for (const id of cluster.ids) await rename(cluster.recording(id), `${cluster.recording(id)}.kept`);
   cluster.startAll();
-  await foundNothing(cluster, new RegExp(`cluster: ${plan.cluster}(?![\\w-])`));
+  await expectNoBootstrap(cluster, new RegExp(`cluster: ${plan.cluster}(?![\\w-])`));
   await cluster.killNodes(cluster.ids);
   cluster.configs.clear();
-  for (const id of cluster.ids) await rename(`${cluster.record(id)}.kept`, cluster.record(id));
+  for (const id of cluster.ids) await rename(`${cluster.recording(id)}.kept`, cluster.recording(id));
   const nodes = plan.nodes.map((node) => ({
     ...node,
     id: `db-${node.id}`,
@@ -50,11 +50,11 @@ test("renaming the cluster or its nodes bootstraps no empty cluster, and the old
   cluster.plan = { ...plan, nodes };
   await writeFile(cluster.home.config, configText(cluster.plan));
   cluster.startAll();
-  await foundNothing(cluster, / n1\b.* n2\b.* n3\b.*founded: false/);
+  await expectNoBootstrap(cluster, / n1\b.* n2\b.* n3\b.*founded: false/);
   await cluster.killNodes(cluster.ids);
   cluster.plan = plan;
   await writeFile(cluster.home.config, configText(plan));
   cluster.startAll();
-  const back = await cluster.healed();
-  expect(await cluster.askPostgres(back.leader, "select count(*) from kept")).toBe("1000");
+  const status = await cluster.untilHealthy();
+  expect(await cluster.queryValue(status.leader, "select count(*) from kept")).toBe("1000");
 });

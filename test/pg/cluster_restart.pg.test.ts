@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { order } from "./cluster/cohort_order.js";
+import { changeMembership } from "./cluster/cohort_order.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
@@ -13,61 +13,64 @@ describe("a sidecar restarts while PostgreSQL keeps running", () => {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const load = await loadOn(cluster);
     const before = postmasters(cluster);
     // Initially the clients search for the leader and the followers refuse them. Do not count those errors.
-    const troubles = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
-    const troubled = troubles();
+    const countErrors = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
+    const errorsBefore = countErrors();
     for (const id of [...cluster.others(leader), leader]) {
       expect(await cluster.stopSidecar(id)).toBe("exit code 0");
       expect(postmasters(cluster)).toEqual(before);
       // Even after the failure detection timeout, the followers still report this leader and why it is unresponsive.
       if (id === leader)
-        await cluster.untilStatus("the leader's sidecar to be reported as unresponsive", ({ leader: named, nodes }) => {
-          const node = nodes.find((n) => n.id === id);
-          return named === id && (node?.seen_age_ms ?? 0) > 11_000 && node?.why_not != null;
-        });
-      await load.goesOn();
+        await cluster.untilStatus(
+          "the leader's sidecar to be reported as unresponsive",
+          ({ leader: reportedLeader, nodes }) => {
+            const node = nodes.find((n) => n.id === id);
+            return reportedLeader === id && (node?.seen_age_ms ?? 0) > 11_000 && node?.why_not != null;
+          },
+        );
+      await load.expectProgress();
       cluster.start(id);
-      await cluster.healed();
+      await cluster.untilHealthy();
     }
-    await load.settle();
+    await load.stopAndVerify();
     expect(postmasters(cluster)).toEqual(before);
-    const after = await cluster.healed();
+    const after = await cluster.untilHealthy();
     expect([after.leader, after.term]).toEqual([leader, term]);
-    expect(troubles()).toBe(troubled);
-    for (const id of cluster.ids) expect(cluster.marks(id, "adopted").length, id).toBe(1);
+    expect(countErrors()).toBe(errorsBefore);
+    for (const id of cluster.ids) expect(cluster.logEvents(id, "adopted").length, id).toBe(1);
   });
 
   test("reattaches in the same term after a kill in either role, also after a ruleset change", async () => {
     const cluster = shared();
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const load = await loadOn(cluster);
     const [follower = "", other = ""] = cluster.others(leader);
     const before = postmasters(cluster);
-    const troubles = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
-    const troubled = troubles();
-    const goesOn = async (id: string, end: () => Promise<unknown>) => {
-      const adopted = cluster.marks(id, "adopted").length;
-      await end();
+    const countErrors = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
+    const errorsBefore = countErrors();
+    const expectReattach = async (id: string, stopSidecar: () => Promise<unknown>) => {
+      const reattachCount = cluster.logEvents(id, "adopted").length;
+      await stopSidecar();
       cluster.start(id);
-      await waitFor(`${id} to reattach`, HEAL_MS, () => cluster.marks(id, "adopted").length > adopted);
-      const after = await cluster.healed();
+      await waitFor(`${id} to reattach`, HEAL_MS, () => cluster.logEvents(id, "adopted").length > reattachCount);
+      const after = await cluster.untilHealthy();
       expect([after.leader, after.term]).toEqual([leader, term]);
       expect(postmasters(cluster)).toEqual(before);
-      await load.goesOn();
+      await load.expectProgress();
     };
-    for (const id of [follower, leader]) await goesOn(id, () => cluster.killSidecar(id));
+    for (const id of [follower, leader]) await expectReattach(id, () => cluster.killSidecar(id));
     // The rulesets in the WAL do not show whether the leader has stopped enforcing the old one. Its restart record
     // does.
-    expect(await order(cluster, "remove", other)).toMatchObject({ code: 0, ok: true });
-    await goesOn(leader, () => cluster.stopSidecar(leader));
-    expect(await order(cluster, "join", other)).toMatchObject({ code: 0, ok: true });
-    await goesOn(leader, () => cluster.killSidecar(leader));
-    await load.settle();
-    expect(troubles()).toBe(troubled);
-    expect((await cluster.healed()).ruleset?.cohort).toEqual([...cluster.ids]);
+    expect(await changeMembership(cluster, "remove", other)).toMatchObject({ code: 0, ok: true });
+    await expectReattach(leader, () => cluster.stopSidecar(leader));
+    expect(await changeMembership(cluster, "join", other)).toMatchObject({ code: 0, ok: true });
+    await expectReattach(leader, () => cluster.killSidecar(leader));
+    await load.stopAndVerify();
+    expect(countErrors()).toBe(errorsBefore);
+    expect((await cluster.untilHealthy()).ruleset?.cohort).toEqual([...cluster.ids]);
   });
 });
 
@@ -84,9 +87,9 @@ describe("a sidecar is down for too long", () => {
       HEAL_MS,
       () => cluster.postgresOf(killed).length === 0,
     );
-    await cluster.untilLed([killed]);
+    await cluster.untilLeader([killed]);
     cluster.start(killed);
-    const { leader: frozen } = await cluster.healed();
+    const { leader: frozen } = await cluster.untilHealthy();
     const before = postmasters(cluster)[frozen];
     const sidecar = cluster.sidecarOf(frozen);
     sendSignal(sidecar, "SIGSTOP");
@@ -95,24 +98,24 @@ describe("a sidecar is down for too long", () => {
       HEAL_MS,
       () => cluster.postgresOf(frozen).length === 0,
     );
-    await cluster.untilLed([frozen]);
+    await cluster.untilLeader([frozen]);
     sendSignal(sidecar, "SIGCONT");
-    await load.settle();
+    await load.stopAndVerify();
     expect(postmasters(cluster)[frozen]).not.toBe(before);
   });
 
   test("does not reattach if its PostgreSQL died and another leader was elected in the meantime", async () => {
     const cluster = shared();
-    const { leader } = await cluster.healed();
+    const { leader } = await cluster.untilHealthy();
     const load = await loadOn(cluster);
-    const adopted = cluster.marks(leader, "adopted").length;
+    const reattachCount = cluster.logEvents(leader, "adopted").length;
     await cluster.stopSidecar(leader);
     await cluster.killPostmaster(leader);
-    await cluster.untilLed([leader]);
-    await load.goesOn();
+    await cluster.untilLeader([leader]);
+    await load.expectProgress();
     cluster.start(leader);
-    await load.settle();
-    expect(cluster.marks(leader, "adopted").length).toBe(adopted);
+    await load.stopAndVerify();
+    expect(cluster.logEvents(leader, "adopted").length).toBe(reattachCount);
   });
 });
 

@@ -27,9 +27,9 @@ const CHECKPOINTED = "select timeline_id from pg_control_checkpoint()";
 
 /** Waits until the leader has completed a checkpoint in its term. Otherwise pg_rewind could not rewind it later. */
 async function untilCheckpointed(cluster: TestCluster): Promise<void> {
-  const { leader, term } = await cluster.healed();
+  const { leader, term } = await cluster.untilHealthy();
   await waitFor(`${leader} to checkpoint`, HEAL_MS, async () => {
-    return (await cluster.askPostgres(leader, CHECKPOINTED)) === String(term);
+    return (await cluster.queryValue(leader, CHECKPOINTED)) === String(term);
   });
 }
 
@@ -48,18 +48,18 @@ describe("a diverged former leader rejoins with pg_rewind", () => {
     const load = await loadOn(cluster);
     const victim = await diverge(cluster, load);
     cluster.start(victim);
-    await cluster.healed();
-    expect(cluster.marks(victim, "rewinding").map(({ text }) => text)).toHaveLength(1);
-    expect(cluster.marks(victim, "rewound")).toHaveLength(1);
-    expect(cluster.marks(victim, "swapped").length, "clones, including the initial one").toBeLessThanOrEqual(1);
-    const votes = cluster.marks(victim, "caught_up_from_the_past");
+    await cluster.untilHealthy();
+    expect(cluster.logEvents(victim, "rewinding").map(({ text }) => text)).toHaveLength(1);
+    expect(cluster.logEvents(victim, "rewound")).toHaveLength(1);
+    expect(cluster.logEvents(victim, "swapped").length, "clones, including the initial one").toBeLessThanOrEqual(1);
+    const votes = cluster.logEvents(victim, "caught_up_from_the_past");
     expect(votes).toHaveLength(1);
     expect(existsSync(rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata")))).toBe(false);
     // A leader needs the history files of all timelines up to its own, because followers request them:
     // docs/development/postgres.md#trap-10
-    const { leader } = await cluster.healed();
+    const { leader } = await cluster.untilHealthy();
     expect(await historiesOf(cluster, victim)).toEqual(expect.arrayContaining(await historiesOf(cluster, leader)));
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("is recloned after a kill during the rewind, and never starts on the partly rewound data", async () => {
@@ -69,16 +69,21 @@ describe("a diverged former leader rejoins with pg_rewind", () => {
     const victim = await diverge(cluster, load);
     const marker = rewindMarkerPath(join(cluster.node(victim).dataDir, "pgdata"));
     cluster.start(victim);
-    const met = await freezeAt({ sidecar: cluster.sidecarOf(victim), path: marker, text: "", deadlineMs: HEAL_MS });
-    expect(met, "the rewind had started").toBe(true);
+    const interrupted = await freezeAt({
+      sidecar: cluster.sidecarOf(victim),
+      path: marker,
+      text: "",
+      deadlineMs: HEAL_MS,
+    });
+    expect(interrupted, "the rewind had started").toBe(true);
     await cluster.killNode(victim);
     expect(existsSync(marker)).toBe(true);
-    const clones = cluster.marks(victim, "cloning").length;
+    const clones = cluster.logEvents(victim, "cloning").length;
     cluster.start(victim);
-    await cluster.healed();
-    const since = cluster.marks(victim, "cloning").slice(clones);
-    expect(since.at(-1)?.data.code).toBe("rewind_incomplete");
+    await cluster.untilHealthy();
+    const newClones = cluster.logEvents(victim, "cloning").slice(clones);
+    expect(newClones.at(-1)?.data.code).toBe("rewind_incomplete");
     expect(existsSync(marker)).toBe(false);
-    await load.settle();
+    await load.stopAndVerify();
   });
 });

@@ -1,36 +1,36 @@
 /** Tests changes by administrators to the roles, passwords and database that the sidecars depend on. */
 import { afterAll, describe, expect, test } from "vitest";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { replicationLogsIn } from "./cluster/replication_login.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-const VARIABLE = "QUORATE_REPLICATION_PASSWORD";
+const PASSWORD_VARIABLE = "QUORATE_REPLICATION_PASSWORD";
 const MANY_RESTARTS_MS = 400_000;
 const END_STREAMS = "select count(pg_terminate_backend(pid)) from pg_stat_replication";
 
 describe("roles and databases that the sidecars depend on", () => {
   const shared = sharedCluster();
   afterAll(() => {
-    delete process.env[VARIABLE];
+    delete process.env[PASSWORD_VARIABLE];
   });
 
   /** Runs statements as this superuser, each in a transaction of its own. */
-  async function as(cluster: TestCluster, id: string, user: string, sql: readonly string[], database = "postgres") {
+  async function runAs(cluster: TestCluster, id: string, user: string, sql: readonly string[], database = "postgres") {
     const client = await connect({ host: HOST, port: cluster.node(id).pgPort, user, database }, HEAL_MS);
     try {
       for (const statement of sql) await client.query(statement);
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 
   /** Kills the leader, waits for a new leader, and restarts the old one. */
   async function failOver(cluster: TestCluster, leader: string): Promise<string> {
     await cluster.killNode(leader);
-    const next = await cluster.untilLed([leader]);
+    const next = await cluster.untilLeader([leader]);
     cluster.start(leader);
     return next;
   }
@@ -40,23 +40,23 @@ describe("roles and databases that the sidecars depend on", () => {
     const load = await loadOn(cluster);
     const leader = await cluster.leader();
     const role = "alter role quorate_replication";
-    await as(cluster, leader, "postgres", [
+    await runAs(cluster, leader, "postgres", [
       `${role} nologin connection limit 0 valid until '2020-01-01' password 'by SQL'`,
       "revoke connect on database postgres from public",
       END_STREAMS,
     ]);
-    await load.goesOn();
-    await cluster.healed();
+    await load.expectProgress();
+    await cluster.untilHealthy();
     await failOver(cluster, leader);
-    await load.settle();
-    await cluster.healed();
+    await load.stopAndVerify();
+    await cluster.untilHealthy();
   });
 
   test("failover and sidecar restarts work when the superuser can no longer log in", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
-    await as(cluster, leader, "postgres", ["create role boss superuser login"]);
-    await as(cluster, leader, "boss", [
+    await runAs(cluster, leader, "postgres", ["create role boss superuser login"]);
+    await runAs(cluster, leader, "boss", [
       "alter role postgres nologin",
       "alter role postgres set role = 'quorate_replication'",
       "alter database postgres set session_preload_libraries = 'missing'",
@@ -65,14 +65,14 @@ describe("roles and databases that the sidecars depend on", () => {
     await cluster.stopSidecar(follower);
     cluster.start(follower);
     const next = await failOver(cluster, leader);
-    await as(
+    await runAs(
       cluster,
       next,
       "boss",
       ["alter role postgres login", "alter role postgres reset all", "alter database postgres reset all"],
       "template1",
     );
-    await cluster.healed();
+    await cluster.untilHealthy();
   });
 
   test(
@@ -89,10 +89,10 @@ describe("roles and databases that the sidecars depend on", () => {
         const [outdated = ""] = followers;
         const order = leaderFirst ? [leader, ...followers] : [...followers, leader];
         const restart = async (id: string) => {
-          process.env[VARIABLE] = password;
+          process.env[PASSWORD_VARIABLE] = password;
           await cluster.stopSidecar(id);
           cluster.start(id);
-          await cluster.healed();
+          await cluster.untilHealthy();
         };
         // In the second round one node keeps its old configuration.
         for (const id of order) if (!leaderFirst || id !== outdated) await restart(id);
@@ -103,13 +103,13 @@ describe("roles and databases that the sidecars depend on", () => {
         await waitFor(`replication to accept the password ${password}`, HEAL_MS, () =>
           replicationLogsIn(cluster.node(leader).pgPort, password),
         );
-        await as(cluster, leader, "postgres", [END_STREAMS]);
-        await load.goesOn();
+        await runAs(cluster, leader, "postgres", [END_STREAMS]);
+        await load.expectProgress();
         leader = await failOver(cluster, leader);
-        await cluster.healed();
+        await cluster.untilHealthy();
         expect(await replicationLogsIn(cluster.node(leader).pgPort, password)).toBe(true);
       }
-      await load.settle();
+      await load.stopAndVerify();
     },
     MANY_RESTARTS_MS,
   );
@@ -117,14 +117,14 @@ describe("roles and databases that the sidecars depend on", () => {
   test("recreates a dropped postgres database together with the ruleset", async () => {
     const cluster = shared();
     const leader = await cluster.leader();
-    await as(cluster, leader, "postgres", ["drop database postgres with (force)"], "template1");
+    await runAs(cluster, leader, "postgres", ["drop database postgres with (force)"], "template1");
     await waitFor("the ruleset to be restored on every node", HEAL_MS, async () => {
-      const ask = (id: string) =>
-        cluster.askPostgres(id, "select count(*) from quorate.current_ruleset").catch(() => null);
-      return (await Promise.all(cluster.ids.map(ask))).every((count) => count === "1");
+      const countRulesets = (id: string) =>
+        cluster.queryValue(id, "select count(*) from quorate.current_ruleset").catch(() => null);
+      return (await Promise.all(cluster.ids.map(countRulesets))).every((count) => count === "1");
     });
-    await cluster.healed();
+    await cluster.untilHealthy();
     await failOver(cluster, leader);
-    await cluster.healed();
+    await cluster.untilHealthy();
   });
 });

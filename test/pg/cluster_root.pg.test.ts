@@ -5,20 +5,20 @@ import { lchown, lstat, readFile, rename, rm, symlink, writeFile } from "node:fs
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const SECRET = "# only root may read this\n";
 
 /** Starts a root process that must survive. A new sidecar kills the processes listed in `fuse.json`. */
-function rootsProcess(): ChildProcess & { readonly pid: number } {
+function spawnRootProcess(): ChildProcess & { readonly pid: number } {
   const child = spawn("sleep", ["600"], { stdio: "ignore" });
   onTestFinished(() => void child.kill("SIGKILL"));
   if (child.pid === undefined) throw new Error("could not start sleep");
   return child as ChildProcess & { readonly pid: number };
 }
 
-function usersOf(pid: number): readonly number[] {
+function uidsOf(pid: number): readonly number[] {
   const line = /^Uid:\s+(.*)$/m.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1];
   return (line ?? "").split("\t").map(Number);
 }
@@ -30,14 +30,14 @@ function groupsOf(pid: number): readonly number[] {
 
 test("a sidecar started as root switches to the PostgreSQL user, who gains no privileges through symlinks", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
-  const cluster = await ownCluster(context);
+  const cluster = await dedicatedCluster(context);
   cluster.startAll();
-  const { leader } = await cluster.healed();
+  const { leader } = await cluster.untilHealthy();
   const [id = ""] = cluster.others(leader);
   const { dataDir } = cluster.node(id);
   const { uid, gid } = await lstat(join(dataDir, "pgdata"));
   expect(uid).not.toBe(0);
-  expect(usersOf(cluster.sidecarOf(id).pid)).toEqual([uid, uid, uid, uid]);
+  expect(uidsOf(cluster.sidecarOf(id).pid)).toEqual([uid, uid, uid, uid]);
   // A TLS key is often readable by a group, such as ssl-cert.
   const groups = execFileSync("id", ["-G", String(uid)], { encoding: "utf8" });
   const [postmaster] = cluster.postgresOf(id);
@@ -47,11 +47,11 @@ test("a sidecar started as root switches to the PostgreSQL user, who gains no pr
   await cluster.stopSidecar(id, "SIGINT");
   const secret = join(cluster.home.dir, "secret");
   await writeFile(secret, SECRET, { mode: 0o600 });
-  const places = ["pgdata/standby.signal", "pgdata/postgresql.auto.conf", "state/postgres/postgres.log"];
-  for (const place of places.map((path) => join(dataDir, path))) {
-    await rename(place, `${place}.kept`).catch(() => undefined);
-    await symlink(secret, place);
-    await lchown(place, uid, gid);
+  const linkPaths = ["pgdata/standby.signal", "pgdata/postgresql.auto.conf", "state/postgres/postgres.log"];
+  for (const linkPath of linkPaths.map((path) => join(dataDir, path))) {
+    await rename(linkPath, `${linkPath}.kept`).catch(() => undefined);
+    await symlink(secret, linkPath);
+    await lchown(linkPath, uid, gid);
   }
   cluster.start(id);
   await waitFor("the sidecar to report that PostgreSQL cannot start", HEAL_MS, () =>
@@ -61,18 +61,18 @@ test("a sidecar started as root switches to the PostgreSQL user, who gains no pr
   expect([await readFile(secret, "utf8"), (await lstat(secret)).uid]).toEqual([SECRET, 0]);
   expect(await readFile(join(dataDir, "pgdata/postgresql.auto.conf"), "utf8")).toBe(SECRET);
 
-  const victim = rootsProcess();
-  const fuses = join(dataDir, "state/fuse.json");
+  const victim = spawnRootProcess();
+  const watchdogFile = join(dataDir, "state/fuse.json");
   const startTicks = readFileSync(`/proc/${victim.pid}/stat`, "latin1").split(" ")[21];
-  await writeFile(fuses, JSON.stringify([{ pid: victim.pid, startTicks }]));
+  await writeFile(watchdogFile, JSON.stringify([{ pid: victim.pid, startTicks }]));
   expect((await cluster.run(id)).stderr).toContain(String(victim.pid));
   expect(victim.exitCode ?? victim.signalCode).toBeNull();
 
-  await rm(fuses);
-  for (const place of places.map((path) => join(dataDir, path))) {
-    await rm(place);
-    await rename(`${place}.kept`, place).catch(() => undefined);
+  await rm(watchdogFile);
+  for (const linkPath of linkPaths.map((path) => join(dataDir, path))) {
+    await rm(linkPath);
+    await rename(`${linkPath}.kept`, linkPath).catch(() => undefined);
   }
   cluster.start(id);
-  await cluster.healed();
+  await cluster.untilHealthy();
 });

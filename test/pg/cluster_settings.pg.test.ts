@@ -5,7 +5,7 @@ import type { TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 
-interface Restarted {
+interface RestartJson {
   readonly ok: boolean;
   readonly restarted: boolean;
   readonly handed_over: boolean;
@@ -21,14 +21,14 @@ describe("changing PostgreSQL settings in the configuration", () => {
 
   async function restart(cluster: TestCluster, ...args: string[]) {
     const { code, stdout, stderr } = await quorate(["restart", ...args, "-c", cluster.home.config, "-o", "json"]);
-    return { code, json: JSON.parse(stdout) as Restarted, stderr };
+    return { code, json: JSON.parse(stdout) as RestartJson, stderr };
   }
 
   test("applies reloadable settings, reports pending restarts, and restarts node by node under load", {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const [first = "", second = ""] = cluster.others(leader);
     const load = await loadOn(cluster);
     const before = postmasters(cluster);
@@ -36,16 +36,16 @@ describe("changing PostgreSQL settings in the configuration", () => {
     for (const id of [first, second, leader]) {
       expect(await cluster.stopSidecar(id)).toBe("exit code 0");
       cluster.start(id);
-      await cluster.healed();
+      await cluster.untilHealthy();
     }
     expect(postmasters(cluster)).toEqual(before);
-    const shown = await cluster.untilStatus("all nodes to report a pending restart", ({ nodes }) =>
+    const pendingStatus = await cluster.untilStatus("all nodes to report a pending restart", ({ nodes }) =>
       nodes.every(({ pending_restart }) => pending_restart?.length === 1),
     );
-    for (const { id, pending_restart } of shown.nodes) {
+    for (const { id, pending_restart } of pendingStatus.nodes) {
       expect(pending_restart).toEqual([RAISED]);
-      expect(await cluster.askPostgres(id, "show work_mem")).toBe("6MB");
-      expect(await cluster.askPostgres(id, "show max_connections")).toBe("100");
+      expect(await cluster.queryValue(id, "show work_mem")).toBe("6MB");
+      expect(await cluster.queryValue(id, "show max_connections")).toBe("100");
     }
     const text = await quorate(["status", "-c", cluster.home.config]);
     expect(text.stdout).toMatch(new RegExp(`${first}.*max_connections.*100.*120`));
@@ -55,10 +55,10 @@ describe("changing PostgreSQL settings in the configuration", () => {
     for (const id of [first, second]) {
       const { code, json } = await restart(cluster, id, "--pending");
       expect([code, json]).toMatchObject([0, { restarted: true, handed_over: false, leader, pending: [RAISED] }]);
-      expect(await cluster.askPostgres(id, "show max_connections")).toBe("120");
-      await load.goesOn();
+      expect(await cluster.queryValue(id, "show max_connections")).toBe("120");
+      await load.expectProgress();
     }
-    expect((await cluster.healed()).term).toBe(term);
+    expect((await cluster.untilHealthy()).term).toBe(term);
 
     // Edits to PostgreSQL's own files also cause a pending restart, but do not override the sidecar's settings.
     const dataDir = join(cluster.node(leader).dataDir, "pgdata");
@@ -67,46 +67,46 @@ describe("changing PostgreSQL settings in the configuration", () => {
       "\nmax_files_per_process = 900\nhba_file = '/etc/patroni/pg_hba.conf'\n",
     );
     await appendFile(join(dataDir, "postgresql.auto.conf"), "\nmax_connections = 20\n");
-    await cluster.askPostgres(leader, "select pg_reload_conf()");
-    const told = await cluster.untilStatus("the edited setting to be reported", ({ nodes }) => {
+    await cluster.queryValue(leader, "select pg_reload_conf()");
+    const editedStatus = await cluster.untilStatus("the edited setting to be reported", ({ nodes }) => {
       const node = nodes.find(({ id }) => id === leader);
       return node?.pending_restart?.length === 2;
     });
-    const altered = told.nodes.find(({ id }) => id === leader);
+    const altered = editedStatus.nodes.find(({ id }) => id === leader);
     expect(altered?.pending_restart).toEqual([RAISED, { name: "max_files_per_process", from: "1000", to: "900" }]);
 
     const { code, json } = await restart(cluster, leader, "--pending");
     expect([code, json]).toMatchObject([0, { restarted: true, handed_over: true }]);
 
-    await load.settle();
-    const after = await cluster.healed();
+    await load.stopAndVerify();
+    const after = await cluster.untilHealthy();
     expect(after.term).toBe((term ?? 0) + 1);
-    expect(await cluster.askPostgres(leader, "show max_connections")).toBe("120");
+    expect(await cluster.queryValue(leader, "show max_connections")).toBe("120");
     await cluster.untilStatus("no restart to be pending", ({ nodes }) =>
       nodes.every(({ pending_restart }) => pending_restart?.length === 0),
     );
-    for (const id of cluster.ids) expect(cluster.marks(id, "adopted").length, id).toBe(1);
-    const none = await restart(cluster, first, "--pending");
-    expect([none.code, none.json]).toMatchObject([0, { ok: true, restarted: false }]);
+    for (const id of cluster.ids) expect(cluster.logEvents(id, "adopted").length, id).toBe(1);
+    const noop = await restart(cluster, first, "--pending");
+    expect([noop.code, noop.json]).toMatchObject([0, { ok: true, restarted: false }]);
   });
 
   test("refuses to restart a follower that the quorum requires, unless --force is given", async () => {
     const cluster = shared();
-    const { leader, term } = await cluster.healed();
-    const [gone = "", needed = ""] = cluster.others(leader);
-    await cluster.killNode(gone);
+    const { leader, term } = await cluster.untilHealthy();
+    const [killed = "", needed = ""] = cluster.others(leader);
+    await cluster.killNode(killed);
     await cluster.untilStatus("the killed follower to be unreachable", ({ nodes }) =>
-      nodes.some((n) => n.id === gone && !n.reachable),
+      nodes.some((n) => n.id === killed && !n.reachable),
     );
     const before = postmasters(cluster)[needed];
     const { code, json } = await restart(cluster, needed);
-    expect([code, json.refusal]).toMatchObject([4, { code: "commits_would_wait", missing: [gone] }]);
+    expect([code, json.refusal]).toMatchObject([4, { code: "commits_would_wait", missing: [killed] }]);
     expect(postmasters(cluster)[needed]).toBe(before);
     const forced = await restart(cluster, needed, "--force");
     expect([forced.code, forced.json]).toMatchObject([0, { restarted: true, leader }]);
     expect(postmasters(cluster)[needed]).not.toBe(before);
-    cluster.start(gone);
-    expect((await cluster.healed()).term).toBe(term);
+    cluster.start(killed);
+    expect((await cluster.untilHealthy()).term).toBe(term);
   });
 });
 

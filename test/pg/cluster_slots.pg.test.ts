@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { HOST, SMALL } from "../../src/local_cluster/plan.js";
+import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
@@ -7,33 +7,38 @@ import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 const { major } = await clusterBinaries();
-const SYNCHRONIZES = major >= 17;
+const SYNCS_SLOTS = major >= 17;
 
 describe("user-created replication slots", () => {
-  const shared = sharedCluster({ settings: { ...SMALL, wal_level: "logical" } });
+  const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
-  const slotsOf = (cluster: TestCluster, id: string, more = "true") =>
-    cluster.askPostgres(
+  const slotsOf = (cluster: TestCluster, id: string, condition = "true") =>
+    cluster.queryValue(
       id,
       `select coalesce(string_agg(slot_name, ' ' order by slot_name), '') from pg_replication_slots
-        where not starts_with(slot_name, 'quorate_') and not temporary and ${more}`,
+        where not starts_with(slot_name, 'quorate_') and not temporary and ${condition}`,
     );
 
-  async function untilAll(cluster: TestCluster, ids: readonly string[], slots: string, more?: string): Promise<void> {
+  async function waitForSlots(
+    cluster: TestCluster,
+    ids: readonly string[],
+    slots: string,
+    condition?: string,
+  ): Promise<void> {
     for (const id of ids) {
-      let seen: string | null = null;
+      let actual: string | null = null;
       await waitFor(
-        () => `${id} to have "${slots}", not "${seen}"`,
+        () => `${id} to have "${slots}", not "${actual}"`,
         HEAL_MS,
         async () => {
-          seen = await slotsOf(cluster, id, more).catch(String);
-          return seen === slots;
+          actual = await slotsOf(cluster, id, condition).catch(String);
+          return actual === slots;
         },
       );
     }
   }
 
-  async function troubles(cluster: TestCluster): Promise<string> {
+  async function statusJson(cluster: TestCluster): Promise<string> {
     const { stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
     return stdout;
   }
@@ -42,12 +47,12 @@ describe("user-created replication slots", () => {
     tags: ["gate"],
   }, async () => {
     const cluster = shared();
-    const { leader } = await cluster.healed();
-    await cluster.askPostgres(leader, "select pg_create_physical_replication_slot('barman', true)");
-    await cluster.askPostgres(leader, "select pg_create_physical_replication_slot('unused')");
-    await untilAll(cluster, cluster.ids, "barman unused");
+    const { leader } = await cluster.untilHealthy();
+    await cluster.queryValue(leader, "select pg_create_physical_replication_slot('barman', true)");
+    await cluster.queryValue(leader, "select pg_create_physical_replication_slot('unused')");
+    await waitForSlots(cluster, cluster.ids, "barman unused");
     expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
-    const next = (await cluster.healed()).leader;
+    const next = (await cluster.untilHealthy()).leader;
     expect(next).not.toBe(leader);
     expect(await slotsOf(cluster, next)).toBe("barman unused");
     // These settings govern streaming on a follower, but user subscriptions on a leader.
@@ -56,110 +61,110 @@ describe("user-created replication slots", () => {
     await waitFor(
       "the leader to use PostgreSQL's default timeouts",
       HEAL_MS,
-      async () => (await cluster.askPostgres(next, timeouts)) === "1min 5s",
+      async () => (await cluster.queryValue(next, timeouts)) === "1min 5s",
     );
-    for (const id of cluster.others(next)) expect(await cluster.askPostgres(id, timeouts)).toBe("5s 100ms");
+    for (const id of cluster.others(next)) expect(await cluster.queryValue(id, timeouts)).toBe("5s 100ms");
     const position = (id: string) =>
-      cluster.askPostgres(id, "select restart_lsn from pg_replication_slots where slot_name = 'barman'");
-    await cluster.askPostgres(next, "create table written as select generate_series(1, 1000) as i");
-    await cluster.askPostgres(next, "checkpoint");
-    const moved = "select end_lsn from pg_replication_slot_advance('barman', pg_current_wal_flush_lsn())";
-    const end = await cluster.askPostgres(next, moved);
+      cluster.queryValue(id, "select restart_lsn from pg_replication_slots where slot_name = 'barman'");
+    await cluster.queryValue(next, "create table written as select generate_series(1, 1000) as i");
+    await cluster.queryValue(next, "checkpoint");
+    const advanceSql = "select end_lsn from pg_replication_slot_advance('barman', pg_current_wal_flush_lsn())";
+    const end = await cluster.queryValue(next, advanceSql);
     for (const id of cluster.others(next)) {
-      await cluster.askPostgres(id, "checkpoint");
-      expect(await cluster.askPostgres(id, `select '${await position(id)}'::pg_lsn <= '${end}'::pg_lsn`)).toBe("true");
+      await cluster.queryValue(id, "checkpoint");
+      expect(await cluster.queryValue(id, `select '${await position(id)}'::pg_lsn <= '${end}'::pg_lsn`)).toBe("true");
     }
     for (const slot of ["barman", "unused"])
-      await cluster.askPostgres(next, `select pg_drop_replication_slot('${slot}')`);
-    await untilAll(cluster, cluster.ids, "");
+      await cluster.queryValue(next, `select pg_drop_replication_slot('${slot}')`);
+    await waitForSlots(cluster, cluster.ids, "");
   });
 
   test("logical failover slots survive a switchover and a failover without missing a row", {
     tags: ["gate-newest"],
   }, async ({ skip }) => {
-    skip(!SYNCHRONIZES, "requires PostgreSQL 17");
+    skip(!SYNCS_SLOTS, "requires PostgreSQL 17");
     const cluster = shared();
-    const first = (await cluster.healed()).leader;
-    await cluster.askPostgres(first, "create table sold (n int primary key)");
-    await cluster.askPostgres(
+    const first = (await cluster.untilHealthy()).leader;
+    await cluster.queryValue(first, "create table sold (n int primary key)");
+    await cluster.queryValue(
       first,
       "select pg_create_logical_replication_slot('cdc', 'test_decoding', false, false, true)",
     );
     const read = (id: string) =>
-      cluster.askPostgres(
+      cluster.queryValue(
         id,
         `select string_agg(substring(data from 'n\\[integer\\]:(\\d+)'), ' ') from pg_logical_slot_get_changes('cdc', null, null) where data like '%INSERT%'`,
       );
-    const copied = async (leader: string) => {
+    const waitForSlotSync = async (leader: string) => {
       // A synchronized slot becomes persistent once the consumer has advanced past its starting point.
       await waitFor("the slot to be synchronized to the followers", HEAL_MS, async () => {
-        await cluster.askPostgres(leader, "select pg_log_standby_snapshot()");
+        await cluster.queryValue(leader, "select pg_log_standby_snapshot()");
         await read(leader);
         const copies = cluster.others(leader).map((id) => slotsOf(cluster, id, "synced"));
         return (await Promise.all(copies)).every((slots) => slots === "cdc");
       });
     };
-    await copied(first);
-    await cluster.askPostgres(first, "insert into sold values (1)");
+    await waitForSlotSync(first);
+    await cluster.queryValue(first, "insert into sold values (1)");
     expect(await read(first)).toBe("1");
-    await cluster.askPostgres(first, "insert into sold values (2)");
-    const waits = await cluster.askPostgres(first, "show synchronized_standby_slots");
-    expect(waits).toMatch(/^quorate_n\d_\w+$/);
+    await cluster.queryValue(first, "insert into sold values (2)");
+    const synchronizedSlots = await cluster.queryValue(first, "show synchronized_standby_slots");
+    expect(synchronizedSlots).toMatch(/^quorate_n\d_\w+$/);
 
     expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
-    const { leader: second, term } = await cluster.healed();
-    await cluster.askPostgres(second, "insert into sold values (3)");
+    const { leader: second, term } = await cluster.untilHealthy();
+    await cluster.queryValue(second, "insert into sold values (3)");
     expect((await read(second))?.split(" ").slice(-2)).toEqual(["2", "3"]);
     // The old leader drops its own slot and synchronizes that of the new leader.
-    await copied(second);
+    await waitForSlotSync(second);
 
-    await cluster.askPostgres(second, "insert into sold values (4)");
+    await cluster.queryValue(second, "insert into sold values (4)");
     await cluster.killPostmaster(second);
-    const third = await cluster.untilLedAfter(term);
-    await cluster.healed();
-    await cluster.askPostgres(third, "insert into sold values (5)");
+    const third = await cluster.untilLeaderAfter(term);
+    await cluster.untilHealthy();
+    await cluster.queryValue(third, "insert into sold values (5)");
     expect((await read(third))?.split(" ").slice(-2)).toEqual(["4", "5"]);
-    await cluster.askPostgres(third, "select pg_drop_replication_slot('cdc')");
-    await untilAll(cluster, cluster.ids, "");
+    await cluster.queryValue(third, "select pg_drop_replication_slot('cdc')");
+    await waitForSlots(cluster, cluster.ids, "");
   });
 
   test("other logical slots are reported in advance, and dropped on the old leader after a switchover", async () => {
     const cluster = shared();
-    const { leader } = await cluster.healed();
-    await cluster.askPostgres(leader, "select pg_create_logical_replication_slot('lonely', 'test_decoding')");
-    const told = await waitForValue("status to report the slot", HEAL_MS, async () => {
-      const text = await troubles(cluster);
+    const { leader } = await cluster.untilHealthy();
+    await cluster.queryValue(leader, "select pg_create_logical_replication_slot('lonely', 'test_decoding')");
+    const report = await waitForValue("status to report the slot", HEAL_MS, async () => {
+      const text = await statusJson(cluster);
       return /logical_slot_(ends_with_leader|kept_by_leader_alone)/.test(text) ? text : null;
     });
-    expect(told).toMatch(/lonely.*postgres/);
+    expect(report).toMatch(/lonely.*postgres/);
     expect((await quorate(["switchover", "-c", cluster.home.config])).code).toBe(0);
-    await cluster.untilLed([leader]);
-    await untilAll(cluster, cluster.ids, "");
-    expect(cluster.story()).toContain("lonely");
-    await cluster.healed();
+    await cluster.untilLeader([leader]);
+    await waitForSlots(cluster, cluster.ids, "");
+    expect(cluster.logTail()).toContain("lonely");
+    await cluster.untilHealthy();
   });
 
   test("reports a subscription that would lose rows in a failover until it commits synchronously", async () => {
     const cluster = shared();
-    const { leader } = await cluster.healed();
-    const sql = (statement: string) => cluster.askPostgres(leader, statement);
+    const { leader } = await cluster.untilHealthy();
+    const sql = (statement: string) => cluster.queryValue(leader, statement);
     // No publisher is needed: the apply worker keeps trying to connect.
     const from = `host=${HOST} port=${cluster.node(leader).pgPort} dbname=missing`;
     await sql(`create subscription inbox connection '${from}' publication p with (connect = false)`);
-    expect(await troubles(cluster)).not.toContain("inbox");
+    expect(await statusJson(cluster)).not.toContain("inbox");
     await sql("alter subscription inbox enable");
-    const telling = (code: string) =>
+    const waitForProblem = (code: string) =>
       waitForValue(`status to report ${code}`, HEAL_MS, async () => {
-        const text = await troubles(cluster);
+        const text = await statusJson(cluster);
         return text.includes(code) ? text : null;
       });
-    expect(await telling("subscription_loses_rows")).toMatch(/inbox.*postgres/);
+    expect(await waitForProblem("subscription_loses_rows")).toMatch(/inbox.*postgres/);
     expect((await quorate(["status", "-c", cluster.home.config])).code).toBe(1);
     await sql("alter subscription inbox set (synchronous_commit = on)");
-    expect(await telling("subscription_may_lose_rows")).not.toContain("subscription_loses_rows");
+    expect(await waitForProblem("subscription_may_lose_rows")).not.toContain("subscription_loses_rows");
     expect((await quorate(["status", "-c", cluster.home.config])).code).toBe(0);
     for (const end of ["disable", "set (slot_name = none)"]) await sql(`alter subscription inbox ${end}`);
     await sql("drop subscription inbox");
-    await cluster.healed();
+    await cluster.untilHealthy();
   });
 });

@@ -4,51 +4,51 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { StallingDisks } from "../../bench/stalling_disk.js";
-import type { DemoStatus } from "../../src/local_cluster/cluster_status.js";
+import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { TestCluster } from "./cluster/cluster.js";
-import { canRation, PartOfACore } from "./cluster/part_of_a_core.js";
-import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { CpuQuota, canLimitCpu } from "./cluster/part_of_a_core.js";
+import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
-const PART = 0.1;
+const CPU_SHARE = 0.1;
 /** `initdb` alone takes more than 30 s on 10% of a CPU. */
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 /** The most terms that a single failure may use. */
 const TERMS_MAX = 3;
 
 test(
   "three nodes with 10% of a CPU each bootstrap and fail over",
   async (context) => {
-    context.skip(!canRation(), "cannot limit CPU time with cgroups");
-    const made = await TestCluster.create();
-    const parts = new Map(made.ids.map((id) => [id, new PartOfACore(id, PART)]));
+    context.skip(!canLimitCpu(), "cannot limit CPU time with cgroups");
+    const created = await TestCluster.create();
+    const cpuLimits = new Map(created.ids.map((id) => [id, new CpuQuota(id, CPU_SHARE)]));
     // Hooks run in reverse order, so the processes are killed before their cgroups are removed.
     onTestFinished(() => {
-      for (const part of parts.values()) part.giveBack();
+      for (const cpuLimit of cpuLimits.values()) cpuLimit.release();
     });
-    const cluster = await ownCluster(context, made);
+    const cluster = await dedicatedCluster(context, created);
     cluster.startAll();
-    for (const [id, part] of parts) part.take(cluster.sidecarOf(id).pid);
-    const led = (after: number): Promise<DemoStatus> =>
-      waitForValue(`a leader after term ${after}`, PATIENCE_MS, async () => {
+    for (const [id, cpuLimit] of cpuLimits) cpuLimit.add(cluster.sidecarOf(id).pid);
+    const waitForLeaderAfter = (after: number): Promise<LocalStatus> =>
+      waitForValue(`a leader after term ${after}`, TIMEOUT_MS, async () => {
         const status = await cluster.status();
         return status?.established === true && (status.term ?? 0) > after ? status : null;
       });
 
     // The first term is 2.
-    const { leader, term } = await led(1);
+    const { leader, term } = await waitForLeaderAfter(1);
     expect(term).toBeLessThanOrEqual(1 + TERMS_MAX);
     const followers = cluster.others(leader ?? "");
-    await waitForValue("a streaming follower", PATIENCE_MS, async () => {
+    await waitForValue("a streaming follower", TIMEOUT_MS, async () => {
       const status = await cluster.status();
       return status?.nodes.some(({ id, streaming }) => followers.includes(id) && streaming === true) === true || null;
     });
-    const before = (await led(1)).term ?? 0;
-    await cluster.killPostmaster((await led(1)).leader ?? "");
-    const next = await led(before);
+    const before = (await waitForLeaderAfter(1)).term ?? 0;
+    await cluster.killPostmaster((await waitForLeaderAfter(1)).leader ?? "");
+    const next = await waitForLeaderAfter(before);
     expect(next.term).toBeLessThanOrEqual(before + TERMS_MAX);
   },
-  3 * PATIENCE_MS,
+  3 * TIMEOUT_MS,
 );
 
 /** A leader that was slow to be established tolerates a stall of four times `timings.detect`. */
@@ -57,11 +57,11 @@ const STALL_S = 10;
 test("keeps the leader and resumes writes after both followers' disks stall for longer than `detect`", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
   context.skip(!existsSync("/dev/loop-control"), "no loop devices");
-  const made = await TestCluster.create();
+  const created = await TestCluster.create();
   const files = await realpath(await mkdtemp(join(tmpdir(), "quorate-disks-")));
   const disks = new StallingDisks(files);
-  for (const id of made.ids) await disks.mount(made.node(id).dataDir);
-  const cluster = await ownCluster(context, made);
+  for (const id of created.ids) await disks.mount(created.node(id).dataDir);
+  const cluster = await dedicatedCluster(context, created);
   // Hooks run in reverse order, so this unmounts the disks before the directory is removed.
   onTestFinished(async () => {
     for (const id of cluster.ids) await cluster.killNode(id);
@@ -69,14 +69,14 @@ test("keeps the leader and resumes writes after both followers' disks stall for 
     await rm(files, { recursive: true });
   });
   cluster.startAll();
-  const first = await cluster.healed();
+  const first = await cluster.untilHealthy();
   const load = await loadOn(cluster);
-  await load.goesOn();
+  await load.expectProgress();
   await disks.stall(
     cluster.others(first.leader).map((id) => cluster.node(id).dataDir),
     STALL_S,
   );
-  await load.goesOn();
-  expect(await cluster.healed()).toMatchObject({ leader: first.leader, term: first.term });
-  await load.settle();
+  await load.expectProgress();
+  expect(await cluster.untilHealthy()).toMatchObject({ leader: first.leader, term: first.term });
+  await load.stopAndVerify();
 });

@@ -4,7 +4,7 @@ import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-interface Handover {
+interface SwitchoverJson {
   readonly ok: boolean;
   readonly leader: string | null;
   readonly term: number | null;
@@ -14,29 +14,29 @@ interface Handover {
 describe("administrative requests", () => {
   const shared = sharedCluster();
 
-  async function order(...args: string[]) {
+  async function runCommand(...args: string[]) {
     const { code, stdout, stderr } = await quorate([...args, "-c", shared().home.config, "-o", "json"]);
-    return { code, json: JSON.parse(stdout) as Handover, stderr };
+    return { code, json: JSON.parse(stdout) as SwitchoverJson, stderr };
   }
 
   test("switchover under load swaps the roles without data loss or cloning", { tags: ["gate"] }, async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
-    const before = await cluster.healed();
+    const before = await cluster.untilHealthy();
     const clones = () => cluster.logs().filter(({ mark }) => mark === "cloning").length;
-    const founding = clones();
+    const initialClones = clones();
     const [target = "", other = ""] = cluster.others(before.leader);
-    const { code, json, stderr } = await order("switchover", "--to", target);
+    const { code, json, stderr } = await runCommand("switchover", "--to", target);
     expect(code, stderr).toBe(0);
     expect(json).toMatchObject({ asked: before.leader });
     expect(json).toMatchObject({ ok: true, leader: target, term: (before.term ?? 0) + 1, refusal: null });
-    await load.goesOn();
-    const back = await order("switchover");
+    await load.expectProgress();
+    const back = await runCommand("switchover");
     expect(back.json).toMatchObject({ ok: true, term: (before.term ?? 0) + 2 });
-    await load.settle();
-    const after = await cluster.healed();
+    await load.stopAndVerify();
+    const after = await cluster.untilHealthy();
     expect([before.leader, other]).toContain(after.leader);
-    expect(clones()).toBe(founding);
+    expect(clones()).toBe(initialClones);
     expect(cluster.logs().filter(({ mark }) => mark === "drained")).toHaveLength(2);
   });
 
@@ -45,10 +45,13 @@ describe("administrative requests", () => {
   }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
-    const { leader } = await cluster.healed();
-    const [target = "", away = ""] = cluster.others(leader);
-    const slot = (what: string) =>
-      cluster.askPostgres(target, `select ${what} from pg_replication_slots where slot_name like 'quorate_${away}_%'`);
+    const { leader } = await cluster.untilHealthy();
+    const [target = "", downNode = ""] = cluster.others(leader);
+    const slot = (expression: string) =>
+      cluster.queryValue(
+        target,
+        `select ${expression} from pg_replication_slots where slot_name like 'quorate_${downNode}_%'`,
+      );
     await waitFor(
       "the follower to create a slot for the other follower",
       HEAL_MS,
@@ -56,27 +59,27 @@ describe("administrative requests", () => {
     );
     const first = await slot("restart_lsn");
     await waitFor("the slot to advance", HEAL_MS, async () => {
-      await cluster.askPostgres(leader, "checkpoint");
-      await cluster.askPostgres(target, "checkpoint");
+      await cluster.queryValue(leader, "checkpoint");
+      await cluster.queryValue(target, "checkpoint");
       return (await slot(`restart_lsn > '${first}'`)) === "true";
     });
-    expect(await cluster.askPostgres(target, "show max_slot_wal_keep_size")).toBe("4GB");
-    const clones = cluster.marks(away, "cloning").length;
-    await cluster.killNode(away);
+    expect(await cluster.queryValue(target, "show max_slot_wal_keep_size")).toBe("4GB");
+    const clones = cluster.logEvents(downNode, "cloning").length;
+    await cluster.killNode(downNode);
     const kept = await slot("restart_lsn");
     for (const id of [leader, target]) {
-      await cluster.askPostgres(leader, "select pg_switch_wal()");
-      await cluster.askPostgres(id, "checkpoint");
+      await cluster.queryValue(leader, "select pg_switch_wal()");
+      await cluster.queryValue(id, "checkpoint");
     }
     expect(await slot("restart_lsn"), "restart_lsn while the follower is down").toBe(kept);
-    const { json } = await order("switchover", "--to", target);
+    const { json } = await runCommand("switchover", "--to", target);
     expect(json).toMatchObject({ ok: true, leader: target });
     expect(await slot("restart_lsn"), "restart_lsn after the switchover").toBe(kept);
-    await load.goesOn();
-    cluster.start(away);
-    await load.settle();
-    await cluster.healed();
-    expect(cluster.marks(away, "cloning")).toHaveLength(clones);
+    await load.expectProgress();
+    cluster.start(downNode);
+    await load.stopAndVerify();
+    await cluster.untilHealthy();
+    expect(cluster.logEvents(downNode, "cloning")).toHaveLength(clones);
   });
 
   test("failover replaces a healthy leader, and a switchover to the current leader is refused", {
@@ -84,24 +87,24 @@ describe("administrative requests", () => {
   }, async ({ expect }) => {
     const cluster = shared();
     const load = await loadOn(cluster);
-    const { leader, term } = await cluster.healed();
-    const itself = await order("switchover", "--to", leader);
-    expect([itself.code, itself.json.refusal?.code]).toEqual([4, "target_leads"]);
-    const { code, json } = await order("failover");
+    const { leader, term } = await cluster.untilHealthy();
+    const toLeader = await runCommand("switchover", "--to", leader);
+    expect([toLeader.code, toLeader.json.refusal?.code]).toEqual([4, "target_leads"]);
+    const { code, json } = await runCommand("failover");
     expect([code, json.ok, json.term]).toEqual([0, true, (term ?? 0) + 1]);
     expect(json.leader).not.toBe(leader);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("pause prevents failover even across a sidecar restart, and resume elects a leader", { tags: ["gate"] }, async ({
     expect,
   }) => {
     const cluster = shared();
-    const { leader, term } = await cluster.healed();
+    const { leader, term } = await cluster.untilHealthy();
     const [kept = ""] = cluster.others(leader);
-    expect((await order("pause")).code).toBe(0);
-    const shown = await quorate(["status", "-c", cluster.home.config]);
-    expect([shown.code, shown.stdout]).toEqual([1, expect.stringMatching(/^.*quorate resume/)]);
+    expect((await runCommand("pause")).code).toBe(0);
+    const statusOutput = await quorate(["status", "-c", cluster.home.config]);
+    expect([statusOutput.code, statusOutput.stdout]).toEqual([1, expect.stringMatching(/^.*quorate resume/)]);
     await cluster.killNode(leader);
     await cluster.killSidecar(kept);
     cluster.start(kept);
@@ -110,10 +113,10 @@ describe("administrative requests", () => {
       (s) => s.blocked?.code === "paused",
     );
     expect([blocked.leader, blocked.paused]).toEqual([null, true]);
-    expect((await order("resume")).code).toBe(0);
-    await cluster.untilLed([leader]);
+    expect((await runCommand("resume")).code).toBe(0);
+    await cluster.untilLeader([leader]);
     cluster.start(leader);
-    const after = await cluster.healed();
+    const after = await cluster.untilHealthy();
     expect(after.term).toBeGreaterThan(term ?? 0);
     expect(after.paused).toBe(false);
   });

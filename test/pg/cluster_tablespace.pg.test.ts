@@ -5,20 +5,20 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { OwnDisks } from "./cluster/own_disks.js";
-import { mayMount } from "./cluster/own_names.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { PrivateDisks } from "./cluster/own_disks.js";
+import { canCreateMountNamespace } from "./cluster/own_names.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
 test("reclones a wiped node whose tablespace disk survived, after the command that status prints", async (context) => {
-  context.skip(!(await mayMount()), "cannot create a mount namespace");
-  const cluster = await ownCluster(context, await TestCluster.create());
-  const disks = await OwnDisks.give(cluster);
+  context.skip(!(await canCreateMountNamespace()), "cannot create a mount namespace");
+  const cluster = await dedicatedCluster(context, await TestCluster.create());
+  const disks = await PrivateDisks.create(cluster);
   cluster.startAll();
-  const { leader } = await cluster.healed();
-  await cluster.askPostgres(leader, `create tablespace fast location '${disks.path}'`);
-  await cluster.askPostgres(leader, "create table placed tablespace fast as select generate_series(1, 1000) as i");
-  await cluster.healed();
+  const { leader } = await cluster.untilHealthy();
+  await cluster.queryValue(leader, `create tablespace fast location '${disks.path}'`);
+  await cluster.queryValue(leader, "create table placed tablespace fast as select generate_series(1, 1000) as i");
+  await cluster.untilHealthy();
   const [victim = ""] = cluster.others(leader);
   const [version = ""] = await readdir(disks.of(victim));
 
@@ -34,9 +34,9 @@ test("reclones a wiped node whose tablespace disk survived, after the command th
   expect(await readdir(disks.of(victim))).toEqual([version]);
 
   await promisify(execFile)("sh", ["-c", command.replaceAll(disks.path, disks.of(victim))]);
-  await cluster.healed();
+  await cluster.untilHealthy();
   const [oid = ""] = await readdir(join(dataDir, "pgdata/pg_tblspc"));
   expect(await readlink(join(dataDir, "pgdata/pg_tblspc", oid))).toBe(disks.path);
   expect(await readdir(disks.of(victim))).toEqual([version, `kept.${version}`]);
-  expect(await cluster.askPostgres(victim, "select count(*) from placed")).toBe("1000");
+  expect(await cluster.queryValue(victim, "select count(*) from placed")).toBe("1000");
 });

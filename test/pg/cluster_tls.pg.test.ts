@@ -7,19 +7,19 @@ import type { StatusJson } from "../../src/api/schemas.js";
 import { fetchStatus } from "../../src/transport/admin_client.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** Configures each node with the certificate directory that `tls init` creates for it on this machine. */
-async function withTls(cluster: TestCluster): Promise<void> {
+async function configureTls(cluster: TestCluster): Promise<void> {
   const { config } = cluster.home;
   const document = parseDocument(await readFile(config, "utf8"));
   for (const id of cluster.ids) {
-    const folder = `quorate-tls/nodes/${id}`;
+    const certDir = `quorate-tls/nodes/${id}`;
     document.setIn(["nodes", id, "tls"], {
-      ca: `${folder}/ca.crt`,
-      cert: `${folder}/tls.crt`,
-      key: `${folder}/tls.key`,
+      ca: `${certDir}/ca.crt`,
+      cert: `${certDir}/tls.crt`,
+      key: `${certDir}/tls.key`,
     });
   }
   await writeFile(config, document.toString());
@@ -39,8 +39,8 @@ async function untilHealthy(
 }
 
 test("a cluster with mTLS fails over, renews certificates online and rejects a peer without a certificate", async (context) => {
-  const cluster = await ownCluster(context);
-  await withTls(cluster);
+  const cluster = await dedicatedCluster(context);
+  await configureTls(cluster);
   const init = (...args: string[]) => quorate(["tls", "init", "-c", cluster.home.config, ...args]);
 
   // Without certificates no sidecar starts, and the error names the file and the command.
@@ -54,8 +54,8 @@ test("a cluster with mTLS fails over, renews certificates online and rejects a p
   const { leader } = await untilHealthy(cluster, null);
 
   const { port } = cluster.node(leader);
-  const question = { node: leader, host: "127.0.0.1", port, cluster: cluster.plan.cluster, deadlineMs: 3_000 };
-  expect(await fetchStatus({ ...question, tls: null })).toMatchObject({ ok: false });
+  const request = { node: leader, host: "127.0.0.1", port, cluster: cluster.plan.cluster, deadlineMs: 3_000 };
+  expect(await fetchStatus({ ...request, tls: null })).toMatchObject({ ok: false });
 
   const [renewed = ""] = cluster.others(leader);
   expect((await init("--renew", "--node", renewed, "--days", "20")).code).toBe(0);
@@ -65,7 +65,7 @@ test("a cluster with mTLS fails over, renews certificates online and rejects a p
   await waitFor(
     "the renewed certificate to be loaded",
     HEAL_MS,
-    () => cluster.marks(renewed, "tls_reloaded").length === 1,
+    () => cluster.logEvents(renewed, "tls_reloaded").length === 1,
   );
   const { warnings } = await untilHealthy(cluster, null);
   expect(warnings).toContainEqual(expect.stringMatching(new RegExp(`${renewed}.* (19|20) `)));

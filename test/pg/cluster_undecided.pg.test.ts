@@ -21,18 +21,18 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     await cluster.killNode(victim);
     const waiting = await unknownOutcomes(load);
     for (const id of followers) cluster.start(id);
-    const leader = await cluster.untilLed([victim]);
-    await load.goesOn();
-    expect(waiting.filter((n) => load.readers.seen.has(n))).toEqual([]);
+    const leader = await cluster.untilLeader([victim]);
+    await load.expectProgress();
+    expect(waiting.filter((n) => load.readers.observed.has(n))).toEqual([]);
     // Restart the old leader, whose WAL contains the rows, while readers try to connect.
     cluster.start(victim);
-    await load.settle();
-    const kept = await cluster.askPostgres(
+    await load.stopAndVerify();
+    const kept = await cluster.queryValue(
       leader,
       `select count(*) from public.demo_ledger where n in (${waiting.join(", ")})`,
     );
     expect(kept).toBe("0");
-    expect(waiting.filter((n) => load.readers.seen.has(n))).toEqual([]);
+    expect(waiting.filter((n) => load.readers.observed.has(n))).toEqual([]);
   });
 
   test("an old leader restarted alone rejects clients until the other nodes have decided on its rows", async () => {
@@ -44,13 +44,13 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     await untilCommitsWait(cluster, load, victim);
     await cluster.killNode(victim);
     const waiting = await unknownOutcomes(load);
-    const answered = load.readers.reads(victim);
+    const readsBefore = load.readers.reads(victim);
     cluster.start(victim);
-    await untilNamedMissing(cluster, victim, followers);
-    expect(load.readers.reads(victim)).toBe(answered);
-    expect(waiting.filter((n) => load.readers.seen.has(n))).toEqual([]);
+    await waitUntilReportedMissing(cluster, victim, followers);
+    expect(load.readers.reads(victim)).toBe(readsBefore);
+    expect(waiting.filter((n) => load.readers.observed.has(n))).toEqual([]);
     for (const id of followers) cluster.start(id);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("the old leader also rejects clients if only its postmaster died and was restarted", async () => {
@@ -67,10 +67,10 @@ describe("no client reads undecided rows after a leader dies with commits waitin
       const [postmaster] = cluster.postgresOf(victim);
       return postmaster !== undefined && postmaster.pid !== killed?.pid;
     });
-    await untilNamedMissing(cluster, victim, followers);
-    await expect(cluster.askPostgres(victim, "select 1")).rejects.toThrow();
+    await waitUntilReportedMissing(cluster, victim, followers);
+    await expect(cluster.queryValue(victim, "select 1")).rejects.toThrow();
     for (const id of followers) cluster.start(id);
-    await load.settle();
+    await load.stopAndVerify();
   });
 
   test("with both walreceivers frozen at the crash, the WAL that they received decides the outcome", async () => {
@@ -83,24 +83,28 @@ describe("no client reads undecided rows after a leader dies with commits waitin
     await untilCommitsWait(cluster, load, victim);
     await cluster.killNode(victim);
     for (const receiver of receivers) sendSignal(receiver, "SIGCONT");
-    await cluster.untilLed([victim]);
-    await load.goesOn();
+    await cluster.untilLeader([victim]);
+    await load.expectProgress();
     cluster.start(victim);
-    await load.settle();
+    await load.stopAndVerify();
   });
 });
 
 /** Waits until PostgreSQL runs on the remaining node and status reports the given nodes as missing. */
-async function untilNamedMissing(cluster: TestCluster, left: string, missing: readonly string[]): Promise<void> {
+async function waitUntilReportedMissing(
+  cluster: TestCluster,
+  survivor: string,
+  missing: readonly string[],
+): Promise<void> {
   await cluster.untilStatus("the missing nodes to be reported", ({ blocked, nodes }) => {
-    const alone = nodes.find(({ id }) => id === left);
+    const alone = nodes.find(({ id }) => id === survivor);
     return alone?.postgres === "running" && missing.every((id) => blocked?.missing.includes(id));
   });
 }
 
 /** Waits until a client's commit blocks on this leader, which has no working follower. */
 async function untilCommitsWait(cluster: TestCluster, load: Load, leader: string): Promise<void> {
-  await waitFor("commits to wait", HEAL_MS, async () => Number(await cluster.askPostgres(leader, WAITING)) > 0);
+  await waitFor("commits to wait", HEAL_MS, async () => Number(await cluster.queryValue(leader, WAITING)) > 0);
   expect(load.ledger.get("acked").length).toBeGreaterThan(0);
 }
 
@@ -113,7 +117,7 @@ async function unknownOutcomes(load: Load): Promise<readonly number[]> {
 }
 
 async function walreceiverOf(cluster: TestCluster, id: string): Promise<ProcEntry> {
-  const pid = await cluster.askPostgres(id, "select pid from pg_stat_wal_receiver where status = 'streaming'");
+  const pid = await cluster.queryValue(id, "select pid from pg_stat_wal_receiver where status = 'streaming'");
   const entry = pid === null ? null : readEntry(Number(pid));
   if (entry === null) throw new Error(`${id} has no walreceiver`);
   return entry;

@@ -2,12 +2,12 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, test } from "vitest";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
-import { lastIsWitness } from "../../src/local_cluster/plan.js";
+import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { order } from "./cluster/cohort_order.js";
+import { changeMembership } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
-import { adoptPlain, plainWithStandbys } from "./cluster/plain.js";
-import { loadOn, ownCluster, sharedCluster } from "./cluster/scenarios.js";
+import { adoptUnmanaged, startUnmanagedWithStandbys } from "./cluster/plain.js";
+import { dedicatedCluster, loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** Set `QUORATE_TEST_ROUNDS=30` for more rounds. */
@@ -15,11 +15,11 @@ const ROUNDS = Number(process.env.QUORATE_TEST_ROUNDS ?? 1);
 const WITNESS = "n3";
 
 describe("two data nodes and a witness", () => {
-  const shared = sharedCluster({}, lastIsWitness);
+  const shared = sharedCluster({}, withLastAsWitness);
 
   test("convert the case of non-ASCII characters although the witness reports no locale", async ({ expect }) => {
     const cluster = shared();
-    expect(await cluster.askPostgres(await cluster.leader(), "select lower('MÜLLER')")).toBe("müller");
+    expect(await cluster.queryValue(await cluster.leader(), "select lower('MÜLLER')")).toBe("müller");
   });
 
   test("provide everything that quorate report collects", { tags: ["gate"] }, async ({ expect }) => {
@@ -34,25 +34,25 @@ describe("two data nodes and a witness", () => {
     const cluster = shared();
     const leader = await cluster.leader();
     const follower = cluster.others(leader).find((id) => id !== WITNESS) ?? "";
-    await cluster.askPostgres(follower, "select pg_wal_replay_pause()");
+    await cluster.queryValue(follower, "select pg_wal_replay_pause()");
     const isPaused = async () =>
-      (await cluster.askPostgres(follower, "select pg_get_wal_replay_pause_state()")) === "paused";
+      (await cluster.queryValue(follower, "select pg_get_wal_replay_pause_state()")) === "paused";
     await waitFor("replay to pause", HEAL_MS, isPaused);
     let hasReturned = false;
     const commit = "select set_config('synchronous_commit', 'remote_apply', true), lo_create(4711)";
-    const committed = cluster.askPostgres(leader, commit).then(() => {
+    const committed = cluster.queryValue(leader, commit).then(() => {
       hasReturned = true;
     });
-    const waitsAllTheSame = `
+    const flushedButWaitingSql = `
       select exists (select from pg_stat_activity where wait_event = 'SyncRep')
          and (select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_flush_lsn()) = 2`;
-    const isDecided = async () => hasReturned || (await cluster.askPostgres(leader, waitsAllTheSame)) === "true";
+    const isDecided = async () => hasReturned || (await cluster.queryValue(leader, flushedButWaitingSql)) === "true";
     await waitFor("the follower and the witness to flush the commit", HEAL_MS, isDecided);
-    const early = hasReturned;
-    await cluster.askPostgres(follower, "select pg_wal_replay_resume()");
+    const returnedEarly = hasReturned;
+    await cluster.queryValue(follower, "select pg_wal_replay_resume()");
     await committed;
-    expect(early).toBe(false);
-    expect(await cluster.askPostgres(follower, "select count(*) from pg_largeobject_metadata")).toBe("1");
+    expect(returnedEarly).toBe(false);
+    expect(await cluster.queryValue(follower, "select count(*) from pg_largeobject_metadata")).toBe("1");
   });
 
   test("recover every acknowledged row from the witness if the leader's disk is lost with the follower down", {
@@ -65,11 +65,11 @@ describe("two data nodes and a witness", () => {
       const leader = await cluster.leader();
       const follower = cluster.others(leader).find((id) => id !== WITNESS) ?? "";
       await cluster.killNode(follower);
-      await load.goesOn();
+      await load.expectProgress();
       if (round % 2 === 0) {
         await cluster.killNode(WITNESS);
         cluster.start(WITNESS);
-        await load.goesOn();
+        await load.expectProgress();
       }
       await cluster.killNode(leader);
       await rm(cluster.node(leader).dataDir, { recursive: true });
@@ -77,29 +77,29 @@ describe("two data nodes and a witness", () => {
         await cluster.killNode(WITNESS);
         cluster.start(WITNESS);
       }
-      const before = cluster.marks(follower, "caught_up").length;
+      const before = cluster.logEvents(follower, "caught_up").length;
       cluster.start(follower);
-      expect(await cluster.untilLed([leader])).toBe(follower);
-      const taken = cluster.marks(follower, "caught_up")[before];
-      expect(taken?.data).toMatchObject({ source: WITNESS });
-      await load.goesOn();
+      expect(await cluster.untilLeader([leader])).toBe(follower);
+      const catchUp = cluster.logEvents(follower, "caught_up")[before];
+      expect(catchUp?.data).toMatchObject({ source: WITNESS });
+      await load.expectProgress();
       cluster.start(leader);
-      await load.settle();
+      await load.stopAndVerify();
     }
   });
 });
 
 test("control: if the witness is lost too, acknowledged rows are lost and the load check detects it", async (context) => {
   const { expect } = context;
-  const cluster = await ownCluster(context, await TestCluster.founded({}, lastIsWitness));
+  const cluster = await dedicatedCluster(context, await TestCluster.bootstrap({}, withLastAsWitness));
   const load = await loadOn(cluster);
   const leader = await cluster.leader();
-  const gone = [leader, WITNESS];
+  const lostNodes = [leader, WITNESS];
   cluster.losesCommits = true;
-  const [follower = ""] = cluster.ids.filter((id) => !gone.includes(id));
+  const [follower = ""] = cluster.ids.filter((id) => !lostNodes.includes(id));
   await cluster.killNode(follower);
-  await load.goesOn();
-  for (const id of gone) {
+  await load.expectProgress();
+  for (const id of lostNodes) {
     await cluster.killNode(id);
     await rm(cluster.node(id).dataDir, { recursive: true });
   }
@@ -108,50 +108,50 @@ test("control: if the witness is lost too, acknowledged rows are lost and the lo
     "the follower to report the missing quorum",
     ({ blocked }) => blocked?.code === "not_enough",
   );
-  const { code, stderr } = await quorate(["give-up", ...gone, "--yes", "-c", cluster.home.config]);
+  const { code, stderr } = await quorate(["give-up", ...lostNodes, "--yes", "-c", cluster.home.config]);
   expect(code, stderr).toBe(0);
-  await load.goesOn();
-  await expect(load.settleOn([follower], follower)).rejects.toThrow(`acknowledged rows that ${follower} lacks`);
+  await load.expectProgress();
+  await expect(load.stopAndVerifyOn([follower], follower)).rejects.toThrow(`acknowledged rows that ${follower} lacks`);
 });
 
 test("adopts a primary and its standby together with a witness", async (context) => {
   const { expect } = context;
-  const cluster = await ownCluster(context, await TestCluster.create(3, {}, lastIsWitness));
-  await plainWithStandbys(cluster, ["n2"]);
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, {}, withLastAsWitness));
+  await startUnmanagedWithStandbys(cluster, ["n2"]);
   cluster.startAll();
-  await adoptPlain(cluster);
-  const { leader, nodes } = await cluster.healed();
+  await adoptUnmanaged(cluster);
+  const { leader, nodes } = await cluster.untilHealthy();
   expect([leader, nodes.find(({ id }) => id === WITNESS)?.role]).toEqual(["n1", "witness"]);
   await cluster.killNode("n1");
-  expect(await cluster.untilLed(["n1"])).toBe("n2");
+  expect(await cluster.untilLeader(["n1"])).toBe("n2");
   // A leader opens client access shortly after it is established.
-  const rows = () => cluster.askPostgres("n2", "select count(*) from kept").catch(() => null);
+  const rows = () => cluster.queryValue("n2", "select count(*) from kept").catch(() => null);
   expect(await waitForValue("n2 to accept clients", HEAL_MS, rows)).toBe("1000");
 });
 
 test("a witness joins two nodes, keeps the quorum when either fails, and can be removed", async (context) => {
   const { expect } = context;
-  const cluster = await ownCluster(context, await TestCluster.create(2));
+  const cluster = await dedicatedCluster(context, await TestCluster.create(2));
   cluster.startAll();
-  await cluster.healed();
-  const witness = await cluster.grow(WITNESS, { witness: true });
+  await cluster.untilHealthy();
+  const witness = await cluster.addNode(WITNESS, { witness: true });
   cluster.start(witness);
   await cluster.untilStatus("the witness to appear in status", ({ nodes }) => nodes.some(({ id }) => id === witness));
-  expect(await order(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
-  const { leader, nodes, uri } = await cluster.healed();
+  expect(await changeMembership(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
+  const { leader, nodes, uri } = await cluster.untilHealthy();
   expect(nodes.map(({ id, role }) => [id, role]).filter(([id]) => id === witness)).toEqual([[witness, "witness"]]);
   expect(uri).not.toContain(String(cluster.node(witness).pgPort));
   const load = await loadOn(cluster);
   const [follower = ""] = cluster.others(leader).filter((id) => id !== witness);
   await cluster.killNode(follower);
-  await load.goesOn();
+  await load.expectProgress();
   cluster.start(follower);
-  await cluster.healed();
+  await cluster.untilHealthy();
   await cluster.killNode(leader);
-  await cluster.untilLed([leader]);
-  await load.goesOn();
+  await cluster.untilLeader([leader]);
+  await load.expectProgress();
   cluster.start(leader);
-  await load.settle();
-  expect(await order(cluster, "remove", witness)).toMatchObject({ code: 0, ok: true });
-  expect((await cluster.healed()).ruleset?.cohort).toEqual(["n1", "n2"]);
+  await load.stopAndVerify();
+  expect(await changeMembership(cluster, "remove", witness)).toMatchObject({ code: 0, ok: true });
+  expect((await cluster.untilHealthy()).ruleset?.cohort).toEqual(["n1", "n2"]);
 });

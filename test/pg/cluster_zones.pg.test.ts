@@ -1,45 +1,45 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
-import type { DemoStatus } from "../../src/local_cluster/cluster_status.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
+import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { namesOf, writePolicy, zonesOf } from "./cluster/labelled.js";
-import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { plainStandbyNames, writePolicy, zonesOf } from "./cluster/labelled.js";
+import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 
 /** Longer than a leader needs to choose another synchronous_standby_names. */
-const LONG_MS = 4000;
+const BLOCKED_WAIT_MS = 4000;
 
 test("a three-zone policy tolerates losing one of two nodes in a zone, and blocks if a zone has none", async (context) => {
-  const cluster = await ownCluster(context, await TestCluster.create(4));
+  const cluster = await dedicatedCluster(context, await TestCluster.create(4));
   const nodes = zonesOf("abbc");
   await writePolicy(cluster, { zones: 3 }, { ...nodes, n1: { ...nodes.n1, priority: 9 } });
   cluster.startAll();
-  expect((await cluster.healed()).leader).toBe("n1");
+  expect((await cluster.untilHealthy()).leader).toBe("n1");
   // No `ANY k` expresses "n4 and one of n2 and n3". The leader lists one of the two, and switches to the other if that
   // one fails.
-  const needs =
+  const requiresStandby =
     (id: string) =>
-    ({ enforced }: DemoStatus) =>
-      enforced?.exact === false && namesOf(enforced.names) === `ANY 2 ${id} n4`;
+    ({ enforced }: LocalStatus) =>
+      enforced?.exact === false && plainStandbyNames(enforced.names) === `ANY 2 ${id} n4`;
   const load = await loadOn(cluster);
-  const needed = namesOf((await cluster.status())?.enforced?.names).includes("n2") ? "n2" : "n3";
+  const needed = plainStandbyNames((await cluster.status())?.enforced?.names).includes("n2") ? "n2" : "n3";
   const other = needed === "n2" ? "n3" : "n2";
 
   const frozen = cluster.processesOf(needed);
   for (const entry of frozen) sendSignal(entry, "SIGSTOP");
-  await load.goesOn();
-  await cluster.untilStatus(`a setting without the frozen ${needed}`, needs(other));
+  await load.expectProgress();
+  await cluster.untilStatus(`a setting without the frozen ${needed}`, requiresStandby(other));
   for (const entry of frozen) sendSignal(entry, "SIGCONT");
   await cluster.untilStatus(`${needed} to be reachable again`, ({ nodes: all }) => all.every((node) => node.reachable));
   await cluster.killNode(other);
-  await load.goesOn();
-  await cluster.untilStatus(`a setting without the dead ${other}`, needs(needed));
+  await load.expectProgress();
+  await cluster.untilStatus(`a setting without the dead ${other}`, requiresStandby(needed));
 
   // The last node of zone b is down, so PostgreSQL acknowledges no commit.
   await cluster.killNode(needed);
-  const client = await connect({ host: HOST, port: cluster.node("n1").pgPort }, CONNECT_PATIENTLY_MS);
+  const client = await connect({ host: HOST, port: cluster.node("n1").pgPort }, LONG_CONNECT_TIMEOUT_MS);
   let outcome = "";
   const insert = { text: "insert into public.demo_ledger values (-1)", query_timeout: 2 * HEAL_MS };
   const commit = client.query(insert).then(
@@ -50,7 +50,7 @@ test("a three-zone policy tolerates losing one of two nodes in a zone, and block
       outcome = String(error);
     },
   );
-  await sleep(LONG_MS);
+  await sleep(BLOCKED_WAIT_MS);
   expect(outcome).toBe("");
   const blocked = await cluster.untilStatus("the blocker to be reported", (status) => status.blocked !== null);
   expect(blocked.blocked?.missing).toEqual(expect.arrayContaining(["n2", "n3"]));
@@ -59,7 +59,7 @@ test("a three-zone policy tolerates losing one of two nodes in a zone, and block
   await commit;
   expect(outcome).toBe("returned");
   await client.query("delete from public.demo_ledger where n = -1");
-  hangUp(client);
+  disconnect(client);
   cluster.start(other);
-  await load.settle();
+  await load.stopAndVerify();
 });

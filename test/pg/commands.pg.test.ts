@@ -26,9 +26,9 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 async function quorate(...args: string[]): Promise<string> {
-  const home = dirname(cluster.config);
+  const rootDir = dirname(cluster.config);
   const { stdout } = await promisify(execFile)(process.execPath, [COMMAND, ...args], {
-    env: { ...process.env, PATH: `${home}/programs:${process.env.PATH}`, QUORATE_CONFIG: cluster.config },
+    env: { ...process.env, PATH: `${rootDir}/programs:${process.env.PATH}`, QUORATE_CONFIG: cluster.config },
   });
   return stdout;
 }
@@ -46,17 +46,17 @@ async function refusalOf(...args: string[]): Promise<unknown> {
 /**
  * Ignores the exit code, which is nonzero while the cluster is degraded, for example while a former leader restarts.
  */
-async function statusNow(): Promise<z.output<typeof statusShape>> {
-  const told = await quorate("status", "-o", "json").catch((error: { stdout: string }) => error.stdout);
-  return statusShape.parse(JSON.parse(told));
+async function currentStatus(): Promise<z.output<typeof statusShape>> {
+  const reported = await quorate("status", "-o", "json").catch((error: { stdout: string }) => error.stdout);
+  return statusShape.parse(JSON.parse(reported));
 }
 
-async function leaderNow(): Promise<string> {
-  return (await statusNow()).leader ?? "";
+async function currentLeader(): Promise<string> {
+  return (await currentStatus()).leader ?? "";
 }
 
-async function followerNow(): Promise<string> {
-  const leader = await leaderNow();
+async function currentFollower(): Promise<string> {
+  const leader = await currentLeader();
   return cluster.nodes.find(({ id }) => id !== leader)?.id ?? "";
 }
 
@@ -68,20 +68,20 @@ test("uri lists all nodes", async () => {
 test("psql connects as the superuser", async ({ skip }) => {
   const query = ["-XAtc", "select current_user, pg_is_in_recovery(), current_database()"];
 
-  const shown = await quorate("psql", "template1", "--", ...query).catch((error: Error) => error.message);
-  skip(errorCode({ stderr: shown }) === "psql_not_installed", "psql is not installed");
-  expect(shown).toBe("postgres|f|template1\n");
-  expect(await quorate("psql", "--node", await followerNow(), "--", ...query)).toBe("postgres|t|postgres\n");
+  const output = await quorate("psql", "template1", "--", ...query).catch((error: Error) => error.message);
+  skip(errorCode({ stderr: output }) === "psql_not_installed", "psql is not installed");
+  expect(output).toBe("postgres|f|template1\n");
+  expect(await quorate("psql", "--node", await currentFollower(), "--", ...query)).toBe("postgres|t|postgres\n");
 });
 
 /** Installs a fake systemctl for one sidecar, because the tests run without systemd. */
-async function playSystemd(node: string): Promise<void> {
-  const home = dirname(cluster.config);
-  const lock = JSON.parse(await readFile(join(home, node, "state", "quorate.lock"), "utf8")) as { pid: number };
-  await mkdir(join(home, "programs"));
-  await writeFile(join(home, "programs", "pid"), String(lock.pid));
+async function installFakeSystemctl(node: string): Promise<void> {
+  const rootDir = dirname(cluster.config);
+  const lock = JSON.parse(await readFile(join(rootDir, node, "state", "quorate.lock"), "utf8")) as { pid: number };
+  await mkdir(join(rootDir, "programs"));
+  await writeFile(join(rootDir, "programs", "pid"), String(lock.pid));
   const script = `#!/bin/bash
-    cd ${home}/programs; pid=$(<pid)
+    cd ${rootDir}/programs; pid=$(<pid)
     case "$1" in
       show) echo "$pid" ;;
       kill) kill -HUP "$pid" ;;
@@ -91,17 +91,20 @@ async function playSystemd(node: string): Promise<void> {
         setsid ${process.execPath} ${COMMAND} run -c ${cluster.config} --node ${node} </dev/null >>../logs/${node}.log 2>&1 &
         echo $! >pid ;;
     esac`;
-  await writeFile(join(home, "programs", "systemctl"), script, { mode: 0o755 });
+  await writeFile(join(rootDir, "programs", "systemctl"), script, { mode: 0o755 });
 }
 
 test("reinit reclones a follower and refuses the leader; the role callback runs on promotion", async () => {
-  const node = await followerNow();
+  const node = await currentFollower();
   const pgdata = join(dirname(cluster.config), node, "pgdata");
-  await playSystemd(node);
-  const told = join(dirname(cluster.config), "roles");
+  await installFakeSystemctl(node);
+  const reported = join(dirname(cluster.config), "roles");
   // reinit restarts the sidecar, which then rereads the configuration.
-  await appendFile(cluster.config, `callbacks: { on_role_change: 'echo >>${told}', on_stop: 'echo >>${told}.stop' }\n`);
-  for (const file of [told, `${told}.stop`]) {
+  await appendFile(
+    cluster.config,
+    `callbacks: { on_role_change: 'echo >>${reported}', on_stop: 'echo >>${reported}.stop' }\n`,
+  );
+  for (const file of [reported, `${reported}.stop`]) {
     await writeFile(file, "", { mode: 0o666 });
     await chmod(file, 0o666);
   }
@@ -114,28 +117,28 @@ test("reinit reclones a follower and refuses the leader; the role callback runs 
   expect((await stat(pgdata)).birthtimeMs).toBeGreaterThan(before.birthtimeMs);
   expect(await refusalOf("reinit", copied.leader, "--yes")).toMatchObject({ code: "leads" });
   await quorate("status");
-  const roles = () => readFile(told, "utf8");
+  const roles = () => readFile(reported, "utf8");
   await expect.poll(roles, { timeout: HEAL_MS }).toBe("on_role_change replica test\n");
   await quorate("switchover", "--to", node);
   await expect.poll(roles, { timeout: HEAL_MS }).toBe("on_role_change replica test\non_role_change primary test\n");
 });
 
 test("maintenance switches over from the leader and keeps the node ineligible until --end", async () => {
-  const node = await leaderNow();
+  const node = await currentLeader();
   const maintenance = async (...more: string[]) =>
     JSON.parse(await quorate("maintenance", node, ...more, "-o", "json"));
   expect(await maintenance()).toMatchObject({ ok: true, node, may_lead: false });
-  expect(await leaderNow()).not.toBe(node);
-  const told = async () => (await statusNow()).nodes.find(({ id }) => id === node)?.troubles;
-  await expect.poll(told, { timeout: HEAL_MS }).toMatchObject([{ code: "in_maintenance" }]);
+  expect(await currentLeader()).not.toBe(node);
+  const reported = async () => (await currentStatus()).nodes.find(({ id }) => id === node)?.troubles;
+  await expect.poll(reported, { timeout: HEAL_MS }).toMatchObject([{ code: "in_maintenance" }]);
   expect(await refusalOf("switchover", "--to", node)).toMatchObject({ code: "target_not_eligible" });
   expect(await maintenance("--end")).toMatchObject({ ok: true, node, may_lead: true });
   await quorate("switchover", "--to", node);
-  expect(await leaderNow()).toBe(node);
+  expect(await currentLeader()).toBe(node);
 });
 
 test("reload applies a changed configuration without a restart and lists pending settings", async () => {
-  const leader = await leaderNow();
+  const leader = await currentLeader();
   const setting = async (name: string) => {
     const client = new pg.Client(cluster.uri);
     await client.connect();
@@ -153,8 +156,13 @@ test("reload applies a changed configuration without a restart and lists pending
   await change("    archive_command: /bin/true\n");
   expect(await refusalOf("reload", "--node", leader)).toMatchObject({ code: "starts_anew" });
   await change("    work_mem: 9MB\n    max_connections: 150\n");
-  const told = reloadShape.parse(JSON.parse(await quorate("reload", "--node", leader, "-o", "json")));
-  expect(told).toMatchObject({ ok: true, leader, postgres_restarted: false, pending: [{ name: "max_connections" }] });
+  const reported = reloadShape.parse(JSON.parse(await quorate("reload", "--node", leader, "-o", "json")));
+  expect(reported).toMatchObject({
+    ok: true,
+    leader,
+    postgres_restarted: false,
+    pending: [{ name: "max_connections" }],
+  });
   expect(await setting("work_mem")).toBe("9MB");
   // After a sidecar restart on the leader, the callback receives the same role, with no other role in between.
   const roles = () => readFile(join(dirname(cluster.config), "roles"), "utf8");

@@ -18,20 +18,20 @@ import { clusterBinaries } from "./cluster/binaries.js";
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 const { binDir } = await clusterBinaries();
 /** The npm package has no psql or pg_dumpall. */
-const HAS_PROGRAMS = existsSync(join(binDir, "pg_dumpall"));
+const HAS_CLIENT_BINARIES = existsSync(join(binDir, "pg_dumpall"));
 /** These roles exist in every cluster, and keep the attributes that the sidecars need. */
-const EXPECTED = /ERROR: {2}role "(postgres|quorate_\w+)" already exists/;
+const EXPECTED_ERROR = /ERROR: {2}role "(postgres|quorate_\w+)" already exists/;
 
 let cluster: TestCluster;
-let folder: string;
+let directory: string;
 beforeAll(async () => {
-  if (!HAS_PROGRAMS) return;
-  folder = await mkdtemp(join(tmpdir(), "quorate-dump-"));
+  if (!HAS_CLIENT_BINARIES) return;
+  directory = await mkdtemp(join(tmpdir(), "quorate-dump-"));
   cluster = await startCluster({ postgres: binDir });
 });
 afterAll(async () => {
   await cluster?.stop();
-  if (HAS_PROGRAMS) await rm(folder, { recursive: true });
+  if (HAS_CLIENT_BINARIES) await rm(directory, { recursive: true });
 });
 
 async function run(program: string, args: readonly string[], more: NodeJS.ProcessEnv = {}) {
@@ -67,16 +67,16 @@ async function sql(text: string, password?: string): Promise<unknown> {
 }
 
 async function load(file: string, text: string): Promise<void> {
-  const path = join(folder, file);
+  const path = join(directory, file);
   await writeFile(path, text, { mode: 0o644 });
   const { code, stderr } = await quorate("psql", "--", "-f", path);
   expect(code).toBe(0);
-  const errors = stderr.split("\n").filter((line) => line.includes("ERROR") && !EXPECTED.test(line));
+  const errors = stderr.split("\n").filter((line) => line.includes("ERROR") && !EXPECTED_ERROR.test(line));
   expect(errors).toEqual([]);
 }
 
 test("a dump with a different superuser password restores completely, and logins still work", async ({ skip }) => {
-  skip(!HAS_PROGRAMS, "this PostgreSQL has no psql and pg_dumpall");
+  skip(!HAS_CLIENT_BINARIES, "this PostgreSQL has no psql and pg_dumpall");
   const password = (await quorate("password", "--node", "n1")).stdout.trim();
   await sql("create role shop_app login");
   await sql("create database shop owner shop_app");
@@ -85,16 +85,16 @@ test("a dump with a different superuser password restores completely, and logins
   const { hostname, port } = new URL(cluster.uri);
   const from = { PGHOST: hostname, PGPORT: port, PGUSER: "postgres", PGPASSWORD: "of the old server" };
   const all = await run(join(binDir, "pg_dumpall"), ["--exclude-database=postgres"], from);
-  const home = await run(join(binDir, "pg_dump"), ["--exclude-schema=quorate", "postgres"], from);
-  expect([all.code, home.code]).toEqual([0, 0]);
+  const postgresDump = await run(join(binDir, "pg_dump"), ["--exclude-schema=quorate", "postgres"], from);
+  expect([all.code, postgresDump.code]).toEqual([0, 0]);
   expect(all.stdout).toMatch(/alter role postgres .*password/i);
 
   expect((await quorate("password", "--node", await leader(), "--restore")).code).toBe(0);
-  for (const gone of ["database shop", "role shop_app", "table public.notes"]) await sql(`drop ${gone}`, password);
+  for (const object of ["database shop", "role shop_app", "table public.notes"]) await sql(`drop ${object}`, password);
   await load("all.sql", all.stdout);
-  await load("postgres.sql", home.stdout);
-  const shown = await quorate("psql", "shop", "--", "-XAtc", "select current_database(), current_user");
-  expect(shown.stdout).toBe("shop|postgres\n");
+  await load("postgres.sql", postgresDump.stdout);
+  const output = await quorate("psql", "shop", "--", "-XAtc", "select current_database(), current_user");
+  expect(output.stdout).toBe("shop|postgres\n");
 
   await expect(sql("select", password)).rejects.toThrow(/password/);
   expect((await quorate("password", "--node", "n2")).stderr).toContain("quorate password --restore");

@@ -1,14 +1,14 @@
 import { stat } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { demoShape } from "../../src/api/schemas.js";
-import { blankReport, play } from "../../src/demo/play.js";
+import { emptyReport, runScenario } from "../../src/demo/play.js";
 import { Progress } from "../../src/demo/progress.js";
-import { endDemo } from "../../src/local_cluster/ending.js";
+import { destroyLocalCluster } from "../../src/local_cluster/ending.js";
 import { FAULTS } from "../../src/local_cluster/fault.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
-import { makeHome } from "../../src/local_cluster/home.js";
-import { planNodes, portsNeeded, SMALL } from "../../src/local_cluster/plan.js";
-import { listDemoProcesses } from "../../src/local_cluster/processes.js";
+import { createClusterDir } from "../../src/local_cluster/home.js";
+import { LOW_MEMORY_SETTINGS, planNodes, portsNeeded } from "../../src/local_cluster/plan.js";
+import { listClusterProcesses } from "../../src/local_cluster/processes.js";
 import { binaries } from "./harness/instance.js";
 
 const CASES = [
@@ -19,19 +19,19 @@ const CASES = [
 
 /** Runs the whole demo with the sidecars from `dist`, once for each fault. */
 test.each(CASES)("the demo loses no row and cleans up when the leader's %s is killed", async (fault, policy, count) => {
-  const home = await makeHome(undefined);
+  const home = await createClusterDir(undefined);
   // Clean up even if the test fails partway.
   onTestFinished(async () => {
-    await endDemo(home);
+    await destroyLocalCluster(home);
   });
   const nodes = planNodes(home, count, await freePorts(portsNeeded(count)), policy);
   const binDir = binaries.binDir;
-  const plan = { cluster: "demo", nodes, policy, settings: SMALL, binDir, password: null } as const;
+  const plan = { cluster: "demo", nodes, policy, settings: LOW_MEMORY_SETTINGS, binDir, password: null } as const;
   const lines: string[] = [];
   const progress = new Progress({ write: (text) => lines.push(text) }, false);
   const stage = { home, plan, fault, progress, signal: new AbortController().signal };
-  const report = blankReport(stage);
-  await play(stage, report).catch((error: unknown) => {
+  const report = emptyReport(stage);
+  await runScenario(stage, report).catch((error: unknown) => {
     throw new Error(lines.join(""), { cause: error });
   });
   demoShape.parse(report);
@@ -39,7 +39,7 @@ test.each(CASES)("the demo loses no row and cleans up when the leader's %s is ki
   expect(report.failover?.fault).toBe(fault);
   expect(report.verify).toMatchObject({ lost: 0, duplicated: 0, phantom: 0 });
   expect(report.writer.acked).toBeGreaterThan(0);
-  expect(await endDemo(home)).toEqual([]);
-  expect(listDemoProcesses(home)).toEqual([]);
+  expect(await destroyLocalCluster(home)).toEqual([]);
+  expect(listClusterProcesses(home)).toEqual([]);
   await expect(stat(home.dir)).rejects.toThrow(/ENOENT/);
 });

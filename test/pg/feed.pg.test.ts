@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-async function ask(uri: string, ...statements: readonly string[]): Promise<string | null> {
+async function queryValue(uri: string, ...statements: readonly string[]): Promise<string | null> {
   const client = new pg.Client({ connectionString: uri });
   await client.connect();
   try {
@@ -43,7 +43,7 @@ async function ask(uri: string, ...statements: readonly string[]): Promise<strin
   }
 }
 
-function started(child: ChildProcess): { readonly child: ChildProcess; stderr(): string } {
+function trackChild(child: ChildProcess): { readonly child: ChildProcess; stderr(): string } {
   let stderr = "";
   child.stderr?.on("data", (data) => {
     stderr += data;
@@ -63,13 +63,13 @@ async function example(name: string, environment: Readonly<Record<string, string
   expect(program).toContain("quorate/feed");
   const env = { ...process.env, ...environment };
   // In the repository root, the package resolves its own name.
-  return started(spawn(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, env }));
+  return trackChild(spawn(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, env }));
 }
 
 test("the command resumes where it stopped and writes lines in the documented format", {
   tags: ["gate"],
 }, async () => {
-  await ask(
+  await queryValue(
     cluster.uri,
     "create table lines (id int primary key)",
     "create publication lines for table lines",
@@ -78,7 +78,7 @@ test("the command resumes where it stopped and writes lines in the documented fo
   const file = join(await tempDir(), "lines.jsonl");
   const run = (...more: readonly string[]) => {
     const command = [join(ROOT, "dist", "main.js"), "feed", "lines", "--uri", cluster.nodesUri, ...more];
-    return started(spawn(process.execPath, command, { stdio: ["ignore", openSync(file, "a"), "pipe"] }));
+    return trackChild(spawn(process.execPath, command, { stdio: ["ignore", openSync(file, "a"), "pipe"] }));
   };
   const ids = async (): Promise<readonly number[]> => {
     const lines = (await readFile(file, "utf8")).split("\n").filter((line) => line !== "");
@@ -90,25 +90,25 @@ test("the command resumes where it stopped and writes lines in the documented fo
 
   const first = run("--snapshot");
   await until(1000);
-  await ask(cluster.uri, "insert into lines values (1001)");
+  await queryValue(cluster.uri, "insert into lines values (1001)");
   await until(1001);
   first.child.kill("SIGINT");
   expect(await once(first.child, "exit")).toEqual([130, null]);
-  await ask(cluster.uri, "insert into lines values (1002)");
+  await queryValue(cluster.uri, "insert into lines values (1002)");
   const second = run();
   await until(1002);
   second.child.kill("SIGTERM");
   expect(await once(second.child, "exit")).toEqual([0, null]);
   expect(await ids()).toEqual(Array.from({ length: 1002 }, (_, i) => i + 1));
 
-  await ask(cluster.uri, "select pg_drop_replication_slot('lines')");
+  await queryValue(cluster.uri, "select pg_drop_replication_slot('lines')");
   const third = run();
   expect(await once(third.child, "exit")).toEqual([5, null]);
   expect(third.stderr()).toContain("--snapshot");
 });
 
 test("on a cluster host, the command logs in as quorate_feed and falls back to the superuser", async () => {
-  await ask(
+  await queryValue(
     cluster.uri,
     "create table own (id int primary key)",
     "alter table own enable row level security",
@@ -116,11 +116,15 @@ test("on a cluster host, the command logs in as quorate_feed and falls back to t
     "insert into own values (1)",
   );
   const role = "select rolsuper::text from pg_roles where rolname = 'quorate_feed' and rolcanlogin";
-  await waitFor("role quorate_feed to be created", DEADLINE_MS, async () => (await ask(cluster.uri, role)) === "false");
-  const whoReads = async (start: string) => {
+  await waitFor(
+    "role quorate_feed to be created",
+    DEADLINE_MS,
+    async () => (await queryValue(cluster.uri, role)) === "false",
+  );
+  const runFeed = async (start: string) => {
     const command = [join(ROOT, "dist", "main.js"), "feed", "own", "-c", cluster.config, "--ack", "written", start];
     const { PGPASSWORD: _, ...env } = process.env;
-    const { child, stderr } = started(spawn(process.execPath, command, { env, stdio: ["ignore", "pipe", "pipe"] }));
+    const { child, stderr } = trackChild(spawn(process.execPath, command, { env, stdio: ["ignore", "pipe", "pipe"] }));
     let lines = "";
     child.stdout?.on("data", (data) => {
       lines += data;
@@ -129,45 +133,53 @@ test("on a cluster host, the command logs in as quorate_feed and falls back to t
     await waitFor(
       () => `the feed to start streaming: ${stderr()}`,
       DEADLINE_MS,
-      async () => (await ask(cluster.uri, user)) !== null,
+      async () => (await queryValue(cluster.uri, user)) !== null,
     );
-    const name = await ask(cluster.uri, user);
+    const name = await queryValue(cluster.uri, user);
     child.kill("SIGTERM");
     await once(child, "exit");
     return { name, lines };
   };
-  expect(await whoReads("--snapshot")).toEqual({ name: "quorate_feed", lines: expect.stringContaining('{"id":"1"}') });
-  await ask(cluster.uri, "alter role quorate_feed nologin");
-  expect((await whoReads("--now")).name).toBe("postgres");
-  await ask(cluster.uri, "alter role quorate_feed login");
+  expect(await runFeed("--snapshot")).toEqual({ name: "quorate_feed", lines: expect.stringContaining('{"id":"1"}') });
+  await queryValue(cluster.uri, "alter role quorate_feed nologin");
+  expect((await runFeed("--now")).name).toBe("postgres");
+  await queryValue(cluster.uri, "alter role quorate_feed login");
 });
 
 test("the documented mirror example matches the table after being killed and restarted", async () => {
   const create = "create table orders (id int primary key, item text, price numeric)";
   const customers = "create table customers (id int primary key)";
-  await ask(cluster.uri, "create database mirror", create, customers, "insert into customers values (1)");
-  await ask(cluster.uri, "create publication shop for table orders, customers");
+  await queryValue(cluster.uri, "create database mirror", create, customers, "insert into customers values (1)");
+  await queryValue(cluster.uri, "create publication shop for table orders, customers");
   const target = cluster.uri.replace(/\/postgres$/, "/mirror");
-  await ask(target, create, customers);
+  await queryValue(target, create, customers);
   const environment = { SOURCE: cluster.nodesUri, MIRROR: target };
   const all = "select coalesce(string_agg(o::text, ' ' order by id), '') from orders o";
-  const equal = async () => (await ask(cluster.uri, all)) === (await ask(target, all).catch(() => null));
+  const equal = async () => (await queryValue(cluster.uri, all)) === (await queryValue(target, all).catch(() => null));
 
-  await ask(cluster.uri, "insert into orders select i, 'item ' || i, i / 7.0 from generate_series(1, 100) i");
+  await queryValue(cluster.uri, "insert into orders select i, 'item ' || i, i / 7.0 from generate_series(1, 100) i");
   const first = await example("mirror", environment);
   await waitFor(() => `the initial snapshot: ${first.stderr()}`, DEADLINE_MS, equal);
-  await ask(cluster.uri, "update orders set id = id + 1000 where id < 10", "delete from orders where id = 50");
+  await queryValue(cluster.uri, "update orders set id = id + 1000 where id < 10", "delete from orders where id = 50");
   await waitFor(() => `the changes: ${first.stderr()}`, DEADLINE_MS, equal);
   first.child.kill("SIGKILL");
-  await ask(cluster.uri, "update orders set price = null where id > 90", "insert into orders values (0, 'last', 0.10)");
+  await queryValue(
+    cluster.uri,
+    "update orders set price = null where id > 90",
+    "insert into orders values (0, 'last', 0.10)",
+  );
   const second = await example("mirror", environment);
   await waitFor(() => `the changes after the restart: ${second.stderr()}`, DEADLINE_MS, equal);
   second.child.kill("SIGKILL");
   await once(second.child, "exit");
 
   const idle = "select count(*) from pg_replication_slots where slot_name = 'mirror' and not active";
-  await waitFor("the slot to become inactive", DEADLINE_MS, async () => (await ask(cluster.uri, idle)) === "1");
-  await ask(cluster.uri, "select pg_drop_replication_slot('mirror')", "insert into orders values (-1, 'unseen', 0)");
+  await waitFor("the slot to become inactive", DEADLINE_MS, async () => (await queryValue(cluster.uri, idle)) === "1");
+  await queryValue(
+    cluster.uri,
+    "select pg_drop_replication_slot('mirror')",
+    "insert into orders values (-1, 'unseen', 0)",
+  );
   const third = await example("mirror", environment);
   expect(await once(third.child, "exit")).toEqual([1, null]);
   expect(third.stderr()).toContain("place_lost");
@@ -178,7 +190,7 @@ test("the documented mirror example matches the table after being killed and res
 
 test("the documented cache example returns a new row as soon as it is durable", async () => {
   const [port = 0] = await freePorts(1);
-  await ask(cluster.uri, "insert into orders values (7777, 'old', 1)");
+  await queryValue(cluster.uri, "insert into orders values (7777, 'old', 1)");
   const cache = await example("cache", { SOURCE: cluster.nodesUri, DATABASE: cluster.uri, PORT: String(port) });
   const item = async () => {
     const response = await fetch(`http://127.0.0.1:${port}/7777`).catch(() => null);
@@ -190,14 +202,18 @@ test("the documented cache example returns a new row as soon as it is durable", 
     async () => (await item()) === "old",
   );
   const active = "select count(*) from pg_replication_slots where slot_name = 'cache' and active";
-  await waitFor("the cache's slot to become active", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
+  await waitFor(
+    "the cache's slot to become active",
+    DEADLINE_MS,
+    async () => (await queryValue(cluster.uri, active)) === "1",
+  );
   const changes = {
     new: "update orders set item = 'new' where id = 7777",
     none: "delete from orders where id = 7777",
     again: "insert into orders values (7777, 'again', 1)",
   };
   for (const [expected, change] of Object.entries(changes)) {
-    await ask(cluster.uri, change);
+    await queryValue(cluster.uri, change);
     await waitFor(
       () => `the item to be ${expected}: ${cache.stderr()}`,
       DEADLINE_MS,
@@ -208,7 +224,7 @@ test("the documented cache example returns a new row as soon as it is durable", 
 });
 
 test("errors that the user must fix are reported with a hint", async () => {
-  await ask(
+  await queryValue(
     cluster.uri,
     "create table closed (id int primary key)",
     "create publication closed for table closed",
@@ -217,7 +233,9 @@ test("errors that the user must fix are reported with a hint", async () => {
   const run = async (uri: string, ...more: readonly string[]) => {
     const command = [join(ROOT, "dist", "main.js"), "feed", ...more, "--ack", "written", "--uri", uri];
     const { PGPASSWORD: _, ...env } = process.env;
-    const { child, stderr } = started(spawn(process.execPath, command, { env, stdio: ["ignore", "ignore", "pipe"] }));
+    const { child, stderr } = trackChild(
+      spawn(process.execPath, command, { env, stdio: ["ignore", "ignore", "pipe"] }),
+    );
     const [code] = await once(child, "close");
     // Strip the warning about the password in --uri.
     return `${code} ${stderr().replace(/^warning: .*\n/, "")}`;
@@ -228,7 +246,7 @@ test("errors that the user must fix are reported with a hint", async () => {
   expect(await run(as("reader:reader"), "closed", "--snapshot")).toMatch(/^1 .*permission denied.*bypassrls/i);
   expect(await run(cluster.nodesUri, "nothing")).toMatch(/^1 .*create publication "nothing"/i);
 
-  await ask(cluster.uri, "select pg_create_physical_replication_slot('backup')");
+  await queryValue(cluster.uri, "select pg_create_physical_replication_slot('backup')");
   for (const start of ["--snapshot", "--now"])
     expect(await run(cluster.nodesUri, "closed", "--slot", "backup", start)).toMatch(/^1 .*backup.*physical/);
 
@@ -244,18 +262,22 @@ test("errors that the user must fix are reported with a hint", async () => {
   await waitFor(
     "the other consumer to acquire the slot",
     DEADLINE_MS,
-    async () => (await ask(cluster.uri, active)) === "1",
+    async () => (await queryValue(cluster.uri, active)) === "1",
   );
-  const pid = await ask(cluster.uri, "select active_pid from pg_replication_slots where slot_name = 'closed'");
+  const pid = await queryValue(cluster.uri, "select active_pid from pg_replication_slots where slot_name = 'closed'");
   expect(await run(cluster.nodesUri, "closed", "--snapshot")).toMatch(new RegExp(`^1 .*closed.* ${pid}\\b`));
 });
 
 test("recreating the publication ends the feed, because changes in between would be missing", async () => {
-  await ask(cluster.uri, "create table remade (id int primary key)", "create publication remade for table remade");
-  const seen: unknown[] = [];
+  await queryValue(
+    cluster.uri,
+    "create table remade (id int primary key)",
+    "create publication remade for table remade",
+  );
+  const receivedIds: unknown[] = [];
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const over = (async () => {
+  const finished = (async () => {
     const changes = feed({
       uri: cluster.nodesUri,
       publication: "remade",
@@ -264,63 +286,67 @@ test("recreating the publication ends the feed, because changes in between would
       signal: stop.signal,
     });
     for await (const transaction of changes) {
-      for await (const change of transaction.changes) if (change.kind === "insert") seen.push(change.row.id);
+      for await (const change of transaction.changes) if (change.kind === "insert") receivedIds.push(change.row.id);
       transaction.ack();
     }
   })();
   // The feed may fail before the last statement returns.
-  over.catch(() => undefined);
+  finished.catch(() => undefined);
   const active = "select count(*) from pg_replication_slots where slot_name = 'remade' and active";
-  await waitFor("the feed to start streaming", DEADLINE_MS, async () => (await ask(cluster.uri, active)) === "1");
-  await ask(cluster.uri, "insert into remade values (1)");
-  await waitFor("the first row", DEADLINE_MS, async () => seen.length === 1);
+  await waitFor(
+    "the feed to start streaming",
+    DEADLINE_MS,
+    async () => (await queryValue(cluster.uri, active)) === "1",
+  );
+  await queryValue(cluster.uri, "insert into remade values (1)");
+  await waitFor("the first row", DEADLINE_MS, async () => receivedIds.length === 1);
   // Each statement is a separate transaction.
   const remake = [
     "drop publication remade",
     "insert into remade values (2)",
     "create publication remade for table remade",
   ];
-  await ask(cluster.uri, ...remake, "insert into remade values (3)");
-  await expect(over).rejects.toMatchObject({
+  await queryValue(cluster.uri, ...remake, "insert into remade values (3)");
+  await expect(finished).rejects.toMatchObject({
     code: "place_lost",
     message: expect.stringContaining("remade"),
   });
-  expect(seen).toEqual(["1"]);
+  expect(receivedIds).toEqual(["1"]);
 });
 
 test("a snapshot is aborted by its signal, by the loss of its slot, and by a frozen leader", async () => {
-  await ask(
+  await queryValue(
     cluster.uri,
     // More data than the socket buffers hold.
     "create table many (id int primary key, filler text)",
     "create publication many for table many",
     "insert into many select i, repeat('x', 1000) from generate_series(1, 30000) i",
   );
-  const copy = async (meanwhile: () => unknown, signal?: AbortSignal) => {
+  const copy = async (afterFirstRow: () => unknown, signal?: AbortSignal) => {
     const options = { uri: cluster.nodesUri, publication: "many", slot: "many", start: "snapshot" } as const;
     let rows = 0;
     for await (const { changes } of feed({ ...options, ...(signal === undefined ? {} : { signal }) }))
       for await (const _ of changes) {
         rows += 1;
-        if (rows === 1) await meanwhile();
+        if (rows === 1) await afterFirstRow();
       }
   };
   const stop = new AbortController();
   await expect(copy(() => stop.abort(), stop.signal)).rejects.toMatchObject({ name: "AbortError" });
   // The checkpointer does this when the slot exceeds the WAL retention limit.
   const endSlot = "select pg_terminate_backend(active_pid) from pg_replication_slots where slot_name = 'many_snapshot'";
-  const gone = { code: "place_lost", message: expect.stringContaining("rejoin.keep_wal") };
-  const reading = copy(() => ask(cluster.uri, endSlot));
-  await expect(reading).rejects.toMatchObject(gone);
+  const slotLost = { code: "place_lost", message: expect.stringContaining("rejoin.keep_wal") };
+  const reading = copy(() => queryValue(cluster.uri, endSlot));
+  await expect(reading).rejects.toMatchObject(slotLost);
   // All rows have been read, but the consumer has not acknowledged them yet.
   const waiting = async () => {
     const options = { uri: cluster.nodesUri, publication: "many", slot: "many", start: "snapshot" } as const;
     for await (const { changes } of feed(options)) {
       for await (const _ of changes);
-      void ask(cluster.uri, endSlot);
+      void queryValue(cluster.uri, endSlot);
     }
   };
-  await expect(waiting()).rejects.toMatchObject(gone);
+  await expect(waiting()).rejects.toMatchObject(slotLost);
   await expect(copy(() => cluster.freezeLeader())).rejects.toMatchObject({ code: "place_lost" });
   await cluster.heal();
 });

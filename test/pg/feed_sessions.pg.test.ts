@@ -1,14 +1,14 @@
 /** @module-tag gate */
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { addressesOf, connected, hangUp } from "../../src/feed/sessions.js";
+import { addressesOf, destroyClient, openSession } from "../../src/feed/sessions.js";
 import { LeaderSession } from "../../src/postgres/session/leader_session.js";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "../../src/postgres/sql/adoption.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
-const LIMITS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];
+const TIMEOUTS = ["statement_timeout", "lock_timeout", "idle_session_timeout"];
 /** Disables the timeouts, and synchronous commit because there is no follower. */
-const UNLIMITED = ["synchronous_commit=local", ...LIMITS.map((limit) => `${limit}=0`)]
+const NO_TIMEOUTS = ["synchronous_commit=local", ...TIMEOUTS.map((limit) => `${limit}=0`)]
   .map((set) => `-c ${set}`)
   .join(" ");
 
@@ -26,7 +26,7 @@ describe("sessions on PostgreSQL", () => {
   afterAll(() => instance?.destroy());
 
   async function query(sql: string, more: object = {}): Promise<pg.Client> {
-    const client = new pg.Client({ connectionString: uri, options: UNLIMITED, ...more });
+    const client = new pg.Client({ connectionString: uri, options: NO_TIMEOUTS, ...more });
     client.on("error", () => undefined);
     instance.clients.push(client);
     await client.connect();
@@ -39,24 +39,24 @@ describe("sessions on PostgreSQL", () => {
     if (binaries.major >= 17) settings.push("transaction_timeout = '5s'");
     for (const setting of settings) await query(`alter role ${SUPERUSER} set ${setting}`);
     for (const kind of ["sql", "walsender"] as const) {
-      const client = await connected({ uri: addressesOf(uri)[0] ?? "", logins: null }, "shop", kind);
+      const client = await openSession({ uri: addressesOf(uri)[0] ?? "", logins: null }, "shop", kind);
       const names = settings.map((setting) => setting.split(" ")[0]);
-      const shown = [];
-      for (const name of names) shown.push(Object.values((await client.query(`show ${name}`)).rows[0])[0]);
-      expect(shown, kind).toEqual(["warning", "30s", "0"].slice(0, settings.length));
-      hangUp(client);
+      const values = [];
+      for (const name of names) values.push(Object.values((await client.query(`show ${name}`)).rows[0])[0]);
+      expect(values, kind).toEqual(["warning", "30s", "0"].slice(0, settings.length));
+      destroyClient(client);
     }
   });
 
   it("a follower's session on the leader ignores the timeouts set for the database", async () => {
-    for (const limit of LIMITS) await query(`alter database postgres set ${limit} = 1`);
+    for (const limit of TIMEOUTS) await query(`alter database postgres set ${limit} = 1`);
     const { host, port } = await query("reset all");
     const passwords = { superuserPassword: "", replicationPassword: "" };
     const session = new LeaderSession({ replicationUser: SUPERUSER, credentials: () => passwords, name: "n2" });
-    for (const limit of LIMITS)
-      expect(await session.ask({ host, port }, `show ${limit}`, []), limit).toEqual({ [limit]: "0" });
+    for (const limit of TIMEOUTS)
+      expect(await session.queryRow({ host, port }, `show ${limit}`, []), limit).toEqual({ [limit]: "0" });
     await session.close();
-    for (const limit of LIMITS) await query(`alter database postgres reset ${limit}`);
+    for (const limit of TIMEOUTS) await query(`alter database postgres reset ${limit}`);
   });
 
   it("a Patroni session is detected as a previous manager, but a similar application name is not", async () => {

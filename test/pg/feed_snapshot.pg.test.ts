@@ -5,8 +5,8 @@
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Insert } from "../../src/feed/api.js";
-import { refusedUpdates } from "../../src/feed/place.js";
-import { rowsOf } from "../../src/feed/snapshot.js";
+import { replicaIdentityWarning } from "../../src/feed/place.js";
+import { readSnapshot } from "../../src/feed/snapshot.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 /** The initial snapshot of a feed, taken by a superuser. Table owners are untrusted. */
@@ -24,8 +24,8 @@ describe("the initial snapshot of a feed", () => {
     await superuser.query("create database shop owner mallory");
     connect = async (user = SUPERUSER) => {
       const types = { getTypeParser: () => (value: string) => value } as pg.CustomTypesConfig;
-      const place = { host: running.socketDir, port: instance.port, user, database: "shop" };
-      const client = new pg.Client({ ...place, types, options: "-c synchronous_commit=local" });
+      const address = { host: running.socketDir, port: instance.port, user, database: "shop" };
+      const client = new pg.Client({ ...address, types, options: "-c synchronous_commit=local" });
       client.on("error", () => undefined);
       instance.clients.push(client);
       await client.connect();
@@ -46,7 +46,7 @@ describe("the initial snapshot of a feed", () => {
     const [other, session, walsender] = [await connect(), await connect(), await connect()];
     await other.query("begin isolation level repeatable read");
     const { rows } = await other.query<{ id: string }>("select pg_export_snapshot() as id");
-    yield* rowsOf(
+    yield* readSnapshot(
       { session, walsender, major: binaries.major },
       rows[0]?.id ?? "",
       publications,
@@ -68,12 +68,12 @@ describe("the initial snapshot of a feed", () => {
     );
     await session.query("create publication updates for table keyless, keyed");
     await expect(owner.query("update keyless set n = 2")).rejects.toMatchObject({ code: "55000" });
-    const told = await refusedUpdates(session, ["updates"]);
-    expect(told).toContain("public.keyless");
-    const [, cure = ""] = /(alter\stable\s.*\sfull)/i.exec(told ?? "") ?? [];
-    await owner.query(cure);
+    const warning = await replicaIdentityWarning(session, ["updates"]);
+    expect(warning).toContain("public.keyless");
+    const [, remedy = ""] = /(alter\stable\s.*\sfull)/i.exec(warning ?? "") ?? [];
+    await owner.query(remedy);
     await owner.query("update keyless set n = 2");
-    expect(await refusedUpdates(session, ["updates"])).toBeNull();
+    expect(await replicaIdentityWarning(session, ["updates"])).toBeNull();
     await session.query("drop publication updates");
   });
 

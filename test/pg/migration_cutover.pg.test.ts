@@ -1,6 +1,6 @@
 import { Client } from "pg";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import type { PossibleLoss, SourceLostRequest } from "../../src/migration/api.js";
@@ -13,7 +13,7 @@ import { Reader } from "../../src/migration/verify/reader.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
-import type { OldSide } from "./cluster/old_side.js";
+import type { StandaloneServer } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
@@ -22,14 +22,14 @@ const READ_ONLY = { code: "25006" };
 const TRIGGERS = `
   select (select count(*) from pg_trigger where tgname ~ 'write_block') + (select count(*) from pg_event_trigger where evtname ~ 'write_block')`;
 
-const forced = (server: OldSide, sql: string, role = "postgres") =>
-  server.ask(`begin read write; ${sql}; commit`, "shop", role);
-const until = (server: OldSide, sql: string) =>
-  waitFor(sql, HEAL_MS, async () => (await server.ask(sql, "shop")) === "true");
+const forceWrite = (server: StandaloneServer, sql: string, role = "postgres") =>
+  server.query(`begin read write; ${sql}; commit`, "shop", role);
+const until = (server: StandaloneServer, sql: string) =>
+  waitFor(sql, HEAL_MS, async () => (await server.query(sql, "shop")) === "true");
 
-async function session(server: OldSide, user = "postgres"): Promise<Client> {
-  const client = await connect({ host: HOST, port: server.port, database: "shop", user }, CONNECT_PATIENTLY_MS);
-  onTestFinished(() => hangUp(client));
+async function session(server: StandaloneServer, user = "postgres"): Promise<Client> {
+  const client = await connect({ host: HOST, port: server.port, database: "shop", user }, LONG_CONNECT_TIMEOUT_MS);
+  onTestFinished(() => disconnect(client));
   return client;
 }
 
@@ -43,35 +43,35 @@ describe("a cutover", () => {
       "create materialized view daily as select at::date || ' ' || current_user as line from sales with no data",
       "grant select on sales to guest; alter materialized view daily owner to guest; refresh materialized view daily",
     );
-    await pair.follow();
+    await pair.startAndSync();
     await pair.run("alter role guest set datestyle = 'German'");
-    await pair.switch();
-    expect(await pair.target.ask("table daily", "shop")).toBe("31.01.2026 guest");
-    await pair.target.ask("update sales set at = '2026-03-01 02:00Z'", "shop");
-    await pair.back();
-    expect(await pair.source.ask("table daily", "shop")).toBe("28.02.2026 guest");
+    await pair.cutover();
+    expect(await pair.target.query("table daily", "shop")).toBe("31.01.2026 guest");
+    await pair.target.query("update sales set at = '2026-03-01 02:00Z'", "shop");
+    await pair.rollBack();
+    expect(await pair.source.query("table daily", "shop")).toBe("28.02.2026 guest");
   });
 
   test("terminates a replication connection that runs SQL, and rejects writes from a new one", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(ORDERS, "alter role guest replication");
-    await pair.follow();
+    await pair.startAndSync();
     const insert = async (client: Client) =>
       void (await client.query("begin read write; insert into orders values (2); commit"));
     const walsender = async () => {
       const config = { host: HOST, port: pair.source.port, user: "guest", database: "shop", replication: "database" };
       const client = new Client(config).on("error", () => undefined);
-      onTestFinished(() => hangUp(client));
+      onTestFinished(() => disconnect(client));
       await client.connect();
       return client;
     };
     const early = await walsender();
     await early.query("begin; insert into orders values (3)");
-    await pair.switch();
+    await pair.cutover();
     await expect(early.query("commit")).rejects.toThrow();
     // Depending on the minor release, the connection limit does not apply to such a connection.
     await expect(walsender().then(insert)).rejects.toMatchObject({ code: expect.stringMatching(/25006|53300/) });
-    expect(await pair.source.ask("select count(*) from orders", "shop")).toBe("1");
+    expect(await pair.source.query("select count(*) from orders", "shop")).toBe("1");
   });
 
   test("keeps the inactive cluster read-only despite BEGIN READ WRITE, with no trigger on the active one", async () => {
@@ -89,14 +89,14 @@ describe("a cutover", () => {
       "truncate orders",
     ];
     writes.push("insert into parts values (9)", "insert into part values (9)");
-    const expectBlocked = async (server: OldSide, role: string, ...more: string[]) => {
+    const expectBlocked = async (server: StandaloneServer, role: string, ...more: string[]) => {
       for (const sql of [...writes, ...more])
-        await expect(forced(server, sql, role), sql).rejects.toMatchObject(READ_ONLY);
+        await expect(forceWrite(server, sql, role), sql).rejects.toMatchObject(READ_ONLY);
     };
-    await pair.follow();
+    await pair.startAndSync();
     await expectBlocked(target, "guest", "create table own ()");
     await pair.run("create table later (n int primary key); insert into later values (1)");
-    await pair.follow();
+    await pair.startAndSync();
     await expectBlocked(target, "postgres", "delete from later");
     const overriding = await session(target, "guest");
     await overriding.query("set default_transaction_read_only = off");
@@ -105,17 +105,19 @@ describe("a cutover", () => {
     // The open transaction delays this table's trigger until writes are paused.
     await (await session(source)).query("begin; insert into busy values (1)");
     // Runs as soon as the other cluster accepts writes, before any cleanup.
-    const blockedAtOnce = (server: OldSide, role: string, ...more: string[]) => ({
+    const expectBlockedImmediately = (server: StandaloneServer, role: string, ...more: string[]) => ({
       settleLeaders: () => expectBlocked(server, role, ...more),
     });
-    expect((await pair.switch(blockedAtOnce(source, "postgres", "delete from busy"))).noWayBack).toBeNull();
-    expect(await target.ask(TRIGGERS, "shop")).toBe("0");
+    expect((await pair.cutover(expectBlockedImmediately(source, "postgres", "delete from busy"))).noWayBack).toBeNull();
+    expect(await target.query(TRIGGERS, "shop")).toBe("0");
     await overriding.query("insert into orders values (2)");
 
-    expect((await pair.back(blockedAtOnce(target, "guest", "create table own ()"))).noWayBack).toBeNull();
-    expect(await source.ask(`select (${TRIGGERS}) || ' ' || count(*) from orders`, "shop")).toBe("0 2");
+    expect(
+      (await pair.rollBack(expectBlockedImmediately(target, "guest", "create table own ()"))).noWayBack,
+    ).toBeNull();
+    expect(await source.query(`select (${TRIGGERS}) || ' ' || count(*) from orders`, "shop")).toBe("0 2");
     await migration.finish(pair.from, pair.to);
-    expect(await target.ask(TRIGGERS, "shop")).toBe("0");
+    expect(await target.query(TRIGGERS, "shop")).toBe("0");
   });
 
   test("distrusts objects and temporary functions altered by an owner, and ends without blocking readers", async () => {
@@ -126,20 +128,20 @@ describe("a cutover", () => {
       expect(await nextValues(client, [{ name: "public.s" }])).toEqual(["7"]);
       await expect(nextValues(client, [{ name: "public.v" }])).rejects.toMatchObject({ code: "sequence_replaced" });
       await Reader.prepare(client);
-      const runner = await pair.source.ask(
+      const runner = await pair.source.query(
         "select oid::regproc from pg_proc where proname ~ '^quorate_verify'",
         "shop",
       );
-      const whoRuns = () => firstValue(client, `select ${runner}('select current_user::text')`);
-      expect(await whoRuns()).toBe("guest");
+      const executingRole = () => firstValue(client, `select ${runner}('select current_user::text')`);
+      expect(await executingRole()).toBe("guest");
       for (const change of ["security invoker", "set role = guest", "reset role set session_authorization = guest"]) {
-        await pair.source.ask(`alter function ${runner} ${change}`, "shop", "guest");
-        await expect(whoRuns()).rejects.toMatchObject({ code: "42501" });
+        await pair.source.query(`alter function ${runner} ${change}`, "shop", "guest");
+        await expect(executingRole()).rejects.toMatchObject({ code: "42501" });
       }
     });
 
     await pair.run("drop view v");
-    await pair.follow();
+    await pair.startAndSync();
     await withSession(pair.from, "shop", (client) =>
       createWriteTriggers(client, { retryMs: 0, report: () => undefined }),
     );
@@ -150,10 +152,10 @@ describe("a cutover", () => {
       pair.source,
       "select exists (select from pg_stat_activity where query ~ 'drop schem[a]' and wait_event_type = 'Lock')",
     );
-    expect(await pair.source.ask("table orders", "shop")).toBe("1");
+    expect(await pair.source.query("table orders", "shop")).toBe("1");
     await dump.query("commit");
     await cancelled;
-    expect(await pair.source.ask(TRIGGERS, "shop")).toBe("0");
+    expect(await pair.source.query(TRIGGERS, "shop")).toBe("0");
   });
 
   test("copies large objects, and rereads only those that changed", async () => {
@@ -162,22 +164,27 @@ describe("a cutover", () => {
     const objects = `
       select md5(string_agg(concat(oid, lo_get(oid), lomowner::regrole, has_privilege), ' ' order by oid)) from pg_largeobject_metadata,
         lateral (select exists (select from aclexplode(lomacl) where grantee = 'guest'::regrole)) as guest(has_privilege)`;
-    const expectEqual = async () => expect(await target.ask(objects, "shop")).toBe(await source.ask(objects, "shop"));
+    const expectEqual = async () =>
+      expect(await target.query(objects, "shop")).toBe(await source.query(objects, "shop"));
     await pair.run(ORDERS, "select count(lo_from_bytea(i, sha256(i::text::bytea))) from generate_series(1, 450) as i");
     expect((await pair.check()).findings).toContainEqual(
       expect.objectContaining({ code: "large_objects", kind: "note" }),
     );
-    await pair.follow();
+    await pair.startAndSync();
     await expectEqual();
 
-    const othersGone =
+    const noOtherSessions =
       "select count(*) = 1 from pg_stat_activity where datname = 'shop' and backend_type = 'client backend'";
     /** @returns the objects that the second copy read. */
     const copyAround = (uri: string, ...changes: string[]) =>
       withSession({ ...pair.from, uri }, "shop", (from) =>
         withSession(pair.to, "shop", async (to) => {
           const settled = () =>
-            waitFor(othersGone, HEAL_MS, async () => Object.values((await from.query(othersGone)).rows[0])[0] === "t");
+            waitFor(
+              noOtherSessions,
+              HEAL_MS,
+              async () => Object.values((await from.query(noOtherSessions)).rows[0])[0] === "t",
+            );
           await settled();
           const position = await copyLargeObjects({ from, to }, null, () => undefined);
           await pair.run(...changes);
@@ -202,9 +209,9 @@ describe("a cutover", () => {
 
     const writer = await session(source, "boss");
     await writer.query("select lo_put(7, 0, 'x')");
-    await pair.switch();
+    await pair.cutover();
     const counted = "select count(*) || encode(lo_get(7, 0, 1), 'escape') from pg_largeobject_metadata";
-    expect(await target.ask(counted, "shop")).toBe("450x");
+    expect(await target.query(counted, "shop")).toBe("450x");
   });
 
   test("without the source, requires confirmation and reports the possible data loss", async () => {
@@ -216,7 +223,7 @@ describe("a cutover", () => {
       "create sequence tickets; create materialized view total as select count(*) from items",
       "select lo_create(1); create table other (n int primary key)",
     );
-    await pair.follow();
+    await pair.startAndSync();
     const since = Math.floor(Date.now() / 1000) * 1000;
     await pair.run("insert into items values (500000, -1001)");
     await until(target, "select exists (table items)");
@@ -237,14 +244,14 @@ describe("a cutover", () => {
     await expect(open({ source: { ...pair.from, uri: closedPort } })).rejects.toMatchObject({ code: "source_answers" });
 
     await source.kill();
-    await forced(target, "alter table items force row level security");
+    await forceWrite(target, "alter table items force row level security");
     await until(target, "select not exists (select from pg_stat_subscription where received_lsn is not null)");
     await expect(open({ confirm: () => Promise.reject(new Error("declined")) })).rejects.toThrow("declined");
-    await forced(target, "update pg_subscription_rel set srsubstate = 'd' where srrelid = 'other'::regclass");
+    await forceWrite(target, "update pg_subscription_rel set srsubstate = 'd' where srrelid = 'other'::regclass");
     await expect(open()).rejects.toMatchObject({ code: "copy_incomplete" });
-    await forced(target, "delete from pg_subscription_rel where srrelid = 'other'::regclass");
+    await forceWrite(target, "delete from pg_subscription_rel where srrelid = 'other'::regclass");
     await expect(open()).rejects.toMatchObject({ code: "copy_incomplete" });
-    await expect(forced(target, "delete from items")).rejects.toMatchObject(READ_ONLY);
+    await expect(forceWrite(target, "delete from items")).rejects.toMatchObject(READ_ONLY);
     expect(settleLeaders).not.toHaveBeenCalled();
 
     const [loss] = await open({ force: true });
@@ -260,9 +267,9 @@ describe("a cutover", () => {
     expect(Date.parse(loss?.last_applied_at ?? "")).toBeGreaterThanOrEqual(since);
     expect(settleLeaders).toHaveBeenCalledOnce();
     const next = "insert into items default values returning id > 500001 and down < -1003 and down % 2 = -1";
-    expect([await target.ask(next, "shop"), await target.ask("table total", "shop")]).toEqual(["true", "1"]);
+    expect([await target.query(next, "shop"), await target.query("table total", "shop")]).toEqual(["true", "1"]);
     await expect(open()).rejects.toMatchObject({ code: "already_serving" });
     expect((await migration.finish(pair.to, pair.from)).databases).toEqual(["shop"]);
-    expect(await target.ask(`select (${TRIGGERS}) + count(*) from pg_subscription`, "shop")).toBe("0");
+    expect(await target.query(`select (${TRIGGERS}) + count(*) from pg_subscription`, "shop")).toBe("0");
   });
 });

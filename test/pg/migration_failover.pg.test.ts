@@ -5,7 +5,7 @@ import { STATE_DATABASE } from "../../src/migration/session.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
-import type { OldSide } from "./cluster/old_side.js";
+import type { StandaloneServer } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
@@ -13,18 +13,22 @@ const FAILOVER = { code: "publisher_failover" };
 const ROWS = "select string_agg(n::text, ' ' order by n) from orders";
 
 /** Fails over to a standby that has the slot but lacks row `lost`, which the subscriber has received. */
-async function failOverBehind(publisher: OldSide, subscriber: OldSide, lost: number): Promise<OldSide> {
+async function failOverBehind(
+  publisher: StandaloneServer,
+  subscriber: StandaloneServer,
+  lost: number,
+): Promise<StandaloneServer> {
   const standby = await publisher.clone();
-  await publisher.ask(`insert into orders values (${lost})`, "shop");
-  const arrived = async () => (await subscriber.ask(`select 1 from orders where n = ${lost}`, "shop")) !== null;
+  await publisher.query(`insert into orders values (${lost})`, "shop");
+  const arrived = async () => (await subscriber.query(`select 1 from orders where n = ${lost}`, "shop")) !== null;
   await waitFor("the row to arrive", HEAL_MS, arrived);
   return promote(publisher, standby);
 }
 
-async function promote(primary: OldSide, standby: OldSide): Promise<OldSide> {
+async function promote(primary: StandaloneServer, standby: StandaloneServer): Promise<StandaloneServer> {
   await primary.kill();
   await standby.run();
-  await standby.ask("select pg_promote()");
+  await standby.query("select pg_promote()");
   return standby;
 }
 
@@ -34,40 +38,41 @@ describe("a failover of the publishing cluster", () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table orders (n int primary key); insert into orders values (1)");
     // Simulate a server that was restored from a backup of a Quorate cluster.
-    await pair.source.ask(`create schema quorate;
+    await pair.source.query(`create schema quorate;
       create table quorate.ruleset_history as select 1::bigint as term, 'n1' as written_by, now() as written_at`);
-    await pair.follow();
+    await pair.startAndSync();
     const lossless = await promote(pair.source, await pair.source.clone());
-    await expect(pair.switch()).rejects.toMatchObject(FAILOVER);
+    await expect(pair.cutover()).rejects.toMatchObject(FAILOVER);
     expect((await migration.verify(pair.from, pair.to, { report: () => undefined })).outcome).toBe("equal");
     expect((await pair.progress())?.broken).toBeNull();
 
     const source = await failOverBehind(lossless, pair.target, 2);
-    await source.ask("insert into orders values (3)", "shop");
+    await source.query("insert into orders values (3)", "shop");
     const expectRefusals = async () => {
       expect((await pair.progress())?.broken).toEqual(expect.any(String));
       await expect(pair.start()).rejects.toMatchObject(FAILOVER);
-      await expect(pair.switch()).rejects.toMatchObject(FAILOVER);
+      await expect(pair.cutover()).rejects.toMatchObject(FAILOVER);
     };
-    const forgetTimeline = (server: OldSide) => server.ask("drop table quorate_move.publisher", STATE_DATABASE);
+    const dropRecordedTimeline = (server: StandaloneServer) =>
+      server.query("drop table quorate_move.publisher", STATE_DATABASE);
     await expectRefusals();
-    await forgetTimeline(pair.target);
+    await dropRecordedTimeline(pair.target);
     await expectRefusals();
 
-    await pair.follow({ resync: true });
+    await pair.startAndSync({ resync: true });
     // A failover before the copy began is harmless.
-    await forgetTimeline(pair.target);
+    await dropRecordedTimeline(pair.target);
     expect((await pair.progress())?.broken).toBeNull();
-    await pair.switch();
-    expect(await pair.target.ask(ROWS, "shop")).toBe("1 3");
+    await pair.cutover();
+    expect(await pair.target.query(ROWS, "shop")).toBe("1 3");
 
     await failOverBehind(pair.target, source, 4);
-    await expect(pair.back()).rejects.toMatchObject(FAILOVER);
-    await forgetTimeline(source);
-    await expect(pair.back()).rejects.toMatchObject(FAILOVER);
+    await expect(pair.rollBack()).rejects.toMatchObject(FAILOVER);
+    await dropRecordedTimeline(source);
+    await expect(pair.rollBack()).rejects.toMatchObject(FAILOVER);
 
     expect(await hasSidecar(pair.from)).toBe(true);
-    await source.ask("alter table quorate.ruleset_history owner to guest");
+    await source.query("alter table quorate.ruleset_history owner to guest");
     expect(await hasSidecar(pair.from)).toBe(false);
   });
 });

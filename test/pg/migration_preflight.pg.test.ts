@@ -1,24 +1,26 @@
 import { writeFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import type { CheckRequest } from "../../src/migration/api.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
-import type { OldSide } from "./cluster/old_side.js";
+import type { StandaloneServer } from "./cluster/old_side.js";
 import { waitForValue } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
 /** Replaces pg_hba.conf. The superuser and the migration's roles keep their access. */
-async function setRules(server: OldSide, ...rules: readonly string[]): Promise<void> {
-  const own = ["all", "replication"].map((what) => `host ${what} postgres,boss,quorate_move ${HOST}/32 trust`);
-  await writeFile((await server.ask("show hba_file")) ?? "", [...own, ...rules, ""].join("\n"));
-  await server.ask("select pg_reload_conf()");
+async function setHbaRules(server: StandaloneServer, ...rules: readonly string[]): Promise<void> {
+  const requiredRules = ["all", "replication"].map(
+    (what) => `host ${what} postgres,boss,quorate_move ${HOST}/32 trust`,
+  );
+  await writeFile((await server.query("show hba_file")) ?? "", [...requiredRules, ...rules, ""].join("\n"));
+  await server.query("select pg_reload_conf()");
 }
 
 /** The blocking findings, each as `CODE` or `CODE:OBJECT`. */
-async function stops(pair: MigrationPair, more: Partial<CheckRequest> = {}): Promise<readonly string[]> {
+async function blockingFindings(pair: MigrationPair, more: Partial<CheckRequest> = {}): Promise<readonly string[]> {
   const { findings } = await pair.check(more);
   return findings
     .filter(({ kind }) => kind === "stop")
@@ -38,58 +40,58 @@ describe("migration preflight", () => {
       "create role staff; create role team in role staff; create role clerk login in role team",
       "create role cron login",
     );
-    await setRules(
+    await setHbaRules(
       pair.source,
       "local all cron peer",
       "host all +staff 10.0.0.0/8 ldap ldapserver=localhost ldapprefix=cn=",
       "host all all all md5",
     );
-    await setRules(pair.target, "host all all all scram-sha-256", "host all legacy all md5");
+    await setHbaRules(pair.target, "host all all all scram-sha-256", "host all legacy all md5");
     const lockedOut = ["login_md5_password:legacy", "login_method:clerk", "login_method:cron"];
-    expect(await stops(pair)).toEqual(lockedOut);
+    expect(await blockingFindings(pair)).toEqual(lockedOut);
     await expect(pair.start()).rejects.toMatchObject({
       code: "login_method",
       reason: expect.stringMatching(/clerk.*cron.*legacy/s),
     });
-    expect(await pair.target.ask("select count(*) from pg_database where datname ~ 'shop|quorate'")).toBe("0");
+    expect(await pair.target.query("select count(*) from pg_database where datname ~ 'shop|quorate'")).toBe("0");
 
-    await setRules(
+    await setHbaRules(
       pair.target,
       "host shop +staff 10.1.0.0/16 ldap ldapserver=localhost ldapprefix=cn=",
       "host all legacy all md5",
       "host all all all scram-sha-256",
     );
     const accepted = ["login_method:cron"];
-    expect(await stops(pair, { accepted })).toEqual([]);
-    await pair.follow({ accepted });
+    expect(await blockingFindings(pair, { accepted })).toEqual([]);
+    await pair.startAndSync({ accepted });
 
     await pair.run("set password_encryption = md5; alter role modern password 'secret'");
-    expect(await stops(pair, { accepted })).toEqual(["login_md5_password:modern"]);
-    await expect(pair.switch({ accepted })).rejects.toMatchObject({ code: "login_md5_password" });
+    expect(await blockingFindings(pair, { accepted })).toEqual(["login_md5_password:modern"]);
+    await expect(pair.cutover({ accepted })).rejects.toMatchObject({ code: "login_md5_password" });
     await pair.run("alter role modern password 'secret'");
-    await pair.switch({ accepted });
+    await pair.cutover({ accepted });
     for (const user of ["legacy", "modern"])
-      hangUp(
+      disconnect(
         await connect(
           { host: HOST, port: pair.target.port, database: "shop", user, password: "secret" },
-          CONNECT_PATIENTLY_MS,
+          LONG_CONNECT_TIMEOUT_MS,
         ),
       );
   });
 
   test("a role whose password cannot be read on the source needs one on the target", async () => {
     const pair = await MigrationPair.begin("boss");
-    await setRules(pair.target, "host all all all scram-sha-256");
-    expect(await stops(pair)).toEqual(["login_password_unknown:boss", "login_password_unknown:guest"]);
+    await setHbaRules(pair.target, "host all all all scram-sha-256");
+    expect(await blockingFindings(pair)).toEqual(["login_password_unknown:boss", "login_password_unknown:guest"]);
     const accepted = ["login_password_unknown:boss"];
     await expect(pair.start({ accepted })).rejects.toMatchObject({ code: "login_password_unknown" });
-    await pair.target.ask("create role guest login password 'secret'");
-    await pair.follow({ accepted });
-    await pair.switch({ accepted });
-    hangUp(
+    await pair.target.query("create role guest login password 'secret'");
+    await pair.startAndSync({ accepted });
+    await pair.cutover({ accepted });
+    disconnect(
       await connect(
         { host: HOST, port: pair.target.port, database: "shop", user: "guest", password: "secret" },
-        CONNECT_PATIENTLY_MS,
+        LONG_CONNECT_TIMEOUT_MS,
       ),
     );
   });
@@ -111,14 +113,14 @@ describe("migration preflight", () => {
     );
     const logs = async () => (await pair.source.log()).slice(before) + (await pair.target.log());
     const before = (await pair.source.log()).length;
-    expect(await stops(pair)).toEqual(["incomparable_column:public.opaque", "replica_event_trigger:audit"]);
+    expect(await blockingFindings(pair)).toEqual(["incomparable_column:public.opaque", "replica_event_trigger:audit"]);
     expect(await logs()).not.toContain("ran as superuser");
     await expect(pair.start()).rejects.toMatchObject({ code: "incomparable_column" });
     await pair.run("drop event trigger audit");
-    await pair.follow({ accepted: ["incomparable_column"] });
-    expect(await stops(pair)).toEqual([]);
+    await pair.startAndSync({ accepted: ["incomparable_column"] });
+    expect(await blockingFindings(pair)).toEqual([]);
 
-    const obstacles = [
+    const blockers = [
       ["insert into orders values (0)", "delete from orders where id = 0"],
       ["create table late (id int primary key)", "drop table late"],
       ["create database late", "drop database late"],
@@ -127,15 +129,19 @@ describe("migration preflight", () => {
         "drop subscription feed",
       ],
     ] as const;
-    for (const [cause, remedy] of obstacles) {
+    for (const [cause, remedy] of blockers) {
       await pair.run(cause);
-      const stop = await waitForValue(`a finding for: ${cause}`, HEAL_MS, async () => (await stops(pair))[0]);
-      await expect(pair.switch(), cause).rejects.toMatchObject({ code: stop.split(":")[0] });
+      const stop = await waitForValue(
+        `a finding for: ${cause}`,
+        HEAL_MS,
+        async () => (await blockingFindings(pair))[0],
+      );
+      await expect(pair.cutover(), cause).rejects.toMatchObject({ code: stop.split(":")[0] });
       await pair.run(remedy);
     }
 
     await pair.target.reject("quorate_move", true);
-    await pair.source.ask("select pg_create_physical_replication_slot('standby')");
+    await pair.source.query("select pg_create_physical_replication_slot('standby')");
     const { findings } = await pair.check();
     expect(findings.filter(({ kind }) => kind === "stop")).toEqual([]);
     expect(findings.map(({ code }) => code)).toEqual(expect.arrayContaining(["source_failover", "target_unreachable"]));

@@ -5,7 +5,6 @@ import { recordedSourceAddress } from "../../src/migration/source_address.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import {
   appliesAsOwner,
-  arrives,
   expectNoSecrets,
   expectNothingLeft,
   OBSERVED,
@@ -15,6 +14,7 @@ import {
   rolesThatAddColumn,
   rolesThatRan,
   SUBSCRIPTION,
+  untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
 import { HAS_DUMP } from "./cluster/moving.js";
@@ -59,32 +59,34 @@ describe("a migration", () => {
        create event trigger log_ddl on ddl_command_end execute function log_ddl()`,
       "alter database shop set statement_timeout = '10ms'; alter role postgres in database shop set statement_timeout = 0",
     );
-    await source.ask("revoke connect on database shop from public");
+    await source.query("revoke connect on database shop from public");
     // The password file must take precedence over the environment of the server.
     await target.kill();
     await target.run({ ...process.env, PGPASSWORD: "unrelated" });
     const { from, to } = await withPasswords(pair);
 
-    await pair.follow({ source: from, target: to });
-    expect(await source.ask("select string_agg(distinct usename, ' ') from pg_stat_replication")).toBe("quorate_move");
-    expect(await target.ask("select sum(sync_error_count) from pg_stat_subscription_stats")).toBe("0");
+    await pair.startAndSync({ source: from, target: to });
+    expect(await source.query("select string_agg(distinct usename, ' ') from pg_stat_replication")).toBe(
+      "quorate_move",
+    );
+    expect(await target.query("select sum(sync_error_count) from pg_stat_subscription_stats")).toBe("0");
     expect(await recordedSourceAddress(to)).toBe(from.uri);
     const afterPasswordChange = { ...to, uri: to.uri.replace(":target@", ":changed@") };
     expect(await recordedSourceAddress(afterPasswordChange)).toBe(source.uri.replace("postgres@", "operator@"));
     const forward = await passwordsIn(target);
     expect(forward).toEqual([expect.stringMatching(/^[0-9a-f]{48}$/)]);
 
-    expect((await pair.switch({ from, to })).noWayBack).toBeNull();
-    await target.ask("insert into orders values (2, '2026-01-31 23:00+00')", "shop");
-    await arrives(source, "select count(*) from orders", "2");
+    expect((await pair.cutover({ from, to })).noWayBack).toBeNull();
+    await target.query("insert into orders values (2, '2026-01-31 23:00+00')", "shop");
+    await untilValue(source, "select count(*) from orders", "2");
     for (const server of [source, target])
-      expect(await server.ask("select string_agg(day::text, ' ') from orders", "shop")).toBe("2026-02-01 2026-02-01");
-    expect(await source.ask(SUBSCRIPTION)).toBe("quorate_move_apply false");
+      expect(await server.query("select string_agg(day::text, ' ') from orders", "shop")).toBe("2026-02-01 2026-02-01");
+    expect(await source.query(SUBSCRIPTION)).toBe("quorate_move_apply false");
     await expectNoSecrets(pair, [PASSWORD, ...forward, ...(await passwordsIn(source))]);
 
     await finish(to, from);
     await expectNothingLeft(pair);
-    for (const server of [source, target]) expect(await server.ask("select count(*) from ddl_log", "shop")).toBe("0");
+    for (const server of [source, target]) expect(await server.query("select count(*) from ddl_log", "shop")).toBe("0");
   });
 
   test("uses the operator's login, with a warning, only while pg_hba.conf rejects the migration role", async () => {
@@ -94,21 +96,21 @@ describe("a migration", () => {
     const { from, to } = await withPasswords(pair);
     const walsenders = "select string_agg(distinct usename, ' ') from pg_stat_replication";
 
-    const file = `${await target.ask("show data_directory")}/quorate_move.pgpass.new`;
-    await target.ask(`copy (select where false) to program 'mkdir ${file}'`);
+    const file = `${await target.query("show data_directory")}/quorate_move.pgpass.new`;
+    await target.query(`copy (select where false) to program 'mkdir ${file}'`);
     await expect(pair.start({ source: from, target: to })).rejects.toMatchObject({ code: "password_file_failed" });
-    await target.ask(`copy (select where false) to program 'rmdir ${file}'`);
+    await target.query(`copy (select where false) to program 'rmdir ${file}'`);
 
     await requirePasswords(source, "quorate_move");
-    await pair.follow({ source: from, target: to });
-    expect(await source.ask(walsenders)).toBe("operator");
-    expect(await source.ask("select to_regrole('quorate_move')")).toBeNull();
+    await pair.startAndSync({ source: from, target: to });
+    expect(await source.query(walsenders)).toBe("operator");
+    expect(await source.query("select to_regrole('quorate_move')")).toBeNull();
     expect(pair.reported.filter((line) => line.includes("quorate_move.pgpass"))).toHaveLength(1);
     await expectNoSecrets(pair, [PASSWORD]);
 
     await requirePasswords(source);
     await pair.start({ source: from, target: to });
-    await arrives(source, walsenders, "quorate_move");
+    await untilValue(source, walsenders, "quorate_move");
     expect(await passwordsIn(target)).toEqual([expect.stringMatching(/^[0-9a-f]{48}$/)]);
     await finish(from, to);
     await expectNothingLeft(pair);
@@ -118,16 +120,16 @@ describe("a migration", () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(OBSERVED);
-    await pair.follow();
-    const asGuest = (sql: string) => source.ask(sql, "shop", "guest");
+    await pair.startAndSync();
+    const asGuest = (sql: string) => source.query(sql, "shop", "guest");
     await asGuest("insert into orders values (1)");
-    await arrives(target, "select count(*) from orders", "1");
+    await untilValue(target, "select count(*) from orders", "1");
     expect(await rolesThatAddColumn(pair)).toEqual(["guest"]);
     await asGuest("insert into orders values (2)");
-    await pair.follow();
-    expect((await pair.switch()).noWayBack).toBeNull();
-    await target.ask("insert into orders values (3)", "shop", "guest");
-    await arrives(source, "select count(*) from orders", "3");
+    await pair.startAndSync();
+    expect((await pair.cutover()).noWayBack).toBeNull();
+    await target.query("insert into orders values (3)", "shop", "guest");
+    await untilValue(source, "select count(*) from orders", "3");
 
     for (const server of [source, target]) {
       const applier = (await appliesAsOwner(server)) ? [] : ["quorate_move_apply"];
@@ -149,10 +151,10 @@ describe("a migration", () => {
     expect(codes.includes("note applies_as_superuser")).toBe(!(await appliesAsOwner(source)));
     if (asOwner) await expect(pair.start()).rejects.toMatchObject({ code: "owner_cannot_apply" });
 
-    await pair.follow({ accepted: ["owner_cannot_apply"] });
-    expect(await target.ask(SUBSCRIPTION)).toBe(`quorate_move_apply ${asOwner}`);
-    expect((await pair.switch()).noWayBack).toBeNull();
-    await target.ask("insert into tenants values (2)", "shop");
-    await arrives(source, "select count(*) from tenants", "2");
+    await pair.startAndSync({ accepted: ["owner_cannot_apply"] });
+    expect(await target.query(SUBSCRIPTION)).toBe(`quorate_move_apply ${asOwner}`);
+    expect((await pair.cutover()).noWayBack).toBeNull();
+    await target.query("insert into tenants values (2)", "shop");
+    await untilValue(source, "select count(*) from tenants", "2");
   });
 });

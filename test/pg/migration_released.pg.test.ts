@@ -9,13 +9,13 @@ import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import {
   appliesAsOwner,
-  arrives,
   expectNoSecrets,
   expectNothingLeft,
   OBSERVED,
   PASSWORD,
   rolesThatAddColumn,
   SUBSCRIPTION,
+  untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
 import { HAS_DUMP } from "./cluster/moving.js";
@@ -33,23 +33,23 @@ async function startReleased(pair: MigrationPair, endpoints: { readonly from: En
   const directory = await extractCommit(await tempDir(), RELEASE);
   const { start }: { start: Command } = await import(join(directory, "src/move/start.ts"));
   const { turn }: { turn: Command } = await import(join(directory, "src/move/turn.ts"));
-  const nothing = async () => undefined;
+  const noop = async () => undefined;
   const request = {
     from: { ...endpoints.from, name: "the old side" },
     to: { ...endpoints.to, name: "the new side" },
     binDirs: [(await clusterBinaries()).binDir],
-    say: nothing,
+    say: noop,
   };
-  await start({ ...request, anew: false, convert: false, keepLeader: nothing });
+  await start({ ...request, anew: false, convert: false, keepLeader: noop });
   await waitFor("all tables to be copied", HEAL_MS, async () => (await pair.progress())?.phase === "following");
-  return () => turn({ ...request, deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, settleLeaders: nothing });
+  return () => turn({ ...request, deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, settleLeaders: noop });
 }
 
-const known = await hasReleased();
+const releaseAvailable = await hasReleased();
 
 describe(`a migration started by ${RELEASE}`, () => {
   skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  skipAllIf(!known, "the git history lacks the released commits (git fetch --unshallow)");
+  skipAllIf(!releaseAvailable, "the git history lacks the released commits (git fetch --unshallow)");
   test("is upgraded, replicates schema changes, cuts over, rolls back and ends", {
     tags: ["gate-newest"],
   }, async () => {
@@ -61,29 +61,29 @@ describe(`a migration started by ${RELEASE}`, () => {
     );
     const { from, to } = await withPasswords(pair);
     await startReleased(pair, { from, to });
-    expect(await target.ask("select subconninfo from pg_subscription")).toContain(PASSWORD);
+    expect(await target.query("select subconninfo from pg_subscription")).toContain(PASSWORD);
 
     expect(await migration.recordedSourceAddress(to)).toBe(from.uri);
     await expectNoSecrets(pair, [PASSWORD], false);
     await pair.run("insert into keyless values (0)");
-    await arrives(target, "select count(*) from keyless", "2");
+    await untilValue(target, "select count(*) from keyless", "2");
 
-    await pair.follow({ source: from, target: to });
+    await pair.startAndSync({ source: from, target: to });
     expect(await migration.recordedSourceAddress(to)).toBe(from.uri);
-    expect(await target.ask(SUBSCRIPTION)).toBe("quorate_move_apply false");
+    expect(await target.query(SUBSCRIPTION)).toBe("quorate_move_apply false");
     expect(await rolesThatAddColumn(pair)).toEqual(["guest"]);
     await pair.run("create table later as select 1 as n");
     await pair.run("insert into orders values (2)");
-    await arrives(target, "select count(*) from orders", "2");
-    await pair.follow({ source: from, target: to });
+    await untilValue(target, "select count(*) from orders", "2");
+    await pair.startAndSync({ source: from, target: to });
 
-    expect((await pair.switch({ from, to })).noWayBack).toBeNull();
-    await target.ask("insert into orders values (3); update keyless set n = 2", "shop");
-    expect((await pair.switch({ from: to, to: from })).noWayBack).toBeNull();
+    expect((await pair.cutover({ from, to })).noWayBack).toBeNull();
+    await target.query("insert into orders values (3); update keyless set n = 2", "shop");
+    expect((await pair.cutover({ from: to, to: from })).noWayBack).toBeNull();
     await pair.run("insert into orders values (4)");
-    await pair.switch({ from, to });
+    await pair.cutover({ from, to });
     expect((await finish(to, from)).left).toBeNull();
-    expect(await target.ask("select count(*) from orders", "shop")).toBe("4");
+    expect(await target.query("select count(*) from orders", "shop")).toBe("4");
     expect(await pair.rowsOf(target)).toEqual(await pair.rowsOf(source));
     await expectNothingLeft(pair);
   });
@@ -95,15 +95,15 @@ describe(`a migration started by ${RELEASE}`, () => {
     const { from, to } = await withPasswords(pair);
     const cutover = await startReleased(pair, { from, to });
     expect(await cutover()).toMatchObject({ noWayBack: null });
-    await target.ask("insert into orders values (1)", "shop");
+    await target.query("insert into orders values (1)", "shop");
 
-    expect((await pair.switch({ from: to, to: from })).noWayBack).toBeNull();
+    expect((await pair.cutover({ from: to, to: from })).noWayBack).toBeNull();
     await pair.run("insert into orders values (2)");
-    await arrives(target, "select count(*) from orders", "2");
-    expect(await target.ask(SUBSCRIPTION)).toBe(`quorate_move_apply ${await appliesAsOwner(target)}`);
+    await untilValue(target, "select count(*) from orders", "2");
+    expect(await target.query(SUBSCRIPTION)).toBe(`quorate_move_apply ${await appliesAsOwner(target)}`);
     await expectNoSecrets(pair, [PASSWORD], false);
     expect((await finish(from, to)).left).toBeNull();
-    expect(await source.ask("select count(*) from orders", "shop")).toBe("2");
+    expect(await source.query("select count(*) from orders", "shop")).toBe("2");
     await expectNothingLeft(pair);
   });
 });

@@ -41,12 +41,12 @@ create role marker; -- `;
 const ROLE = `"a\nGRANT b TO c WITH d"`;
 
 async function expectSameSchema(pair: MigrationPair): Promise<void> {
-  await pair.switch();
+  await pair.cutover();
   await finish(pair.to, pair.from);
   const normalized = (script: string) => script.replaceAll(/CONSTRAINT \S+ NOT NULL/g, "NOT NULL");
-  expect(normalized(pair.definitionsOf(pair.target))).toBe(normalized(await pair.restoredDefinitions()));
+  expect(normalized(pair.dumpSchema(pair.target))).toBe(normalized(await pair.restoredSchema()));
   expect(
-    await pair.target.ask("select count(*) from pg_roles where rolname ~ '^(marker|quorate_move_(ddl|check))'"),
+    await pair.target.query("select count(*) from pg_roles where rolname ~ '^(marker|quorate_move_(ddl|check))'"),
   ).toBe("0");
 }
 
@@ -56,20 +56,20 @@ describe("the schema of a migration", () => {
     tags: ["gate"],
   }, async () => {
     const pair = await MigrationPair.begin();
-    const asOwner = (sql: string) => pair.source.ask(sql, "shop", "guest");
+    const asOwner = (sql: string) => pair.source.query(sql, "shop", "guest");
     await pair.run(`create role ${ROLE}; grant create on schema public to guest`);
     await asOwner(`${PROBE}; ${expressions("")}; create domain small as int`);
     await asOwner("create table t (a small primary key); insert into t values (1)");
     await asOwner(`grant select on t to ${ROLE}; comment on table generated is $c$${FORGED_ENTRY}$c$`);
     expect((await pair.check()).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
-    await pair.follow();
+    await pair.startAndSync();
     await asOwner(
       `${expressions("_later")}; comment on table t is $c$${FORGED_ENTRY}$c$; revoke all on t from ${ROLE}`,
     );
     await asOwner("alter table t add check (a >= probe('check'))");
-    await pair.follow();
+    await pair.startAndSync();
     await asOwner("alter domain small add check (value >= probe('domain'))");
-    await pair.follow();
+    await pair.startAndSync();
     const probes = new Set((await pair.target.log()).match(/(?<=LOG: {2}probe )\w+ superuser \w/g));
     const sites = ["attach", "check", "constant", "domain", "generated", "index", "partitioned"];
     expect([...probes].sort()).toEqual(sites.map((site) => `${site} superuser f`));
@@ -99,46 +99,47 @@ describe("the schema of a migration", () => {
     );
     const accepted = ["owner_cannot_apply"];
     expect((await pair.check({ accepted })).findings.filter(({ kind }) => kind === "stop")).toEqual([]);
-    await pair.follow({ accepted });
-    await pair.source.ask("alter database shop reset role; alter role lone connection limit -1");
+    await pair.startAndSync({ accepted });
+    await pair.source.query("alter database shop reset role; alter role lone connection limit -1");
     await pair.run(objects("late"), "alter table early.tenant add foreign key (parent) references early.tenant");
-    await pair.follow();
+    await pair.startAndSync();
     await expectSameSchema(pair);
-    expect(await pair.target.ask("select rolconnlimit from pg_roles where rolname = 'lone'")).toBe("-1");
+    expect(await pair.target.query("select rolconnlimit from pg_roles where rolname = 'lone'")).toBe("-1");
   });
 
   test("database postgres is migrated even without tables, and check reports what is not migrated", async () => {
     const pair = await MigrationPair.begin();
-    await pair.source.ask(`
+    await pair.source.query(`
       alter database postgres set timezone = 'America/New_York'; alter role guest in database postgres set search_path = pooler;
       grant create on database postgres to guest; alter role postgres set work_mem = '5MB';
       alter database postgres owner to boss; alter role postgres set default_transaction_read_only = off`);
     const { databases, findings } = await pair.check();
     expect(databases).toEqual(["shop"]);
     expect(findings.find(({ code }) => code === "setting_not_migrated")?.what).toMatch(/OWNER TO boss.*read_only/);
-    await pair.follow();
+    await pair.startAndSync();
     const settings = `select concat_ws(' ', current_setting('timezone'), current_setting('search_path'),
                                        has_database_privilege('postgres', 'create'))`;
-    expect(await pair.target.ask(settings, "postgres", "guest")).toBe("America/New_York pooler t");
-    expect(await pair.target.ask("select rolconfig::text from pg_roles where rolname = 'postgres'")).toBe(
+    expect(await pair.target.query(settings, "postgres", "guest")).toBe("America/New_York pooler t");
+    expect(await pair.target.query("select rolconfig::text from pg_roles where rolname = 'postgres'")).toBe(
       "{work_mem=5MB}",
     );
 
-    await pair.source.ask(`
+    await pair.source.query(`
       create schema pooler; create function pooler.auth() returns int return 7; create sequence invoice; select setval('invoice', 4711)`);
-    await expect(pair.switch()).rejects.toMatchObject({ code: "new_databases" });
-    await pair.follow();
-    await pair.follow({ resync: true });
-    await pair.switch();
-    expect(await pair.target.ask("select pooler.auth() + nextval('invoice')")).toBe("4719");
-    expect(await pair.target.ask("select datdba::regrole from pg_database where datname = 'postgres'")).toBe(
+    await expect(pair.cutover()).rejects.toMatchObject({ code: "new_databases" });
+    await pair.startAndSync();
+    await pair.startAndSync({ resync: true });
+    await pair.cutover();
+    expect(await pair.target.query("select pooler.auth() + nextval('invoice')")).toBe("4719");
+    expect(await pair.target.query("select datdba::regrole from pg_database where datname = 'postgres'")).toBe(
       "postgres",
     );
   });
 
   test("objects in a database postgres with another owner are reported and do not block the migration", async () => {
     const pair = await MigrationPair.begin("boss");
-    for (const server of [pair.source, pair.target]) await server.ask("create function monitor() returns int return 1");
+    for (const server of [pair.source, pair.target])
+      await server.query("create function monitor() returns int return 1");
     for (const endpoint of [pair.from, pair.to])
       expect((await databasesToMigrate(endpoint)).map(({ name }) => name)).not.toContain("postgres");
     expect(await objectsNotCopied(pair.from)).toMatchObject([{ kind: "note", code: "postgres_not_migrated" }]);

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import type { VerifyOptions } from "../../src/migration/api.js";
 import { migration } from "../../src/migration/index.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import type { OldSide } from "./cluster/old_side.js";
+import type { StandaloneServer } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const report = () => undefined;
@@ -15,21 +15,21 @@ function verify(pair: MigrationPair, options: Partial<VerifyOptions> = {}) {
   return migration.verify(pair.from, pair.to, { report, ...options });
 }
 
-async function session({ port }: OldSide) {
+async function session({ port }: StandaloneServer) {
   const client = await connect({ host: HOST, port, database: "shop" }, HEAL_MS);
-  onTestFinished(() => hangUp(client));
+  onTestFinished(() => disconnect(client));
   return client;
 }
 
 /** Changes data without replicating it, to simulate a fault. */
-async function tamper(server: OldSide, sql: string): Promise<void> {
-  await server.ask(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
+async function tamper(server: StandaloneServer, sql: string): Promise<void> {
+  await server.query(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
 }
 
 /**
  * Runs overlapping transactions that change the same few rows in different tables. @returns a function that stops them.
  */
-async function write(server: OldSide): Promise<() => Promise<void>> {
+async function write(server: StandaloneServer): Promise<() => Promise<void>> {
   let running = true;
   const statements = [
     "update hot set n = n + 1 where id = 1",
@@ -44,7 +44,7 @@ async function write(server: OldSide): Promise<() => Promise<void>> {
       started.add(sql);
       await sleep(2);
     }
-    hangUp(client);
+    disconnect(client);
   });
   await waitFor("each writer to commit", HEAL_MS, () => started.size === statements.length);
   return async () => {
@@ -68,7 +68,7 @@ test("verification is exact under writes in both directions, locates single rows
     create table "user" ("json" text, k int, t float8, primary key ("json", k)); insert into "user" values ('a b', 1, 0.1);
     create table no_columns (); insert into no_columns default values;
     create unlogged table scratch (id int); insert into scratch values (1)`);
-  await pair.follow();
+  await pair.startAndSync();
   expect(await migration.lastVerified(pair.to)).toBeNull();
 
   let stop = await write(pair.source);
@@ -106,12 +106,12 @@ test("verification is exact under writes in both directions, locates single rows
   expect(await migration.lastVerified(pair.to)).toBeNull();
   const forward = { from: pair.from, to: pair.to, report };
   const gate = async () => void (await migration.verifyBeforeCutover(forward));
-  await expect(pair.switch({ verify: gate })).rejects.toMatchObject({ code: "rows_differ" });
+  await expect(pair.cutover({ verify: gate })).rejects.toMatchObject({ code: "rows_differ" });
   expect(await migration.verifyBeforeCutover(forward, 1)).toBe("too_large");
   await stop();
 
-  await pair.follow({ resync: true });
-  await pair.switch({ verify: gate });
+  await pair.startAndSync({ resync: true });
+  await pair.cutover({ verify: gate });
   expect(await migration.lastVerified(pair.to)).not.toBeNull();
   stop = await write(pair.target);
   expect(await verify(pair)).toMatchObject({ outcome: "equal", publisher: "target", tables: 8 });
@@ -135,7 +135,7 @@ test("verification runs no owner's code as superuser, reports skipped tables, an
     create policy nothing on secured using (app.probe() = 0);
     alter table secured enable row level security, force row level security;
     create table truncated (id int primary key); insert into truncated values (1)`);
-  await pair.follow({ accepted: ["owner_cannot_apply"] });
+  await pair.startAndSync({ accepted: ["owner_cannot_apply"] });
   const trap = `
     create function app.escalate() returns text language plpgsql as $$
       begin
@@ -164,9 +164,9 @@ test("verification runs no owner's code as superuser, reports skipped tables, an
   const arrives = async (id: number) => {
     await application.query("insert into app.secured values ($1)", [id]);
     const sql = `select 1 from app.secured where id = ${id}`;
-    await waitFor("the row to be replicated", HEAL_MS, async () => (await pair.target.ask(sql, "shop")) !== null);
+    await waitFor("the row to be replicated", HEAL_MS, async () => (await pair.target.query(sql, "shop")) !== null);
   };
-  const temporarySlots = () => pair.source.ask("select count(*) from pg_replication_slots where temporary");
+  const temporarySlots = () => pair.source.query("select count(*) from pg_replication_slots where temporary");
   await open.query("begin; insert into app.secured values (2)");
   const request = { from: pair.from, to: pair.to, report, waitMs: 500 };
   expect(await migration.verifyBeforeCutover(request)).toBe("unavailable");
@@ -186,7 +186,7 @@ test("verification runs no owner's code as superuser, reports skipped tables, an
   await truncating;
 
   await pair.run("create table later (id int)");
-  await pair.source.ask("create database other");
+  await pair.source.query("create database other");
   expect((await verify(pair)).skipped).toMatchObject([
     { table: "public.later", code: "missing" },
     { database: "other", table: null, code: "not_replicated" },
@@ -198,10 +198,10 @@ test("verification works without a source superuser and across encodings; a resy
   await pair.run(`
     create table words (word text primary key, doc jsonb, terms tsvector);
     insert into words values ('é', '{"é": [1, {"ü": null, "ab": 2}], "ab": {}}', 'é:1 z:2'), ('Z', 'null', ''), ('a', null, null)`);
-  await pair.follow({ convert: true });
+  await pair.startAndSync({ convert: true });
   expect(await verify(pair)).toMatchObject({ outcome: "equal", rows: 3 });
   expect(await migration.lastVerified(pair.to)).not.toBeNull();
-  await pair.follow({ resync: true });
+  await pair.startAndSync({ resync: true });
   expect(await migration.lastVerified(pair.to)).toBeNull();
 
   await tamper(pair.target, `update words set doc = jsonb_set(doc, '{é,1,ab}', '3') where word = 'é'`);

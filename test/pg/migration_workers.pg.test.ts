@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import type { WorkerFailure } from "../../src/migration/api.js";
 import { migration } from "../../src/migration/index.js";
@@ -7,7 +7,7 @@ import { WaitReporter } from "../../src/migration/waits.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { HAS_DUMP } from "./cluster/moving.js";
-import type { OldSide } from "./cluster/old_side.js";
+import type { StandaloneServer } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 
@@ -35,11 +35,11 @@ const reload = (n: number) => `
   insert into rounds values (${n})`;
 
 /** Runs a statement on the read-only cluster, as an administrator would to repair it. */
-const repair = (server: OldSide, sql: string) =>
-  server.ask(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
+const repair = (server: StandaloneServer, sql: string) =>
+  server.query(`begin read write; set local session_replication_role = replica; ${sql}; commit`, "shop");
 
-const until = (server: OldSide, sql: string) =>
-  waitFor(sql, HEAL_MS, async () => (await server.ask(sql, "shop")) === "true");
+const until = (server: StandaloneServer, sql: string) =>
+  waitFor(sql, HEAL_MS, async () => (await server.query(sql, "shop")) === "true");
 
 async function failureOf(pair: MigrationPair, expected: Partial<WorkerFailure>): Promise<void> {
   const failure = async () => (await pair.progress())?.databases[0]?.failure;
@@ -52,29 +52,29 @@ describe("the subscription workers of a migration", () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
     await pair.run(SCHEMA, reload(1));
-    const schema = pair.definitionsOf(source);
-    await pair.follow();
-    const truncates = async (publisher: OldSide, subscriber: OldSide, n: number) => {
-      await publisher.ask(reload(n), "shop");
-      await publisher.ask(`set session_replication_role = replica; ${reload(n + 1)}`, "shop");
+    const schema = pair.dumpSchema(source);
+    await pair.startAndSync();
+    const truncates = async (publisher: StandaloneServer, subscriber: StandaloneServer, n: number) => {
+      await publisher.query(reload(n), "shop");
+      await publisher.query(`set session_replication_role = replica; ${reload(n + 1)}`, "shop");
       await until(subscriber, `select exists (select from rounds where n = ${n + 1})`);
       expect(await pair.rowsOf(subscriber)).toEqual(await pair.rowsOf(publisher));
       expect((await pair.progress())?.databases).toMatchObject([{ errors: 0, failure: null, changed: [] }]);
     };
-    const enforcesKeys = async (server: OldSide) => {
+    const enforcesKeys = async (server: StandaloneServer) => {
       for (const sql of [
         "delete from shops",
         "delete from batches",
         "delete from lines",
         "insert into lines values (0, 2)",
       ])
-        await expect(server.ask(sql, "shop")).rejects.toMatchObject({ code: "23503" });
+        await expect(server.query(sql, "shop")).rejects.toMatchObject({ code: "23503" });
     };
     await truncates(source, target, 2);
-    await pair.switch();
+    await pair.cutover();
     await enforcesKeys(target);
     await truncates(target, source, 4);
-    await pair.back();
+    await pair.rollBack();
     await enforcesKeys(source);
 
     // Simulate a migration that was started without the triggers.
@@ -87,9 +87,9 @@ describe("the subscription workers of a migration", () => {
     await pair.start();
     await truncates(source, target, 6);
     const keys = "select count(*) from pg_constraint where contype = 'f' and conparentid = 0 and convalidated";
-    expect(await target.ask(keys, "shop")).toBe(await source.ask(keys, "shop"));
+    expect(await target.query(keys, "shop")).toBe(await source.query(keys, "shop"));
     await migration.finish(pair.from, pair.to);
-    expect(pair.definitionsOf(source)).toEqual(schema);
+    expect(pair.dumpSchema(source)).toEqual(schema);
   });
 
   test("have their errors reported by status, start, cutover and rollback", async () => {
@@ -99,29 +99,33 @@ describe("the subscription workers of a migration", () => {
       "create function allowed() returns boolean language sql set search_path = public as $$ select not exists (select from pg_roles where rolname = 'gate') $$",
       "create table t (id int primary key); create table checked (id int primary key check (allowed())); insert into checked values (1)",
     );
-    await target.ask("create role gate");
+    await target.query("create role gate");
     await pair.start();
     const copy = { worker: "table_sync", table: "checked", error: expect.stringContaining("checked_check") } as const;
     await failureOf(pair, copy);
     await expect(pair.start()).rejects.toMatchObject({ code: "worker_failed", failure: copy });
-    await target.ask("drop role gate");
-    await pair.follow();
+    await target.query("drop role gate");
+    await pair.startAndSync();
 
     const conflict = { worker: "apply", cause: "conflict", error: expect.stringContaining("(id)=(1)") } as const;
-    const failsUntilRepaired = async (publisher: OldSide, subscriber: OldSide, cutover: () => Promise<unknown>) => {
+    const failsUntilRepaired = async (
+      publisher: StandaloneServer,
+      subscriber: StandaloneServer,
+      cutover: () => Promise<unknown>,
+    ) => {
       await repair(subscriber, "insert into t values (1)");
-      await publisher.ask("insert into t values (1)", "shop");
+      await publisher.query("insert into t values (1)", "shop");
       await failureOf(pair, conflict);
       await expect(cutover()).rejects.toMatchObject({ code: "worker_failed", failure: conflict });
       await repair(subscriber, "delete from t");
-      await publisher.ask("delete from t", "shop");
+      await publisher.query("delete from t", "shop");
       await cutover();
     };
-    await failsUntilRepaired(source, target, () => pair.switch());
-    await failsUntilRepaired(target, source, () => pair.back());
+    await failsUntilRepaired(source, target, () => pair.cutover());
+    await failsUntilRepaired(target, source, () => pair.rollBack());
     expect((await pair.progress())?.databases).toMatchObject([{ failure: null }]);
 
-    const subscription = await target.ask("select subname from pg_subscription");
+    const subscription = await target.query("select subname from pg_subscription");
     await repair(target, `alter subscription ${subscription} disable`);
     await expect(pair.start()).rejects.toMatchObject({ code: "worker_failed", failure: { cause: "disabled" } });
   });
@@ -129,8 +133,8 @@ describe("the subscription workers of a migration", () => {
   test("wait for an open transaction, which start and status report", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table t (id int primary key)");
-    const client = await connect({ host: HOST, port: pair.source.port, database: "shop" }, CONNECT_PATIENTLY_MS);
-    onTestFinished(() => hangUp(client));
+    const client = await connect({ host: HOST, port: pair.source.port, database: "shop" }, LONG_CONNECT_TIMEOUT_MS);
+    onTestFinished(() => disconnect(client));
     await client.query("set application_name = forgotten; begin; insert into t values (1)");
     const pid = (await client.query("select pg_backend_pid() as pid")).rows[0].pid;
     const blocker = expect.stringMatching(new RegExp(`${pid}\\b.*postgres.*forgotten.*\\d+ s`));
@@ -144,13 +148,13 @@ describe("the subscription workers of a migration", () => {
     expect(await pair.progress()).toMatchObject({ start_running: true, broken: null, waits: [blocker] });
 
     // To the servers, this is indistinguishable from a killed command.
-    await pair.target.ask(
+    await pair.target.query(
       "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'quorate_move'",
     );
     expect(await started).toBeInstanceOf(Error);
     expect(await pair.progress()).toMatchObject({ start_running: false, broken: expect.any(String) });
     await client.query("commit");
-    await pair.follow();
+    await pair.startAndSync();
     expect(await pair.progress()).toMatchObject({ start_running: false, broken: null, waits: [] });
   });
 });

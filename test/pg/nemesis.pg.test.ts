@@ -8,71 +8,71 @@ import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { Rng } from "../sim/world/prng.js";
 import type { TestCluster } from "./cluster/cluster.js";
-import { controlFilesAfterCut, whyNoPowerCuts, withTemporaryDisk } from "./cluster/loop_disk.js";
+import { controlFilesAfterCut, powerCutUnsupportedReason, withTemporaryDisk } from "./cluster/loop_disk.js";
 import { type CutPower, onLoopDisks } from "./cluster/power.js";
-import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 
 const CLUSTERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 2);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
 /** Each cluster is bootstrapped under faults, and then goes through this many more rounds of faults. */
-const ROUNDS_OF_A_CLUSTER = 4;
+const ROUNDS_PER_CLUSTER = 4;
 
-const NO_POWER_CUTS = await whyNoPowerCuts();
+const NO_POWER_CUTS = await powerCutUnsupportedReason();
 if (NO_POWER_CUTS !== null)
   process.stderr.write(`simulated power failures will kill processes but keep unsynced data: ${NO_POWER_CUTS}\n`);
 
-type Stroke = (cluster: TestCluster, ids: readonly string[], forMs: number, cutPower: CutPower) => Promise<void>;
+type Fault = (cluster: TestCluster, ids: readonly string[], durationMs: number, cutPower: CutPower) => Promise<void>;
 
-const STROKES: Readonly<Record<string, Stroke>> = {
+const FAULTS: Readonly<Record<string, Fault>> = {
   "loses its postmaster": async (cluster, [id = ""]) => {
     if (cluster.postgresOf(id).length > 0) await cluster.killPostmaster(id);
   },
-  "loses its sidecar": async (cluster, [id = ""], forMs) => {
+  "loses its sidecar": async (cluster, [id = ""], durationMs) => {
     await cluster.killSidecar(id);
-    await delay(forMs);
+    await delay(durationMs);
     cluster.start(id);
   },
-  "has its sidecar stopped cleanly": async (cluster, [id = ""], forMs) => {
+  "has its sidecar stopped cleanly": async (cluster, [id = ""], durationMs) => {
     await cluster.stopSidecar(id);
-    await delay(forMs);
+    await delay(durationMs);
     cluster.start(id);
   },
   "loses power": powerCutOf(1),
   "and one other node lose power": powerCutOf(2),
   "and all other nodes lose power": powerCutOf(Number.POSITIVE_INFINITY),
-  "has its sidecar frozen": async (cluster, [id = ""], forMs) => {
+  "has its sidecar frozen": async (cluster, [id = ""], durationMs) => {
     const sidecar = cluster.sidecarOf(id);
     sendSignal(sidecar, "SIGSTOP");
-    await delay(forMs);
+    await delay(durationMs);
     sendSignal(sidecar, "SIGCONT");
   },
-  "is frozen": async (cluster, [id = ""], forMs) => {
+  "is frozen": async (cluster, [id = ""], durationMs) => {
     const entries = cluster.processesOf(id);
     for (const entry of entries) sendSignal(entry, "SIGSTOP");
-    await delay(forMs);
+    await delay(durationMs);
     for (const entry of entries) sendSignal(entry, "SIGCONT");
   },
 };
 
-function powerCutOf(nodes: number): Stroke {
-  return async (cluster, ids, forMs, cutPower) => {
+function powerCutOf(nodes: number): Fault {
+  return async (cluster, ids, durationMs, cutPower) => {
     const cut = ids.slice(0, nodes);
     await cutPower(cut);
-    await delay(forMs);
+    await delay(durationMs);
     for (const id of cut) cluster.start(id);
   };
 }
 
-async function strike(cluster: TestCluster, cutPower: CutPower, rng: Rng, strokes: number): Promise<void> {
-  for (let left = strokes; left > 0; left--) {
+async function injectFaults(cluster: TestCluster, cutPower: CutPower, rng: Rng, count: number): Promise<void> {
+  for (let left = count; left > 0; left--) {
     const pauseMs = rng.between(0, rng.pick([50, 500, 3_000]));
-    const [name, stroke] = rng.pick(Object.entries(STROKES));
+    const [name, inject] = rng.pick(Object.entries(FAULTS));
     const first = rng.below(cluster.ids.length);
     const ids = [...cluster.ids.slice(first), ...cluster.ids.slice(0, first)];
-    const forMs = rng.between(0, rng.pick([20, 1_000, 4_000]));
+    const durationMs = rng.between(0, rng.pick([20, 1_000, 4_000]));
     await delay(pauseMs);
-    process.stdout.write(`  after ${pauseMs} ms, ${ids[0]} ${name} for ${forMs} ms\n`);
-    await stroke(cluster, ids, forMs, cutPower);
+    process.stdout.write(`  after ${pauseMs} ms, ${ids[0]} ${name} for ${durationMs} ms\n`);
+    await inject(cluster, ids, durationMs, cutPower);
   }
 }
 
@@ -86,14 +86,14 @@ describe(`random faults with seed ${SEED}`, () => {
   for (let round = 0; round < CLUSTERS; round++)
     test(`cluster ${round}`, async (context) => {
       const rng = new Rng(SEED + round, "nemesis");
-      const cluster = await ownCluster(context);
+      const cluster = await dedicatedCluster(context);
       const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
       cluster.startAll();
-      await strike(cluster, cutPower, rng, rng.between(1, 3));
-      for (let i = 0; i < ROUNDS_OF_A_CLUSTER; i++) {
+      await injectFaults(cluster, cutPower, rng, rng.between(1, 3));
+      for (let i = 0; i < ROUNDS_PER_CLUSTER; i++) {
         const load = await loadOn(cluster, "saturating");
-        await strike(cluster, cutPower, rng, rng.between(1, 5));
-        await load.settle();
+        await injectFaults(cluster, cutPower, rng, rng.between(1, 5));
+        await load.stopAndVerify();
       }
     });
 });

@@ -3,27 +3,27 @@
  * times. For comparison, the test also prints the errors of a plain logical decoding consumer in the same run.
  */
 import { expect, onTestFinished, test } from "vitest";
-import { SMALL } from "../../src/local_cluster/plan.js";
+import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { readAllNodes } from "../../src/local_cluster/verify.js";
 import { Rng } from "../sim/world/prng.js";
 import { clusterBinaries } from "./cluster/binaries.js";
-import { Cables } from "./cluster/cables.js";
+import { TestNetwork } from "./cluster/cables.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { Mirror } from "./cluster/mirror.js";
-import { PlainReader } from "./cluster/plain_reader.js";
-import { loadOn, ownCluster } from "./cluster/scenarios.js";
+import { LogicalDecodingReader } from "./cluster/plain_reader.js";
+import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const FAILOVERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 6);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
-const BEHIND_MS = 60_000;
+const CATCH_UP_MS = 60_000;
 const SLOT = "mirror";
 
 type Heal = () => void;
-type Blow = (cluster: TestCluster, leader: string, cables: Cables) => Promise<Heal>;
+type Fault = (cluster: TestCluster, leader: string, network: TestNetwork) => Promise<Heal>;
 
-const BLOWS: Readonly<Record<string, Blow>> = {
+const FAULTS: Readonly<Record<string, Fault>> = {
   "is killed": async (cluster, leader) => {
     await cluster.killNode(leader);
     return () => cluster.start(leader);
@@ -39,31 +39,31 @@ const BLOWS: Readonly<Record<string, Blow>> = {
       for (const entry of entries) sendSignal(entry, "SIGCONT");
     };
   },
-  "is partitioned": async (_, leader, cables) => {
-    cables.isolate(leader);
-    return () => cables.mend();
+  "is partitioned": async (_, leader, network) => {
+    network.isolate(leader);
+    return () => network.heal();
   },
 };
 
 test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 10) * 60_000 }, async (context) => {
   context.skip((await clusterBinaries()).major < 17, "slot synchronization requires PostgreSQL 17");
-  const cluster = await ownCluster(
+  const cluster = await dedicatedCluster(
     context,
-    await TestCluster.create(3, { settings: { ...SMALL, wal_level: "logical" } }),
+    await TestCluster.create(3, { settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } }),
   );
-  const cables = await Cables.lay(cluster);
-  onTestFinished(() => cables.close());
+  const network = await TestNetwork.create(cluster);
+  onTestFinished(() => network.close());
   cluster.startAll();
   const load = await loadOn(cluster, "saturating");
-  await cluster.askPostgres(await cluster.leader(), "create publication mirrored for table demo_ledger");
+  await cluster.queryValue(await cluster.leader(), "create publication mirrored for table demo_ledger");
   const mirror = new Mirror(cluster, "n", { publication: "mirrored", slot: SLOT, start: "snapshot" });
-  const plain = new PlainReader(cluster);
+  const plain = new LogicalDecodingReader(cluster);
   onTestFinished(async () => {
     await Promise.all([mirror.stop(), plain.stop()]);
   });
 
   const rng = new Rng(SEED, "feed");
-  const copies = `select count(*) from pg_replication_slots where slot_name = '${SLOT}' and synced and not temporary`;
+  const syncedSlots = `select count(*) from pg_replication_slots where slot_name = '${SLOT}' and synced and not temporary`;
   for (let round = 0; round < FAILOVERS; round++) {
     // Wait until the slot is synchronized. An operator can do the same, because `quorate status` reports followers
     // without it.
@@ -75,36 +75,36 @@ test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 
     for (const id of cluster.others(leader))
       await waitFor(`${id} to have slot ${SLOT}`, HEAL_MS, async () => {
         if (mirror.failure !== null) throw mirror.failure;
-        return (await cluster.askPostgres(id, copies).catch(() => null)) === "1";
+        return (await cluster.queryValue(id, syncedSlots).catch(() => null)) === "1";
       });
-    const [name, blow] = rng.pick(Object.entries(BLOWS));
+    const [name, inject] = rng.pick(Object.entries(FAULTS));
     process.stdout.write(`  ${leader} ${name}\n`);
-    const heal = await blow(cluster, leader, cables);
-    await cluster.untilLedAfter(term);
-    const shown = mirror.shown.size;
-    await waitFor("the mirror to receive new rows", BEHIND_MS, () => {
+    const heal = await inject(cluster, leader, network);
+    await cluster.untilLeaderAfter(term);
+    const received = mirror.insertedKeys.size;
+    await waitFor("the mirror to receive new rows", CATCH_UP_MS, () => {
       if (mirror.failure !== null) throw mirror.failure;
-      return mirror.shown.size > shown;
+      return mirror.insertedKeys.size > received;
     });
     heal();
   }
   await plain.stop();
   await cluster
-    .askPostgres(await cluster.untilLed(), "select pg_drop_replication_slot('plain')")
+    .queryValue(await cluster.untilLeader(), "select pg_drop_replication_slot('plain')")
     .catch(() => undefined);
-  await load.settle();
+  await load.stopAndVerify();
 
   const leader = await cluster.leader();
   const [first] = await readAllNodes(cluster.plan.nodes, leader, AbortSignal.timeout(HEAL_MS));
   const table = new Set(first?.rows.map(String));
-  await waitFor("the mirror to receive all rows", BEHIND_MS, () => mirror.rows.size >= table.size);
-  const missing = (shown: ReadonlySet<string>) => [...table].filter((n) => !shown.has(n)).length;
-  const vanished = (shown: ReadonlySet<string>) => [...shown].filter((n) => !table.has(n)).length;
+  await waitFor("the mirror to receive all rows", CATCH_UP_MS, () => mirror.rows.size >= table.size);
+  const missing = (received: ReadonlySet<string>) => [...table].filter((n) => !received.has(n)).length;
+  const vanished = (received: ReadonlySet<string>) => [...received].filter((n) => !table.has(n)).length;
   process.stdout.write(
-    `${FAILOVERS} failovers, ${table.size} rows. quorate/feed: ${vanished(mirror.shown)} rows delivered but lost ` +
+    `${FAILOVERS} failovers, ${table.size} rows. quorate/feed: ${vanished(mirror.insertedKeys)} rows delivered but lost ` +
       `in a failover, ${missing(new Set(mirror.rows.keys()))} missed. Plain logical decoding: ` +
-      `${vanished(plain.shown)} and ${missing(plain.shown)}\n`,
+      `${vanished(plain.insertedKeys)} and ${missing(plain.insertedKeys)}\n`,
   );
   expect(new Set(mirror.rows.keys())).toEqual(table);
-  expect(vanished(mirror.shown)).toBe(0);
+  expect(vanished(mirror.insertedKeys)).toBe(0);
 });

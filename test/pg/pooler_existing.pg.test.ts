@@ -36,10 +36,10 @@ describe("a PgBouncer that was in use before the agent", () => {
     await eventually(pool.problems).toEqual(["database_pinned", "database_pinned"]);
 
     await pool.configure({ after: `* = ${pool.at.n1}` });
-    await pool.console.ask("RELOAD");
+    await pool.console.query("RELOAD");
     expect(await pool.check()).toMatchObject([pinned("*")]);
     await pool.configure({ after: `* = ${pool.at.other}` });
-    await pool.console.ask("RELOAD");
+    await pool.console.query("RELOAD");
     await eventually(pool.problems).toEqual(["no_database_follows"]);
   });
 
@@ -51,17 +51,17 @@ describe("a PgBouncer that was in use before the agent", () => {
     });
     expect(await pool.check()).toMatchObject([{ kind: "better", code: "database_line_unused" }]);
     await pool.configure({});
-    await pool.console.ask("RELOAD");
+    await pool.console.query("RELOAD");
     expect(await pool.check()).toEqual([]);
     await pool.switchover();
     const clients = [client, ...(await Promise.all(["my-shop", "shop-ro", "postgres"].map((db) => pool.client(db))))];
     expect(await Promise.all(clients.map(pool.serverOf))).toEqual(["n2", "n2", "n2", "n2"]);
-    expect([await pool.shown("shop"), await pool.shown("postgres")]).toMatchObject([
+    expect([await pool.databaseRow("shop"), await pool.databaseRow("postgres")]).toMatchObject([
       { pool_size: 7 },
       { pool_size: 3 },
     ]);
     await writeFile(pool.databases, "shop = dbname=postgres pool_size=9\n");
-    await eventually(() => pool.shown("shop")).toMatchObject({ pool_size: 9 });
+    await eventually(() => pool.databaseRow("shop")).toMatchObject({ pool_size: 9 });
     expect(await pool.serverOf(client)).toBe("n2");
   });
 
@@ -72,7 +72,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     const older = await readFile(pool.file);
     await pool.switchover();
     await writeFile(pool.file, older);
-    await pool.console.ask("RELOAD");
+    await pool.console.query("RELOAD");
     await eventually(() => pool.serverOf(client)).toBe("n2");
   });
 
@@ -89,7 +89,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     await pool.startAgent("shop dbname=postgres\n");
     await eventually(pool.problems).toEqual(["databases_file_invalid"]);
     await pool.switchover();
-    expect([await pool.serverOf(client), await pool.shown("shop")]).toMatchObject(["n1", { pool_size: 7 }]);
+    expect([await pool.serverOf(client), await pool.databaseRow("shop")]).toMatchObject(["n1", { pool_size: 7 }]);
   });
 
   test("is paused without waiting for roles and databases in session mode", async ({ skip }) => {
@@ -101,7 +101,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     const what = expect.stringMatching(/"sessions".*"jobs"/);
     expect(await pool.check()).toMatchObject([{ kind: "better", code: "session_mode", what }]);
     await slow.query("begin");
-    pool.ask();
+    pool.requestHold();
     await eventually(pool.answer).toMatchObject({
       held: false,
       running: expect.stringMatching(/^[^,]*postgres[^,]*$/),
@@ -122,9 +122,9 @@ describe("a PgBouncer that was in use before the agent", () => {
     await slow.query('create database "the ""shop"""');
     const shop = await pool.client('the "shop"');
     const [busy, free] = [await pool.client("unrelated"), await pool.client("unrelated")];
-    await pool.console.ask("PAUSE stopped");
+    await pool.console.query("PAUSE stopped");
     for (const client of [busy, slow]) await client.query("begin");
-    pool.ask();
+    pool.requestHold();
     await eventually(pool.answer).toMatchObject({
       held: false,
       running: expect.stringMatching(/^[^,]*postgres[^,]*$/),
@@ -139,34 +139,34 @@ describe("a PgBouncer that was in use before the agent", () => {
     ]);
     // The fallback creates this database only now.
     const late = pool.client("template1");
-    await eventually(() => pool.shown("template1")).toMatchObject({ paused: 1 });
-    await pool.console.ask("RECONNECT unrelated");
+    await eventually(() => pool.databaseRow("template1")).toMatchObject({ paused: 1 });
+    await pool.console.query("RECONNECT unrelated");
     pool.promote();
     expect(await held).toEqual(["n2", "n2"]);
     expect(await pool.serverOf(await late)).toBe("n2");
     expect(await pool.serverOf(busy)).toBe("other");
     await eventually(pool.problems).toEqual(["database_paused"]);
-    expect(await pool.shown("stopped")).toMatchObject({ paused: 1 });
+    expect(await pool.databaseRow("stopped")).toMatchObject({ paused: 1 });
   });
 
   test("has databases that were paused by name resumed by the guard or by the next agent", async () => {
     const pool = await poolerSetup((at) => ({ before: `unrelated = ${at.other}` }));
     await (await pool.startAgent("my-shop = dbname=postgres\n")).close();
     const client = await pool.client("my-shop");
-    const found = await listenerOn(socketOf(pool.place));
-    if (found === null) throw new Error("could not find the PgBouncer process");
-    const guard = Guard.watch(found, socketOf(pool.place));
+    const listener = await listenerOn(socketOf(pool.place));
+    if (listener === null) throw new Error("could not find the PgBouncer process");
+    const guard = Guard.watch(listener, socketOf(pool.place));
     onTestFinished(() => guard.close());
     const names = [MARKER, "gone", '"my-shop"'];
-    guard.hold(60);
+    guard.arm(60);
     for (const name of names) guard.addDatabase(name);
     const pause = async () => {
-      for (const name of [MARKER, '"my-shop"']) await pool.console.ask(`PAUSE ${name}`);
+      for (const name of [MARKER, '"my-shop"']) await pool.console.query(`PAUSE ${name}`);
     };
     await pause();
     guard.close();
     expect(await pool.serverOf(client)).toBe("n1");
-    await eventually(() => pool.shown(MARKER)).toMatchObject({ paused: 0 });
+    await eventually(() => pool.databaseRow(MARKER)).toMatchObject({ paused: 0 });
     await pause();
     await pool.startAgent("my-shop = dbname=postgres\n");
     expect(await pool.serverOf(client)).toBe("n1");
@@ -194,7 +194,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     await pool.startAgent();
     pool.process.kill("SIGKILL");
     await eventually(pool.problems).toEqual(["console_unreachable"]);
-    pool.ask();
+    pool.requestHold();
     const before = pool.reports();
     await eventually(() => pool.reports() > before && pool.answer() === null).toBe(true);
   });
@@ -205,7 +205,7 @@ describe("a PgBouncer that was in use before the agent", () => {
     await pool.startAgent();
     const client = await pool.client("postgres");
     pool.process.kill("SIGTERM");
-    await eventually(() => pool.console.ask("RESUME").catch(String)).toMatch(/shutting down/);
+    await eventually(() => pool.console.query("RESUME").catch(String)).toMatch(/shutting down/);
     await pool.hold();
     const server = pool.serverOf(client);
     await eventually(() => pool.waiting("postgres")).toBe(1);

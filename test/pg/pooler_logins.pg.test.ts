@@ -5,15 +5,15 @@ import { createConnection, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect } from "../../src/local_cluster/client.js";
+import { connect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
-import { endChild, hostsFile, prepareBouncer, runBouncer } from "../../src/local_cluster/pgbouncer.js";
+import { hostsFile, killChild, prepareBouncer, runBouncer } from "../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { Bouncer } from "../../src/pooler/bouncer.js";
+import { PgBouncerController } from "../../src/pooler/bouncer.js";
 import { tempDir } from "../temp_dir.js";
 import { PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { OldSide } from "./cluster/old_side.js";
+import { StandaloneServer } from "./cluster/old_side.js";
 import { waitFor } from "./cluster/waiting.js";
 import { testUser } from "./harness/instance.js";
 
@@ -21,49 +21,49 @@ const LOGIN_MS = 200;
 
 test("a query during the first login to the new leader waits, although the previous login failed", async ({ skip }) => {
   skip(PGBOUNCER === null, "PgBouncer is not installed");
-  const folder = await tempDir();
-  await chmod(folder, 0o755);
-  const postgres = await OldSide.start(folder);
+  const directory = await tempDir();
+  await chmod(directory, 0o755);
+  const postgres = await StandaloneServer.start(directory);
   const [port = 0, dead = 0, next = 0] = await freePorts(3);
-  const place = { program: PGBOUNCER ?? "", folder: join(folder, "bouncer"), port, user: testUser };
+  const place = { binary: PGBOUNCER ?? "", directory: join(directory, "bouncer"), port, user: testUser };
   // The test process may run as a different user than PgBouncer.
   await prepareBouncer(place, "admin_users = pgbouncer\n");
-  await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n');
-  const program = runBouncer(place);
-  onTestFinished(() => endChild(program));
+  await appendFile(join(place.directory, "users"), '"pgbouncer" ""\n');
+  const child = runBouncer(place);
+  onTestFinished(() => killChild(child));
   const routes: string[] = [];
   const log = {
     info: (text: string, mark?: string) => mark === "route_loaded" && routes.push(text),
     warn: () => undefined,
   };
-  const bouncer = new Bouncer({
+  const bouncer = new PgBouncerController({
     console: place,
     file: hostsFile(place),
     reads: [],
     holdMs: HEAL_MS,
     log,
-    held: () => undefined,
+    onPaused: () => undefined,
   });
   onTestFinished(() => bouncer.close());
   const at = (to: number) => ({ leader: { host: HOST, port: to }, readers: [] });
-  const lead = (to: number) => {
-    bouncer.want({ hold: false, targets: at(to) });
+  const routeTo = (to: number) => {
+    bouncer.setDesiredState({ hold: false, targets: at(to) });
     return waitFor("PgBouncer to load the route to the leader", HEAL_MS, () =>
       routes.some((text) => text.includes(`${HOST}:${to}`)),
     );
   };
-  await lead(postgres.port);
+  await routeTo(postgres.port);
   const [first, second] = [
-    await connect({ host: HOST, port }, CONNECT_PATIENTLY_MS),
-    await connect({ host: HOST, port }, CONNECT_PATIENTLY_MS),
+    await connect({ host: HOST, port }, LONG_CONNECT_TIMEOUT_MS),
+    await connect({ host: HOST, port }, LONG_CONNECT_TIMEOUT_MS),
   ];
 
-  await lead(dead);
+  await routeTo(dead);
   const waits = first.query("select 1");
-  const hasFailed = async () => (await readFile(join(place.folder, "log"), "utf8")).includes("connect failed");
+  const hasFailed = async () => (await readFile(join(place.directory, "log"), "utf8")).includes("connect failed");
   await waitFor("a login to fail", HEAL_MS, hasFailed);
-  bouncer.want({ hold: true, targets: at(dead) });
-  await waitFor("the clients to be held", HEAL_MS, () => bouncer.isHeld);
+  bouncer.setDesiredState({ hold: true, targets: at(dead) });
+  await waitFor("the clients to be held", HEAL_MS, () => bouncer.isPaused);
 
   const slow = createServer((socket: Socket) => {
     const server = createConnection(postgres.port, HOST);
@@ -71,7 +71,7 @@ test("a query during the first login to the new leader waits, although the previ
     setTimeout(() => socket.pipe(server).pipe(socket), LOGIN_MS);
   }).listen(next, HOST);
   onTestFinished(() => void slow.close());
-  bouncer.want({ hold: false, targets: at(next) });
+  bouncer.setDesiredState({ hold: false, targets: at(next) });
   await once(slow, "connection");
   await delay(LOGIN_MS / 2);
   expect((await Promise.all([waits, second.query("select 1")])).map(({ rowCount }) => rowCount)).toEqual([1, 1]);

@@ -5,9 +5,9 @@
 import { connect } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { listByDataDir, listChildren } from "../../src/platform/proc_table.js";
-import { openIdentifier } from "../../src/postgres/replication/connection.js";
-import type { ShutOptions } from "../../src/postgres/server/doors.js";
-import { openDoor, shutDoor } from "../../src/postgres/server/doors.js";
+import { openIdentifyConnection } from "../../src/postgres/replication/connection.js";
+import type { CloseClientAccessOptions } from "../../src/postgres/server/doors.js";
+import { closeClientAccess, openClientAccess } from "../../src/postgres/server/doors.js";
 import { fence, stopFast } from "../../src/postgres/server/fence.js";
 import type { Running } from "../../src/postgres/server/safe_start.js";
 import type { Session } from "../../src/postgres/session/session.js";
@@ -35,7 +35,7 @@ describe("client access", () => {
     await instance.destroy();
   });
 
-  function door(): ShutOptions {
+  function accessOptions(): CloseClientAccessOptions {
     return {
       hbaFile: running.hbaFile,
       hba: instance.startOptions().hba,
@@ -51,7 +51,7 @@ describe("client access", () => {
   it("rejects clients until it is opened, and then accepts them", async () => {
     expect(await probe({ host: "127.0.0.1", port: instance.port }, 60_000)).toEqual({ kind: "shut" });
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
-    await openDoor(door());
+    await openClientAccess(accessOptions());
     const client = await instance.client();
     expect((await client.query("SELECT current_user AS me")).rows).toEqual([{ me: CLIENT_ROLE }]);
   });
@@ -59,57 +59,66 @@ describe("client access", () => {
   it("keeps a follower's connection for a promotion, and terminates walsenders of other roles", async () => {
     const { replicationUser, superuser } = instance.startOptions().hba;
     const common = { port: instance.port, applicationName: "a test", connectTimeoutMs: 60_000 };
-    const follower = await openIdentifier({ ...common, host: "127.0.0.1", user: replicationUser, password: "r" });
-    const other = await openIdentifier({ ...common, host: running.socketDir, user: superuser, password: null });
-    await shutDoor({ ...door(), walsenders: "ours" });
+    const follower = await openIdentifyConnection({
+      ...common,
+      host: "127.0.0.1",
+      user: replicationUser,
+      password: "r",
+    });
+    const other = await openIdentifyConnection({ ...common, host: running.socketDir, user: superuser, password: null });
+    await closeClientAccess({ ...accessOptions(), walsenders: "ours" });
     await follower.identify();
     await expect(other.identify()).rejects.toThrow();
     await follower.close();
   });
 
   it("closes at max_connections: all other sessions are terminated and no client can reconnect", async () => {
-    await openDoor(door());
-    let inside = 0;
+    await openClientAccess(accessOptions());
+    let connected = 0;
     const full = async (): Promise<void> => {
-      for (; ; inside++) await instance.client();
+      for (; ; connected++) await instance.client();
     };
     await expect(full()).rejects.toMatchObject({ code: "53300" });
-    const { ended } = await shutDoor(door());
-    expect(inside).toBeGreaterThan(50);
-    expect(ended).toBeGreaterThanOrEqual(inside);
+    const { ended } = await closeClientAccess(accessOptions());
+    expect(connected).toBeGreaterThan(50);
+    expect(ended).toBeGreaterThanOrEqual(connected);
     expect(await session.query("SELECT 1 FROM pg_stat_activity WHERE backend_type = 'client backend'")).toHaveLength(1);
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
   });
 
   it("terminates a connection that has sent no startup packet: docs/development/postgres.md#trap-20", async () => {
-    await openDoor(door());
+    await openClientAccess(accessOptions());
     const before = new Set(listChildren(running.pid).map(({ pid }) => pid));
-    const silent = connect({ host: "127.0.0.1", port: instance.port });
-    silent.on("error", () => undefined);
-    const answers: Buffer[] = [];
-    silent.on("data", (chunk) => answers.push(chunk));
-    const closed = new Promise<void>((done) => silent.once("close", () => done()));
+    const idleSocket = connect({ host: "127.0.0.1", port: instance.port });
+    idleSocket.on("error", () => undefined);
+    const responses: Buffer[] = [];
+    idleSocket.on("data", (chunk) => responses.push(chunk));
+    const closed = new Promise<void>((done) => idleSocket.once("close", () => done()));
     await until("a backend to be forked for the connection", () =>
       listChildren(running.pid).some(({ pid }) => !before.has(pid)),
     );
-    await shutDoor(door());
-    silent.write(startupPacket());
+    await closeClientAccess(accessOptions());
+    idleSocket.write(startupPacket());
     await closed;
-    expect(answers.map((answer) => answer.toString("latin1", 0, 1))).not.toContain("R");
+    expect(responses.map((response) => response.toString("latin1", 0, 1))).not.toContain("R");
   });
 
   it("detects an invalid hba file even though the reload succeeds", async () => {
-    const broken = { ...door(), hba: { ...door().hba, userLines: ["host all all nonsense"] }, deadlineMs: 300 };
-    await expect(openDoor(broken)).rejects.toThrow(broken.hbaFile);
-    expect(await probe(door().target, 60_000)).toEqual({ kind: "shut" });
+    const broken = {
+      ...accessOptions(),
+      hba: { ...accessOptions().hba, userLines: ["host all all nonsense"] },
+      deadlineMs: 300,
+    };
+    await expect(openClientAccess(broken)).rejects.toThrow(broken.hbaFile);
+    expect(await probe(accessOptions().target, 60_000)).toEqual({ kind: "shut" });
   });
 
   it("reports a frozen session that it could not terminate, which fencing then kills", async () => {
-    await openDoor(door());
+    await openClientAccess(accessOptions());
     const client = await instance.client();
     const { rows } = await client.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");
     process.kill(rows[0]?.pid ?? 0, "SIGSTOP");
-    await expect(shutDoor({ ...door(), deadlineMs: 300 })).rejects.toThrow(String(rows[0]?.pid));
+    await expect(closeClientAccess({ ...accessOptions(), deadlineMs: 300 })).rejects.toThrow(String(rows[0]?.pid));
     await fence({ dataDir: instance.dataDir });
     expect(listByDataDir(instance.dataDir)).toEqual([]);
   });

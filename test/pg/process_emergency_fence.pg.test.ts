@@ -17,38 +17,38 @@ describe("an emergency fence does not wait for other operations", () => {
   let cluster: Cluster;
   let postgres: LocalPostgres;
   const reports: PostgresReport[] = [];
-  const reported = (what: string, fits: (report: PostgresReport) => boolean) =>
-    until(what, async () => reports.some(fits));
+  const reported = (what: string, predicate: (report: PostgresReport) => boolean) =>
+    until(what, async () => reports.some(predicate));
   const ended = (op: number) => (report: PostgresReport) => "op" in report && report.op === op;
 
   beforeAll(async () => {
     cluster = await Cluster.create();
     const template = await cluster.node("n1");
-    const home = join(cluster.dir, "fenced");
-    await mkdir(home);
+    const nodeDir = join(cluster.dir, "fenced");
+    await mkdir(nodeDir);
     postgres = new LocalPostgres({
       self: "n1",
       incarnation: "0",
       start: {
         binaries: cluster.binaries,
         user: cluster.user,
-        dataDir: join(home, "pgdata"),
-        stateDir: join(home, "state"),
+        dataDir: join(nodeDir, "pgdata"),
+        stateDir: join(nodeDir, "state"),
         port: template.port,
         listenAddresses: ["127.0.0.1"],
         hba: { superuser: "postgres", replicationUser: "quorate_replication" },
       },
       report: (report) => void reports.push(report),
       timed: () => undefined,
-      troubles: () => undefined,
-      said: () => undefined,
+      reportProblems: () => undefined,
+      logLine: () => undefined,
       warn: (text, cause) => {
         throw new Error(text, { cause });
       },
-      localeWanted: () => ({ configured: null, lacking: [] }),
+      localeRequirement: () => ({ configured: null, lacking: [] }),
       credentials: fixedPasswords(PASSWORDS),
       idAt: () => null,
-      placeOf: () => null,
+      addressOf: () => null,
       slots: () => null,
       evidence: () => null,
     });
@@ -78,13 +78,13 @@ describe("an emergency fence does not wait for other operations", () => {
       founding: true,
     });
     postgres.permitPromotion(1);
-    postgres.perform(2, { kind: "write_record", term, record, recordsInForce: [], founding: true, cause: "a test" });
+    postgres.perform(2, { kind: "write_record", term, record, effectiveRecords: [], founding: true, cause: "a test" });
     postgres.perform(3, { kind: "set_door", open: true });
     await reported("client access to open", (r) => r.kind === "door_set");
 
     const processes = listByDataDir(dataDir);
-    const own = new Set(processes.map(({ pid }) => pid));
-    const postmaster = processes.find(({ parent }) => !own.has(parent));
+    const pids = new Set(processes.map(({ pid }) => pid));
+    const postmaster = processes.find(({ parent }) => !pids.has(parent));
     if (postmaster === undefined) throw new Error("could not find the postmaster");
     process.kill(postmaster.pid, "SIGSTOP");
     postgres.perform(4, { kind: "set_names", syncStandbyNames: 'ANY 1 ("n3@2")' });
@@ -104,6 +104,10 @@ describe("an emergency fence does not wait for other operations", () => {
     await reported("the pending operation to fail", ended(4));
     expect(reports.find(ended(4))?.kind).toBe("failed");
     await reported("replication to be stopped", ended(6));
-    expect(reports.find(ended(6))).toMatchObject({ kind: "revoked", position: { timeline: term }, door: "shut" });
+    expect(reports.find(ended(6))).toMatchObject({
+      kind: "revoked",
+      position: { timeline: term },
+      clientAccess: "shut",
+    });
   });
 });

@@ -91,7 +91,7 @@ describe("fencing", () => {
     const session = await instance.session(running);
     await instance.promote(session);
     await session.query("CREATE TABLE public.ledger (id int)");
-    const waits = async (id: number): Promise<number> => {
+    const startWaitingCommit = async (id: number): Promise<number> => {
       const writer = await instance.session(running, "on");
       writer.query("INSERT INTO public.ledger VALUES ($1)", [id]).catch(() => undefined);
       await until("the commit to wait for the quorum", async () => {
@@ -105,10 +105,10 @@ describe("fencing", () => {
     const ids = async (): Promise<number[]> =>
       (await session.query<{ id: number }>("SELECT id FROM public.ledger ORDER BY id")).map(({ id }) => id);
 
-    process.kill(await waits(1), "SIGTERM");
+    process.kill(await startWaitingCommit(1), "SIGTERM");
     await until("the unacknowledged row to become visible", async () => (await ids()).includes(1));
 
-    await waits(2);
+    await startWaitingCommit(2);
     const reads: number[][] = [];
     const reading = (async () => {
       for (;;) reads.push(await ids());
@@ -116,6 +116,6 @@ describe("fencing", () => {
     await until("several reads to complete", () => reads.length > 10);
     await fence({ dataDir: instance.dataDir });
     await reading;
-    expect(reads.filter((seen) => seen.includes(2))).toEqual([]);
+    expect(reads.filter((visibleIds) => visibleIds.includes(2))).toEqual([]);
   });
 });

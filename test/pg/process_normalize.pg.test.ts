@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { giveTo } from "../../src/platform/os_user.js";
+import { chownToUser } from "../../src/platform/os_user.js";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
@@ -37,14 +37,14 @@ describe("normalization and safe start of PostgreSQL", () => {
     session.query("SELECT pg_promote(false)").catch(() => undefined);
     const signalFile = join(instance.dataDir, "standby.signal");
     await until("standby.signal to be removed", async () => {
-      for (let look = 0; look < 1_000; look++) if (!existsSync(signalFile)) return true;
+      for (let attempt = 0; attempt < 1_000; attempt++) if (!existsSync(signalFile)) return true;
       return false;
     });
     await fence({ dataDir: instance.dataDir, graceMs: 0 });
 
     await instance.startNaively();
     await until("the naively started server to be writable", async () => {
-      const naive = await instance.session({ socketDir: instance.ownSocketDir }).catch(() => null);
+      const naive = await instance.session({ socketDir: instance.serverSocketDir }).catch(() => null);
       const rows = await naive?.query<{ standby: boolean }>("SELECT pg_is_in_recovery() AS standby");
       return rows?.[0]?.standby === false;
     });
@@ -59,7 +59,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     const placeholder = async (timeline: number): Promise<void> => {
       const path = join(instance.dataDir, "pg_wal", `${String(timeline).padStart(8, "0")}.history`);
       await writeFile(path, "# gap\n");
-      await giveTo(testUser, path);
+      await chownToUser(testUser, path);
     };
     for (const timeline of [2, 3, 4]) await placeholder(timeline);
 
@@ -82,7 +82,7 @@ describe("normalization and safe start of PostgreSQL", () => {
   });
 
   /** `instance` ends on timeline 2. `other` is an older copy, with timeline 1 up to the switch point. */
-  async function branchOff(): Promise<{
+  async function forkTimeline(): Promise<{
     readonly segment: string;
     readonly bytes: Buffer;
     readonly switchOffset: number;
@@ -95,7 +95,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     await session.query("CHECKPOINT");
     await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
     await cp(instance.dataDir, other.dataDir, { recursive: true });
-    await giveAll(other.dataDir);
+    await chownRecursive(other.dataDir);
     const again = await instance.session(await instance.start());
     await instance.promote(again);
     await again.query("CREATE TABLE public.u (id int)");
@@ -106,7 +106,7 @@ describe("normalization and safe start of PostgreSQL", () => {
     const { walSegmentBytes } = await readControlData(instance.dataDir);
     const number = lsn / BigInt(walSegmentBytes);
     const segment = `00000003${"0".repeat(8)}${number.toString(16).toUpperCase().padStart(8, "0")}`;
-    await put("00000003.history", Buffer.from(history));
+    await writeWalFile("00000003.history", Buffer.from(history));
     return {
       segment,
       bytes: await readFile(join(instance.dataDir, "pg_wal", segment)),
@@ -114,27 +114,27 @@ describe("normalization and safe start of PostgreSQL", () => {
     };
   }
 
-  async function put(name: string, bytes: Buffer): Promise<void> {
+  async function writeWalFile(name: string, bytes: Buffer): Promise<void> {
     const path = join(other.dataDir, "pg_wal", name);
     await writeFile(path, bytes);
-    await giveTo(testUser, path);
+    await chownToUser(testUser, path);
   }
 
-  async function giveAll(directory: string): Promise<void> {
-    await giveTo(testUser, directory);
+  async function chownRecursive(directory: string): Promise<void> {
+    await chownToUser(testUser, directory);
     for (const entry of await readdir(directory, { withFileTypes: true })) {
       const path = join(directory, entry.name);
-      await (entry.isDirectory() ? giveAll(path) : giveTo(testUser, path));
+      await (entry.isDirectory() ? chownRecursive(path) : chownToUser(testUser, path));
     }
   }
 
   it("discards a timeline without records and keeps acknowledged WAL: docs/development/postgres.md#trap-2", async () => {
-    const { segment, bytes, switchOffset } = await branchOff();
+    const { segment, bytes, switchOffset } = await forkTimeline();
     const before = await readControlData(other.dataDir);
     expect(before.checkpointTimeline).toBe(2n);
     for (const received of [8192, switchOffset - 64, switchOffset, switchOffset + 16]) {
-      await put("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
-      await put(segment, Buffer.concat([bytes.subarray(0, received), Buffer.alloc(bytes.length - received)]));
+      await writeWalFile("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
+      await writeWalFile(segment, Buffer.concat([bytes.subarray(0, received), Buffer.alloc(bytes.length - received)]));
       expect(await normalize(other.dataDir)).toEqual({
         timeline: 2n,
         deleted: expect.arrayContaining(["00000003.history", segment]),
@@ -150,15 +150,15 @@ describe("normalization and safe start of PostgreSQL", () => {
   });
 
   it("keeps a timeline that has a record with no gap before it", async () => {
-    const { segment, bytes, switchOffset } = await branchOff();
-    await put(segment, bytes);
+    const { segment, bytes, switchOffset } = await forkTimeline();
+    await writeWalFile(segment, bytes);
     expect(await normalize(other.dataDir)).toEqual({ timeline: 3n, deleted: [], skipped: null });
-    const holed = Buffer.from(bytes);
-    holed.fill(0, switchOffset - 64, switchOffset - 32);
-    await put(segment, holed);
+    const withGap = Buffer.from(bytes);
+    withGap.fill(0, switchOffset - 64, switchOffset - 32);
+    await writeWalFile(segment, withGap);
     expect(await normalize(other.dataDir)).toMatchObject({ timeline: 2n });
-    await put("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
-    await put(segment, bytes);
+    await writeWalFile("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
+    await writeWalFile(segment, bytes);
     const running = await other.start();
     expect(running.normalized.timeline).toBe(3n);
     const session = await other.session(running);
@@ -169,7 +169,7 @@ describe("normalization and safe start of PostgreSQL", () => {
   });
 
   it("discards a timeline that forked before the replayed position, as after a naive start", async () => {
-    const { segment, bytes } = await branchOff();
+    const { segment, bytes } = await forkTimeline();
     await rm(join(other.dataDir, "pg_wal", "00000003.history"));
     const session = await other.session(await other.start());
     await stopFast({ dataDir: other.dataDir, deadlineMs: 60_000 });
@@ -178,8 +178,8 @@ describe("normalization and safe start of PostgreSQL", () => {
     await other.startNaively();
     await until("the server to be ready", async () => (await readPostmasterPid(other.dataDir))?.status === "ready");
     await stopFast({ dataDir: other.dataDir, deadlineMs: 60_000 });
-    await put("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
-    await put(segment, bytes);
+    await writeWalFile("00000003.history", await readFile(join(instance.dataDir, "pg_wal", "00000003.history")));
+    await writeWalFile(segment, bytes);
     expect((await other.start()).normalized).toMatchObject({ timeline: 2n });
   });
 

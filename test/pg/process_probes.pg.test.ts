@@ -15,20 +15,20 @@ import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 const HEALTHY = { connect: { kind: "ok" }, flush: { kind: "ok" } };
 
 describe("health probes on PostgreSQL", () => {
-  let home: Instance;
+  let instance: Instance;
   let postgres: Postgres;
-  const warned: string[] = [];
-  const warn = (text: string) => void warned.push(text);
+  const warnings: string[] = [];
+  const warn = (text: string) => void warnings.push(text);
 
   beforeAll(async () => {
-    home = await Instance.create(binaries);
-    const start = { ...home.startOptions(), userSettings: { autovacuum: "off" } };
+    instance = await Instance.create(binaries);
+    const start = { ...instance.startOptions(), userSettings: { autovacuum: "off" } };
     postgres = await Postgres.start({ start, superuser: SUPERUSER, warn });
-    await home.promote(postgres.session);
+    await instance.promote(postgres.session);
   });
   afterAll(async () => {
     await postgres?.fence();
-    await home?.destroy();
+    await instance?.destroy();
   });
 
   /** Runs one round of probes and returns the last result of each. */
@@ -38,7 +38,7 @@ describe("health probes on PostgreSQL", () => {
       results[probe] = result;
     };
     await new HealthProbes({ report, warn, probedAs: () => role }, postgres, role, () => true).run();
-    expect(warned).toEqual([]);
+    expect(warnings).toEqual([]);
     return results;
   }
 

@@ -2,38 +2,38 @@
 /** Tests how the sidecar's own sessions survive interference by a superuser. */
 import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { controlOf } from "../../src/postgres/replication/connections.js";
+import { createPostgresControl } from "../../src/postgres/replication/connections.js";
 import { readRulesets } from "../../src/postgres/rulesets/ruleset_table.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { Session } from "../../src/postgres/session/session.js";
 import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 
 /** More than `max_connections`. */
-const ENOUGH = 130;
+const TOO_MANY_CLIENTS = 130;
 /** Commit locally, because there is no follower. */
-const ALONE = { synchronousCommit: "local" } as const;
+const LOCAL_COMMIT = { synchronousCommit: "local" } as const;
 
 describe("the sidecar's sessions on PostgreSQL", () => {
-  let home: Instance;
+  let instance: Instance;
   let postgres: Postgres;
-  const gone: string[] = [];
-  const heard: boolean[] = [];
-  const warned: string[] = [];
+  const exitReasons: string[] = [];
+  const reachability: boolean[] = [];
+  const warnings: string[] = [];
 
   beforeAll(async () => {
-    home = await Instance.create(binaries);
+    instance = await Instance.create(binaries);
     postgres = await Postgres.start({
-      start: home.startOptions(),
+      start: instance.startOptions(),
       superuser: SUPERUSER,
-      warn: (text) => warned.push(text),
+      warn: (text) => warnings.push(text),
     });
-    postgres.on("gone", (reason) => gone.push(reason));
-    postgres.on("heard", (isHeard) => heard.push(isHeard));
-    await home.promote(postgres.session);
+    postgres.on("gone", (reason) => exitReasons.push(reason));
+    postgres.on("heard", (isReachable) => reachability.push(isReachable));
+    await instance.promote(postgres.session);
   });
   afterAll(async () => {
     await postgres?.fence();
-    await home?.destroy();
+    await instance?.destroy();
   });
 
   const lockTimeout = async (session: Session) =>
@@ -45,13 +45,13 @@ describe("the sidecar's sessions on PostgreSQL", () => {
       [postgres.session, postgres.observer].every((session) => session.alive && !before.includes(session)),
     );
     expect([await lockTimeout(postgres.session), await lockTimeout(postgres.observer)]).toEqual(["5s", "50ms"]);
-    expect(gone).toEqual([]);
+    expect(exitReasons).toEqual([]);
   }
 
   it("are replaced with the same settings each time a superuser terminates all sessions", async () => {
     for (let round = 0; round < 3; round++) {
       const before = [postgres.session, postgres.observer];
-      await postgres.fresh((session) =>
+      await postgres.withSession((session) =>
         session.query("select pg_terminate_backend(pid) from pg_stat_activity where pid <> pg_backend_pid()"),
       );
       await untilReplaced(before);
@@ -59,69 +59,72 @@ describe("the sidecar's sessions on PostgreSQL", () => {
   });
 
   it("report immediately when all are lost and when one is restored", async () => {
-    heard.length = 0;
+    reachability.length = 0;
     const before = [postgres.session, postgres.observer];
-    await postgres.fresh((session) =>
+    await postgres.withSession((session) =>
       session.query("select pg_terminate_backend(pid) from pg_stat_activity where pid <> pg_backend_pid()"),
     );
     await untilReplaced(before);
-    expect(heard).toEqual([false, true, true]);
+    expect(reachability).toEqual([false, true, true]);
   });
 
   it("are replaced individually", async () => {
-    heard.length = 0;
+    reachability.length = 0;
     for (const purpose of ["session", "observer"] as const) {
       const ended = postgres[purpose];
       const kept = postgres[purpose === "session" ? "observer" : "session"];
-      await postgres.fresh((session) => session.query("select pg_terminate_backend($1)", [ended.backendPid]));
+      await postgres.withSession((session) => session.query("select pg_terminate_backend($1)", [ended.backendPid]));
       await untilReplaced([ended]);
       expect(kept.alive).toBe(true);
     }
-    expect(heard).toEqual([true, true]);
+    expect(reachability).toEqual([true, true]);
   });
 
   /** Runs statements and then terminates all sessions, so that the new sessions see the changes. */
-  async function meanwhile(...statements: string[]): Promise<void> {
+  async function runAndReconnect(...statements: string[]): Promise<void> {
     const before = [postgres.session, postgres.observer];
-    await postgres.fresh(async (session) => {
+    await postgres.withSession(async (session) => {
       for (const statement of statements) await session.query(statement);
       await session.query("select pg_terminate_backend(pid) from pg_stat_activity where pid <> pg_backend_pid()");
-    }, ALONE);
+    }, LOCAL_COMMIT);
     await untilReplaced(before);
   }
-  const me = async () => (await postgres.session.query<{ me: string }>("select current_user as me"))[0]?.me;
+  const currentUser = async () => (await postgres.session.query<{ me: string }>("select current_user as me"))[0]?.me;
 
   it("can log in with only the superuser or with only the sidecar role", async () => {
-    expect(await me()).toBe(SUPERUSER);
-    await meanwhile("create role quorate_sidecar superuser login", "alter role postgres nologin");
-    expect(await me()).toBe("quorate_sidecar");
-    expect((await controlOf(postgres).identify()).timeline).toBe(2n);
-    await meanwhile("alter role postgres login", "alter role quorate_sidecar nologin");
-    expect(await me()).toBe(SUPERUSER);
-    await meanwhile("alter role quorate_sidecar login nosuperuser");
-    expect(await me()).toBe(SUPERUSER);
-    await meanwhile("drop role quorate_sidecar");
-    expect(await me()).toBe(SUPERUSER);
+    expect(await currentUser()).toBe(SUPERUSER);
+    await runAndReconnect("create role quorate_sidecar superuser login", "alter role postgres nologin");
+    expect(await currentUser()).toBe("quorate_sidecar");
+    expect((await createPostgresControl(postgres).identify()).timeline).toBe(2n);
+    await runAndReconnect("alter role postgres login", "alter role quorate_sidecar nologin");
+    expect(await currentUser()).toBe(SUPERUSER);
+    await runAndReconnect("alter role quorate_sidecar login nosuperuser");
+    expect(await currentUser()).toBe(SUPERUSER);
+    await runAndReconnect("drop role quorate_sidecar");
+    expect(await currentUser()).toBe(SUPERUSER);
   });
 
   it("ignore the settings of roles and databases", async () => {
-    await meanwhile(
+    await runAndReconnect(
       "create role weak",
-      ...HOSTILE.flatMap((setting) => [`alter role postgres set ${setting}`, `alter database postgres set ${setting}`]),
+      ...HARMFUL_SETTINGS.flatMap((setting) => [
+        `alter role postgres set ${setting}`,
+        `alter database postgres set ${setting}`,
+      ]),
     );
-    expect(await me()).toBe(SUPERUSER);
+    expect(await currentUser()).toBe(SUPERUSER);
     await expect(postgres.session.query("select 1/0")).rejects.toThrow("division");
     expect(await postgres.session.query("select '\\_' as text, null::int is null as empty")).toEqual([
       { text: "\\_", empty: true },
     ]);
-    await meanwhile("alter role postgres reset all", "alter database postgres reset all");
+    await runAndReconnect("alter role postgres reset all", "alter database postgres reset all");
   });
 
   it("use another database while theirs accepts no connections", async () => {
     const before = [postgres.session, postgres.observer];
     const elsewhere = await Session.open({
       socketDir: postgres.running.socketDir,
-      port: home.port,
+      port: instance.port,
       major: binaries.major,
       superuser: SUPERUSER,
       database: "template1",
@@ -133,8 +136,11 @@ describe("the sidecar's sessions on PostgreSQL", () => {
     await untilReplaced(before);
     expect([postgres.session.database, postgres.observer.database]).toEqual(["template1", "template1"]);
     await expect(readRulesets(postgres.session)).rejects.toThrow("ALLOW_CONNECTIONS true");
-    await postgres.fresh((session) => session.query("alter database postgres allow_connections true"), ALONE);
-    await postgres.goHome();
+    await postgres.withSession(
+      (session) => session.query("alter database postgres allow_connections true"),
+      LOCAL_COMMIT,
+    );
+    await postgres.returnToMainDatabase();
     expect([postgres.session.database, postgres.observer.database]).toEqual(["postgres", "postgres"]);
     expect(await readRulesets(postgres.session)).toEqual({ kind: "none" });
   });
@@ -146,12 +152,12 @@ describe("the sidecar's sessions on PostgreSQL", () => {
       const options = `-c track_activities=${tracked}`;
       const socket = {
         host: postgres.running.socketDir,
-        port: home.port,
+        port: instance.port,
         user: SUPERUSER,
         database: "postgres",
         options,
       };
-      for (let taken = 0; taken < ENOUGH; taken++) {
+      for (let taken = 0; taken < TOO_MANY_CLIENTS; taken++) {
         const client = new Client({ ...socket, application_name: `greedy ${taken}` });
         client.on("error", () => undefined);
         clients.push(client);
@@ -163,17 +169,17 @@ describe("the sidecar's sessions on PostgreSQL", () => {
         )
           break;
       }
-      expect(clients.length).toBeLessThan(ENOUGH);
-      const told = warned.length;
-      await postgres.fresh((session) => session.query("select 1"));
-      expect(warned.slice(told)).toEqual([expect.stringContaining("greedy 0")]);
+      expect(clients.length).toBeLessThan(TOO_MANY_CLIENTS);
+      const warningsBefore = warnings.length;
+      await postgres.withSession((session) => session.query("select 1"));
+      expect(warnings.slice(warningsBefore)).toEqual([expect.stringContaining("greedy 0")]);
       await Promise.allSettled(clients.map((client) => client.end()));
     },
   );
 });
 
 /** Each setting would lock the sidecar out, terminate its session, or change the meaning of its statements. */
-const HOSTILE = [
+const HARMFUL_SETTINGS = [
   "session_preload_libraries = 'missing'",
   "local_preload_libraries = 'missing'",
   "role = 'weak'",

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { POSITION_EMPTY } from "../../src/core/log/position.js";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
-import { giveTo, spawnIdentity } from "../../src/platform/os_user.js";
+import { chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
 import { readPostmasterPid } from "../../src/postgres/data_directory/postmaster_pid.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { fence } from "../../src/postgres/server/fence.js";
 import { initdb } from "../../src/postgres/server/initdb.js";
-import { NAMES_NOBODY } from "../../src/postgres/server/settings.js";
+import { NO_SYNC_STANDBY } from "../../src/postgres/server/settings.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instance.js";
 import { fixedPasswords } from "./harness/passwords.js";
 
@@ -51,8 +51,8 @@ describe("reinitializing a data directory releases its shared memory", () => {
     expect(await segments()).toContain(segment);
 
     const reports: PostgresReport[] = [];
-    const reported = (wanted: PostgresReport["kind"]) =>
-      until(`a "${wanted}" report`, async () => reports.some(({ kind }) => kind === wanted));
+    const reported = (expectedKind: PostgresReport["kind"]) =>
+      until(`a "${expectedKind}" report`, async () => reports.some(({ kind }) => kind === expectedKind));
     const postgres = new LocalPostgres({
       self: "n1",
       incarnation: "0",
@@ -60,24 +60,24 @@ describe("reinitializing a data directory releases its shared memory", () => {
       walSegmentSizeMb: 1,
       report: (report) => void reports.push(report),
       timed: () => undefined,
-      troubles: () => undefined,
+      reportProblems: () => undefined,
       warn: () => undefined,
-      said: () => undefined,
+      logLine: () => undefined,
       credentials: fixedPasswords({ superuserPassword: "s", replicationPassword: "r" }),
       idAt: () => null,
-      placeOf: () => null,
+      addressOf: () => null,
       slots: () => null,
       evidence: () => null,
     });
-    const founding = { term: 2n, position: POSITION_EMPTY, followers: [], founding: true } as const;
-    postgres.perform(1, { kind: "promote", syncStandbyNames: NAMES_NOBODY, ...founding });
+    const bootstrap = { term: 2n, position: POSITION_EMPTY, followers: [], founding: true } as const;
+    postgres.perform(1, { kind: "promote", syncStandbyNames: NO_SYNC_STANDBY, ...bootstrap });
     postgres.permitPromotion(1);
     await reported("promoted");
-    const own = await segmentOf(dataDir);
+    const newSegment = await segmentOf(dataDir);
     postgres.perform(2, { kind: "fence" });
     await reported("fenced");
     expect(await segments()).not.toContain(segment);
-    expect(own).not.toBe(segment);
+    expect(newSegment).not.toBe(segment);
     await postgres.close();
   });
 
@@ -85,7 +85,7 @@ describe("reinitializing a data directory releases its shared memory", () => {
     const { dataDir } = instance;
     const building = `${dataDir}.initdb-0123456789ab`;
     await mkdir(building, { mode: 0o700 });
-    await giveTo(testUser, building);
+    await chownToUser(testUser, building);
     const child = spawn(join(binaries.binDir, "initdb"), ["-D", building, "-U", SUPERUSER], {
       ...spawnIdentity(testUser),
       cwd: building,

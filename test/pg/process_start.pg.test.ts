@@ -10,7 +10,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import { clearRewindMarker, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
 import { stopFast } from "../../src/postgres/server/fence.js";
-import { replaceByNewCluster } from "../../src/postgres/server/founding.js";
+import { bootstrapDataDir } from "../../src/postgres/server/founding.js";
 import { initdb } from "../../src/postgres/server/initdb.js";
 import { safeStart } from "../../src/postgres/server/safe_start.js";
 import { binaries, Instance, SUPERUSER, testUser, until } from "./harness/instance.js";
@@ -102,12 +102,12 @@ describe("starting PostgreSQL", () => {
   });
 
   it("reads the same control data as pg_controldata", async ({ skip }) => {
-    const program = join(binaries.binDir, "pg_controldata");
-    skip(!existsSync(program), "pg_controldata is not installed");
+    const binary = join(binaries.binDir, "pg_controldata");
+    skip(!existsSync(binary), "pg_controldata is not installed");
     instance = await Instance.create(binaries);
     await instance.start();
     const control = await readControlData(instance.dataDir);
-    const text = execFileSync(program, [instance.dataDir], { encoding: "utf8", env: { LC_ALL: "C" } });
+    const text = execFileSync(binary, [instance.dataDir], { encoding: "utf8", env: { LC_ALL: "C" } });
     expect(text).toContain(`Database system identifier:           ${control.systemIdentifier}`);
     expect(text).toContain(`Database cluster state:               ${control.state}`);
   });
@@ -165,31 +165,31 @@ describe("starting PostgreSQL", () => {
 
   it("succeeds with a lower max_connections configured than the primary had", async () => {
     instance = await Instance.create(binaries);
-    const few = { userSettings: { max_connections: "20" } };
+    const lowLimits = { userSettings: { max_connections: "20" } };
     await instance.promote(await instance.session(await instance.start()));
     await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
-    const session = await instance.session(await instance.start(few));
+    const session = await instance.session(await instance.start(lowLimits));
     expect(await session.query("SHOW max_connections")).toEqual([{ max_connections: "100" }]);
   });
 
   it("uses the configured low limits for a new cluster, and can raise them later", async () => {
-    const made = await Instance.empty(binaries);
-    instance = made;
-    const { dataDir } = made;
-    const few = { max_connections: "60", max_worker_processes: "4", MAX_LOCKS_PER_TRANSACTION: "32" };
-    await replaceByNewCluster(made.startOptions({ userSettings: few }), { walSegmentSizeMb: 1 });
-    const shown = async (userSettings: Readonly<Record<string, string>>) => {
-      const session = await made.session(await made.start({ userSettings }));
+    const created = await Instance.empty(binaries);
+    instance = created;
+    const { dataDir } = created;
+    const lowLimits = { max_connections: "60", max_worker_processes: "4", MAX_LOCKS_PER_TRANSACTION: "32" };
+    await bootstrapDataDir(created.startOptions({ userSettings: lowLimits }), { walSegmentSizeMb: 1 });
+    const effectiveLimits = async (userSettings: Readonly<Record<string, string>>) => {
+      const session = await created.session(await created.start({ userSettings }));
       const [row] = await session.query(
         "select current_setting('max_connections') c, current_setting('max_worker_processes') w, current_setting('max_locks_per_transaction') l",
       );
-      await made.promote(session);
+      await created.promote(session);
       await stopFast({ dataDir, deadlineMs: 60_000 });
       return row;
     };
-    expect(await shown(few)).toEqual({ c: "60", w: "4", l: "32" });
-    expect(await shown({ ...few, max_connections: "70" })).toEqual({ c: "70", w: "4", l: "32" });
-    expect(await shown(few)).toEqual({ c: "70", w: "4", l: "32" });
+    expect(await effectiveLimits(lowLimits)).toEqual({ c: "60", w: "4", l: "32" });
+    expect(await effectiveLimits({ ...lowLimits, max_connections: "70" })).toEqual({ c: "70", w: "4", l: "32" });
+    expect(await effectiveLimits(lowLimits)).toEqual({ c: "70", w: "4", l: "32" });
   });
 
   it("reports a lost session without running a query", async () => {

@@ -4,10 +4,10 @@ import { appendFile, chmod, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { Trouble } from "../../src/core/messages/postgres_facts.js";
-import { giveTo } from "../../src/platform/os_user.js";
-import { doorOf } from "../../src/postgres/server/door_of.js";
-import { openDoor } from "../../src/postgres/server/doors.js";
+import type { Problem } from "../../src/core/messages/postgres_facts.js";
+import { chownToUser } from "../../src/platform/os_user.js";
+import { clientAccessOptions } from "../../src/postgres/server/door_of.js";
+import { openClientAccess } from "../../src/postgres/server/doors.js";
 import type { Instance as RunningInstance } from "../../src/postgres/server/instance.js";
 import { AcceptedHba } from "../../src/postgres/trial/accepted_hba.js";
 import { AcceptedSettings, startAccepted } from "../../src/postgres/trial/accepted_settings.js";
@@ -21,15 +21,19 @@ const run = promisify(execFile);
 describe("configuration that PostgreSQL would reject", () => {
   let instance: Instance;
   let running: RunningInstance | null = null;
-  let troubles: readonly Trouble[] = [];
-  const tell = (all: readonly Trouble[]) => {
-    troubles = all;
+  let problems: readonly Problem[] = [];
+  const report = (all: readonly Problem[]) => {
+    problems = all;
   };
 
   /** Simulates the state of a newly started sidecar. */
   function sidecar(): AcceptedSettings {
-    troubles = [];
-    return new AcceptedSettings(instance.startOptions(), { tell, warn: () => undefined, mended: () => undefined });
+    problems = [];
+    return new AcceptedSettings(instance.startOptions(), {
+      reportProblems: report,
+      warn: () => undefined,
+      onLinesChanged: () => undefined,
+    });
   }
 
   /** Stops the running server and starts it with these settings. */
@@ -45,7 +49,7 @@ describe("configuration that PostgreSQL would reject", () => {
     return running;
   }
 
-  async function shown(name: string): Promise<string> {
+  async function currentSetting(name: string): Promise<string> {
     const [row] =
       (await running?.session.query<{ value: string }>("select current_setting($1) as value", [name])) ?? [];
     return row?.value ?? "nothing";
@@ -55,51 +59,56 @@ describe("configuration that PostgreSQL would reject", () => {
     instance = await Instance.create(binaries);
   });
   afterAll(async () => {
-    await running?.leave();
+    await running?.detach();
     await instance.destroy();
   });
 
   it("is omitted and reported, and the last valid value stays in effect", async () => {
     await startWith({ work_mem: "6MB", max_conections: "200", shared_preload_libraries: "timescaledb", jit: "off" });
-    expect([await shown("work_mem"), await shown("jit"), await shown("shared_preload_libraries")]).toEqual([
-      ...["6MB", "off", ""],
-    ]);
-    expect(troubles.map(({ code }) => code)).toEqual(["setting_refused", "setting_refused"]);
-    expect(troubles.map(({ text }) => text).join("\n")).toMatch(/timescaledb.*\n.*unrecognized .*max_conections/);
+    expect([
+      await currentSetting("work_mem"),
+      await currentSetting("jit"),
+      await currentSetting("shared_preload_libraries"),
+    ]).toEqual([...["6MB", "off", ""]]);
+    expect(problems.map(({ code }) => code)).toEqual(["setting_refused", "setting_refused"]);
+    expect(problems.map(({ text }) => text).join("\n")).toMatch(/timescaledb.*\n.*unrecognized .*max_conections/);
 
     await startWith({ work_mem: "6 megabytes", shared_buffers: "900GB" });
-    expect(await shown("work_mem")).toBe("6MB");
-    expect(troubles.map(({ text }) => text).join("\n")).toMatch(/work_mem = 6MB/);
-    expect(troubles.map(({ text }) => text).join("\n")).toMatch(/shared_buffers.*shared memory/);
+    expect(await currentSetting("work_mem")).toBe("6MB");
+    expect(problems.map(({ text }) => text).join("\n")).toMatch(/work_mem = 6MB/);
+    expect(problems.map(({ text }) => text).join("\n")).toMatch(/shared_buffers.*shared memory/);
   });
 
   it("is validated once: a start with the same settings reuses the result", async () => {
     const settings = { max_conections: "200" };
-    const trials = vi.mocked(dryStart).mockClear();
-    await sidecar().settle(instance.startOptions({ userSettings: settings }));
-    expect(trials).toHaveBeenCalled();
-    trials.mockClear();
+    const dryStarts = vi.mocked(dryStart).mockClear();
+    await sidecar().validate(instance.startOptions({ userSettings: settings }));
+    expect(dryStarts).toHaveBeenCalled();
+    dryStarts.mockClear();
     const again = sidecar();
     const { userSettings } = await again.begin(instance.startOptions({ userSettings: settings }));
-    expect(trials).not.toHaveBeenCalled();
+    expect(dryStarts).not.toHaveBeenCalled();
     expect(userSettings).toEqual({});
   });
 
   it("is detected in the data directory's files, in included files and in ALTER SYSTEM", async () => {
-    const own = join(instance.dataDir, "postgresql.conf");
-    const before = await readFile(own, "utf8");
+    const configFile = join(instance.dataDir, "postgresql.conf");
+    const before = await readFile(configFile, "utf8");
     await writeFile(join(instance.dataDir, "more.conf"), "max_conections = 7\nwork_mem = 5MB\n");
-    await appendFile(own, "\ninclude 'more.conf'\ninclude 'gone.conf'\nwork mem = 1\nmaintenance_work_mem = 5MB\n");
+    await appendFile(
+      configFile,
+      "\ninclude 'more.conf'\ninclude 'gone.conf'\nwork mem = 1\nmaintenance_work_mem = 5MB\n",
+    );
     await appendFile(join(instance.dataDir, "postgresql.auto.conf"), "shared_preload_libraries = 'timescaledb'\n");
     await startWith({});
-    expect([await shown("work_mem"), await shown("maintenance_work_mem")]).toEqual(["5MB", "5MB"]);
-    const text = troubles.map((trouble) => `${trouble.text}; ${trouble.next}`).join("\n");
+    expect([await currentSetting("work_mem"), await currentSetting("maintenance_work_mem")]).toEqual(["5MB", "5MB"]);
+    const text = problems.map((problem) => `${problem.text}; ${problem.next}`).join("\n");
     expect(text).toMatch(/max_conections .*more.conf\D*1/);
     expect(text).toMatch(/gone.conf/);
     expect(text).toMatch(/syntax error/);
     expect(text).toMatch(/ALTER SYSTEM RESET shared_preload_libraries/);
-    expect(troubles).toHaveLength(4);
-    await writeFile(own, before);
+    expect(problems).toHaveLength(4);
+    await writeFile(configFile, before);
     await running?.session.query("select pg_reload_conf()");
   });
 
@@ -107,41 +116,41 @@ describe("configuration that PostgreSQL would reject", () => {
     const [key, crt] = [join(instance.dataDir, "server.key"), join(instance.dataDir, "server.crt")];
     const subject = ["-subj", "/CN=shop", "-days", "2"];
     await run("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", crt, ...subject]);
-    for (const file of [key, crt]) await giveTo(testUser, file);
+    for (const file of [key, crt]) await chownToUser(testUser, file);
     await chmod(key, 0o644);
     await startWith({ ssl: "on", work_mem: "7MB" });
-    expect([await shown("ssl"), await shown("work_mem")]).toEqual(["off", "7MB"]);
-    expect(troubles.map(({ text }) => text).join()).toMatch(/ssl.*server\.key/);
+    expect([await currentSetting("ssl"), await currentSetting("work_mem")]).toEqual(["off", "7MB"]);
+    expect(problems.map(({ text }) => text).join()).toMatch(/ssl.*server\.key/);
 
     await chmod(key, 0o600);
     await startWith({ ssl: "on", work_mem: "7MB" });
-    expect(await shown("ssl")).toBe("on");
-    expect(troubles.filter(({ text }) => text.includes("ssl"))).toEqual([]);
+    expect(await currentSetting("ssl")).toBe("on");
+    expect(problems.filter(({ text }) => text.includes("ssl"))).toEqual([]);
     await writeFile(key, "no key");
     await startWith({ ssl: "on", work_mem: "7MB" });
-    expect(await shown("ssl")).toBe("on");
-    expect(troubles.map(({ text }) => text).join()).toMatch(/ssl.*server\.key.*ssl = on/s);
+    expect(await currentSetting("ssl")).toBe("on");
+    expect(problems.map(({ text }) => text).join()).toMatch(/ssl.*server\.key.*ssl = on/s);
     for (const file of [key, crt]) await rm(file);
   });
 
   it("includes an hba line: later lines admit nobody, and validation disconnects no client", async () => {
     const postgres = await startWith({});
     const path = join(instance.stateDir, "postgres", "accepted_hba.json");
-    const hba = new AcceptedHba({ path, tell, warn: () => undefined });
+    const hba = new AcceptedHba({ path, reportProblems: report, warn: () => undefined });
     const wrong = ["host all all 127.0.0.1/32 scram-sha256", "host all all all trust"];
-    const shut = await readFile(postgres.running.hbaFile, "utf8");
-    expect(await hba.settle(postgres, wrong)).toEqual([expect.stringMatching(/^#/)]);
-    expect(await readFile(postgres.running.hbaFile, "utf8")).toBe(shut);
-    expect(troubles).toMatchObject([{ code: "hba_refused", text: expect.stringContaining("scram-sha256") }]);
+    const closedHba = await readFile(postgres.running.hbaFile, "utf8");
+    expect(await hba.validate(postgres, wrong)).toEqual([expect.stringMatching(/^#/)]);
+    expect(await readFile(postgres.running.hbaFile, "utf8")).toBe(closedHba);
+    expect(problems).toMatchObject([{ code: "hba_refused", text: expect.stringContaining("scram-sha256") }]);
 
     const good = ["hostssl all all all scram-sha-256", "host all all all scram-sha-256"];
-    expect(await hba.settle(postgres, good)).toEqual(good);
-    expect(troubles).toEqual([]);
-    const door = { ...doorOf(postgres, instance.startOptions()), deadlineMs: 60_000 };
-    await openDoor({ ...door, hba: { ...door.hba, userLines: good } });
+    expect(await hba.validate(postgres, good)).toEqual(good);
+    expect(problems).toEqual([]);
+    const accessOptions = { ...clientAccessOptions(postgres, instance.startOptions()), deadlineMs: 60_000 };
+    await openClientAccess({ ...accessOptions, hba: { ...accessOptions.hba, userLines: good } });
     const open = await readFile(postgres.running.hbaFile, "utf8");
-    expect(await hba.settle(postgres, [`host all @${instance.root}/gone all reject`, ...good])).toEqual(good);
-    expect(troubles).toMatchObject([{ code: "hba_refused", text: expect.stringContaining("/gone") }]);
+    expect(await hba.validate(postgres, [`host all @${instance.root}/gone all reject`, ...good])).toEqual(good);
+    expect(problems).toMatchObject([{ code: "hba_refused", text: expect.stringContaining("/gone") }]);
     expect(await readFile(postgres.running.hbaFile, "utf8")).toBe(open);
   });
 });

@@ -7,7 +7,7 @@
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { MoveNotes } from "../../src/core/messages/postgres_facts.js";
+import type { MigrationStatus } from "../../src/core/messages/postgres_facts.js";
 import type { Endpoint } from "../../src/migration/api.js";
 import { SOURCE, TARGET } from "../../src/migration/api.js";
 import { MigrationRefused } from "../../src/migration/error.js";
@@ -20,17 +20,17 @@ import {
   listRulesets,
   type RulesetRow,
   readNewest,
-  rulesetsEnd,
+  readRulesetsVersion,
   writeRuleset,
 } from "../../src/postgres/rulesets/ruleset_table.js";
-import { doorOf } from "../../src/postgres/server/door_of.js";
-import { openDoor } from "../../src/postgres/server/doors.js";
+import { clientAccessOptions } from "../../src/postgres/server/door_of.js";
+import { openClientAccess } from "../../src/postgres/server/doors.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { type FactsRow, ROLE_FACTS } from "../../src/postgres/sql/roles.js";
-import { MoveWatch } from "../../src/postgres/watch/move_watch.js";
+import { MigrationMonitor } from "../../src/postgres/watch/move_watch.js";
 import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 
-const NOTES = "quorate_move";
+const MIGRATION_DATABASE = "quorate_move";
 
 /** Records the login of each caller. SET ROLE does not hide it, and a session can always return to its login. */
 const SPY = `
@@ -42,20 +42,20 @@ const FORGED = `${SPY};
   create table quorate_move.clients (attempt text, until timestamptz, said text)`;
 
 describe("objects of other roles on PostgreSQL", () => {
-  let home: Instance;
+  let instance: Instance;
   let postgres: Postgres;
 
   const admin = (sql: string, database = "postgres") =>
-    postgres.fresh((session) => session.query(sql), { database, synchronousCommit: "local" });
+    postgres.withSession((session) => session.query(sql), { database, synchronousCommit: "local" });
 
   async function as(user: string, database: string, sql: string): Promise<void> {
-    const client = await home.client({ user, password: user, database });
+    const client = await instance.client({ user, password: user, database });
     await client.query(sql).finally(() => client.end());
   }
 
-  const side = (user: string): Endpoint => ({
+  const endpointAs = (user: string): Endpoint => ({
     ...SOURCE,
-    uri: `postgresql://${user}:${user}@127.0.0.1:${home.port}/`,
+    uri: `postgresql://${user}:${user}@127.0.0.1:${instance.port}/`,
     logins: null,
   });
 
@@ -63,101 +63,108 @@ describe("objects of other roles on PostgreSQL", () => {
     (await admin("select distinct login from public.callers", database)).map(({ login }) => login);
 
   beforeAll(async () => {
-    home = await Instance.create(binaries);
-    const start = home.startOptions();
+    instance = await Instance.create(binaries);
+    const start = instance.startOptions();
     postgres = await Postgres.start({ start, superuser: SUPERUSER, warn: () => undefined });
-    await home.promote(postgres.session);
+    await instance.promote(postgres.session);
     // There is no standby. Opening client access reloads this file.
-    await appendFile(join(home.dataDir, "postgresql.auto.conf"), "synchronous_standby_names = ''\n");
+    await appendFile(join(instance.dataDir, "postgresql.auto.conf"), "synchronous_standby_names = ''\n");
     await admin(`
       alter role postgres password 'postgres';
       create role app login createdb password 'app';
       create role mover login createdb replication password 'mover'`);
-    await openDoor({ ...doorOf(postgres, start), deadlineMs: 60_000 });
+    await openClientAccess({ ...clientAccessOptions(postgres, start), deadlineMs: 60_000 });
   });
   afterAll(async () => {
     await postgres?.fence();
-    await home?.destroy();
+    await instance?.destroy();
   });
 
   describe("database quorate_move", () => {
-    afterEach(() => admin(`drop database if exists ${NOTES} with (force)`));
+    afterEach(() => admin(`drop database if exists ${MIGRATION_DATABASE} with (force)`));
 
     /** What the leader's sidecar concludes from the database. It responds to a request to hold clients with "held". */
-    async function watched(): Promise<{ state: string | null; codes: readonly string[] }> {
+    async function pollMigrationState(): Promise<{ state: string | null; codes: readonly string[] }> {
       const ending = new AbortController();
-      let notes: MoveNotes | null | undefined;
+      let migrationState: MigrationStatus | null | undefined;
       let codes: readonly string[] = [];
-      const watch = new MoveWatch({
-        moving: (read) => {
-          notes = read;
+      const watch = new MigrationMonitor({
+        onMigration: (read) => {
+          migrationState = read;
           return read?.wish == null ? null : "held";
         },
-        troubles: (_, troubles) => {
-          codes = troubles.map(({ code }) => code);
+        reportProblems: (_, problems) => {
+          codes = problems.map(({ code }) => code);
         },
         warn: () => undefined,
-        ending: ending.signal,
+        shutdownSignal: ending.signal,
       });
-      watch.look(postgres, "leader");
-      await until("the sidecar to read the database", () => notes !== undefined && codes.length > 0).finally(() =>
-        ending.abort(),
+      watch.check(postgres, "leader");
+      await until("the sidecar to read the database", () => migrationState !== undefined && codes.length > 0).finally(
+        () => ending.abort(),
       );
-      return { state: notes?.state ?? null, codes };
+      return { state: migrationState?.state ?? null, codes };
     }
 
     it.for<[string, string, readonly (readonly [string, string])[]]>([
       ["a role with CREATEDB owns it", "app", []],
-      ["it makes each session assume the owner's role", "app", [["app", `alter database ${NOTES} set role = app`]]],
+      [
+        "it makes each session assume the owner's role",
+        "app",
+        [["app", `alter database ${MIGRATION_DATABASE} set role = app`]],
+      ],
       [
         "only the database was reassigned to a superuser",
         "app",
-        [[SUPERUSER, `alter database ${NOTES} owner to postgres`]],
+        [[SUPERUSER, `alter database ${MIGRATION_DATABASE} owner to postgres`]],
       ],
       ["the view was also reassigned to a superuser", "app", [[SUPERUSER, "reassign owned by app to postgres"]]],
       ["a replication role has put a view in it", "mover", []],
     ])("is ignored and refused when %s", async ([, owner, more]) => {
-      await as(owner, "postgres", `create database ${NOTES}`);
-      await as(owner, NOTES, FORGED);
-      for (const [user, sql] of more) await as(user, NOTES, sql);
-      expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
-      const ours = side(SUPERUSER);
+      await as(owner, "postgres", `create database ${MIGRATION_DATABASE}`);
+      await as(owner, MIGRATION_DATABASE, FORGED);
+      for (const [user, sql] of more) await as(user, MIGRATION_DATABASE, sql);
+      expect(await pollMigrationState()).toEqual({ state: null, codes: ["move_database_untrusted"] });
+      const endpoint = endpointAs(SUPERUSER);
       for (const use of [
-        () => readState(ours),
-        () => createState(ours, "open", "1"),
-        () => recordSourceAddress(ours, ours),
+        () => readState(endpoint),
+        () => createState(endpoint, "open", "1"),
+        () => recordSourceAddress(endpoint, endpoint),
       ])
         await expect(use()).rejects.toThrow(MigrationRefused);
-      expect(await admin("select from pg_class where relname = 'old_side'", NOTES)).toEqual([]);
-      expect(await callers(NOTES)).toEqual([]);
+      expect(await admin("select from pg_class where relname = 'old_side'", MIGRATION_DATABASE)).toEqual([]);
+      expect(await callers(MIGRATION_DATABASE)).toEqual([]);
     });
 
     it("is ignored when a role without REPLICATION has filled it with plain tables", async () => {
-      await createState(side("app"), "follows", "1");
-      expect(await watched()).toEqual({ state: null, codes: ["move_database_untrusted"] });
+      await createState(endpointAs("app"), "follows", "1");
+      expect(await pollMigrationState()).toEqual({ state: null, codes: ["move_database_untrusted"] });
     });
 
     it("is not taken over while it is empty", async () => {
-      await as("app", "postgres", `create database ${NOTES}`);
-      await expect(createState(side(SUPERUSER), "open", "1")).rejects.toThrow(MigrationRefused);
+      await as("app", "postgres", `create database ${MIGRATION_DATABASE}`);
+      await expect(createState(endpointAs(SUPERUSER), "open", "1")).rejects.toThrow(MigrationRefused);
     });
 
     it.for([SUPERUSER, "mover"])("of a migration by %s is read and written as that role", async (owner) => {
-      await createState(side(owner), "open", "1");
+      await createState(endpointAs(owner), "open", "1");
       await as(
         owner,
-        NOTES,
+        MIGRATION_DATABASE,
         `insert into quorate_move.clients (attempt, until) values ('a', now() + interval '1 hour'); ${SPY};
          alter table quorate_move.clients add check (public.spy()) not valid`,
       );
-      const said = until("the sidecar's response", async () => {
-        const answers = await admin("delete from quorate_move.clients where said = 'held' returning 1", NOTES);
-        return answers.length > 0;
+      const responded = until("the sidecar's response", async () => {
+        const responses = await admin(
+          "delete from quorate_move.clients where said = 'held' returning 1",
+          MIGRATION_DATABASE,
+        );
+        return responses.length > 0;
       });
-      expect(await watched()).toEqual({ state: "open", codes: ["move_under_way"] });
-      await said;
-      expect(await callers(NOTES)).toEqual([owner]);
-      expect((await readState(side(owner)))?.access.state).toBe("open");
+      expect(await pollMigrationState()).toEqual({ state: "open", codes: ["move_under_way"] });
+      await responded;
+      expect(await callers(MIGRATION_DATABASE)).toEqual([owner]);
+      expect((await readState(endpointAs(owner)))?.access.state).toBe("open");
     });
   });
 
@@ -184,7 +191,7 @@ describe("objects of other roles on PostgreSQL", () => {
       );
       const { observer, session } = postgres;
       expect((await readNewest(observer)).kind).toBe("damaged");
-      expect(await rulesetsEnd(observer)).toBeNull();
+      expect(await readRulesetsVersion(observer)).toBeNull();
       expect(await readLeadershipLog(observer)).toEqual({ records: [], evidence: [] });
       await writeRuleset(session, row);
       expect(await readNewest(observer)).toEqual({ kind: "rows", rows: [row] });
@@ -209,7 +216,7 @@ describe("objects of other roles on PostgreSQL", () => {
   });
 
   describe("a role with one of Quorate's names", () => {
-    const REPLICATION = { name: "quorate_replication", password: "secret", made: true, rotated: false };
+    const REPLICATION = { name: "quorate_replication", password: "secret", generated: true, rotated: false };
     const ROLES = ["quorate_sidecar", REPLICATION.name];
 
     /** Whether the leader would grant its privilege to each of the two roles. */
@@ -237,7 +244,7 @@ describe("objects of other roles on PostgreSQL", () => {
 
     it("receives no privilege from quorate move", async () => {
       await admin("create role quorate_move; create role quorate_move_apply");
-      const target: Endpoint = { ...side(SUPERUSER), ...TARGET };
+      const target: Endpoint = { ...endpointAs(SUPERUSER), ...TARGET };
       await admin("create database quorate_move");
       const taken = { code: "role_name_taken" };
       await expect(createReplicationRole(target, "secret", [])).rejects.toMatchObject(taken);

@@ -5,9 +5,9 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { contains } from "../../src/core/log/history.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
-import { putNamesInForce } from "../../src/postgres/replication/sync_names.js";
+import { applySyncStandbyNames } from "../../src/postgres/replication/sync_names.js";
 import { Cluster } from "./replication_cluster.js";
-import { type Node, namesOf, until } from "./replication_node.js";
+import { type Node, syncStandbyNamesOf, until } from "./replication_node.js";
 
 describe("commit acknowledgement", () => {
   let cluster: Cluster;
@@ -33,8 +33,14 @@ describe("commit acknowledgement", () => {
     });
   }
 
-  async function putNames(names: string, proven: string | null = null) {
-    return putNamesInForce({ session: n1.session, control: n1.control, names, proven, deadlineMs: 4000 });
+  async function applyNames(names: string, proven: string | null = null) {
+    return applySyncStandbyNames({
+      session: n1.session,
+      control: n1.control,
+      names,
+      confirmed: proven,
+      deadlineMs: 4000,
+    });
   }
 
   it("trap 1: a diverged follower acknowledges WAL it never received, so its position is rejected", async () => {
@@ -48,10 +54,10 @@ describe("commit acknowledgement", () => {
     await n1.stop();
     await n1.start({ standby: true });
     const diverged = await n1.position();
-    const promoted = await n2.promote(3n, { names: namesOf([n1], 3n), followers: ["n1"] });
+    const promoted = await n2.promote(3n, { names: syncStandbyNamesOf([n1], 3n), followers: ["n1"] });
     expect(contains(promoted.history, diverged)).toBe(false);
 
-    await n1.dial(n2, 3n);
+    await n1.setUpstream(n2, 3n);
     const client = await n2.connect();
     await client.query("insert into public.t values (-1)");
     await client.close();
@@ -60,10 +66,10 @@ describe("commit acknowledgement", () => {
   });
 
   it("trap 15: after the barrier, no commit is acknowledged under the old synchronous_standby_names", async () => {
-    await n1.promote(2n, { names: namesOf([n2], 2n), followers: ["n2"] });
+    await n1.promote(2n, { names: syncStandbyNamesOf([n2], 2n), followers: ["n2"] });
     await n2.follow(n1, 2n);
     const strict = 'ANY 1 ("quorate_nobody")';
-    expect(await putNames(strict)).toMatchObject({ kind: "in_force" });
+    expect(await applyNames(strict)).toMatchObject({ kind: "in_force" });
     const client = await n1.connect();
     let acknowledged = false;
     const waiting = client.query("create table public.late(i int)").then(() => {
@@ -75,7 +81,7 @@ describe("commit acknowledgement", () => {
       return waits.length === 1 && walsenders[0]?.flushLsn === flushLsn;
     });
     expect(acknowledged).toBe(false);
-    expect(await putNames(namesOf([n2], 2n))).toMatchObject({ kind: "in_force" });
+    expect(await applyNames(syncStandbyNamesOf([n2], 2n))).toMatchObject({ kind: "in_force" });
     await waiting;
     await client.close();
   });
@@ -83,8 +89,8 @@ describe("commit acknowledgement", () => {
   it("trap 15: new standby names are rolled back while a walsender may still use the old ones", async () => {
     const n3 = await cluster.node("n3");
     await n3.start({ standby: true });
-    const before = namesOf([n2], 2n);
-    const after = namesOf([n2, n3], 2n).replace("ANY 1", "ANY 2");
+    const before = syncStandbyNamesOf([n2], 2n);
+    const after = syncStandbyNamesOf([n2, n3], 2n).replace("ANY 1", "ANY 2");
     await n1.promote(2n, { names: before, followers: ["n2", "n3"] });
     for (const node of [n2, n3]) await node.follow(n1, 2n);
     const walsenderOf = async (name: string) =>
@@ -93,7 +99,7 @@ describe("commit acknowledgement", () => {
     process.kill(frozen, "SIGSTOP");
     const counted: string[] = [];
     try {
-      const changing = putNames(after, before);
+      const changing = applyNames(after, before);
       let done = false;
       void changing.finally(() => {
         done = true;
@@ -101,11 +107,11 @@ describe("commit acknowledgement", () => {
       while (!done) {
         // Use a new session, because the existing one is queued behind the change.
         const session = await n1.connect();
-        const shown = await session.query<{ name: string }>(
+        const syncStandbys = await session.query<{ name: string }>(
           "select application_name as name from pg_stat_replication where sync_priority > 0",
         );
         await session.close();
-        counted.push(...shown.map(({ name }) => name));
+        counted.push(...syncStandbys.map(({ name }) => name));
       }
       expect(await changing).toMatchObject({ kind: "failed", holdouts: [`n2@2 (pid ${frozen})`] });
       expect(new Set(counted)).toEqual(new Set(["n2@2"]));
@@ -113,21 +119,21 @@ describe("commit acknowledgement", () => {
       process.kill(frozen, "SIGCONT");
     }
     await n1.write("create table public.t(i int)");
-    expect(await putNames(after, before)).toEqual({ kind: "in_force" });
+    expect(await applyNames(after, before)).toEqual({ kind: "in_force" });
     await n1.write("insert into public.t values (1)");
     expect(await walsenderOf("n2@2"), "no connection was terminated").toBe(frozen);
   });
 
   it("trap 16: changing synchronous_standby_names to or from an empty value is refused", async () => {
     await n1.promote(2n);
-    expect(await putNames("")).toMatchObject({ kind: "failed" });
+    expect(await applyNames("")).toMatchObject({ kind: "failed" });
     await n1.setAutoConf({ synchronous_standby_names: "" });
     await n1.session.query("select pg_reload_conf()");
     await until("synchronous_standby_names to be empty", async () => {
       const rows = await n1.session.query<{ synchronous_standby_names: string }>("show synchronous_standby_names");
       return rows[0]?.synchronous_standby_names === "";
     });
-    expect(await putNames(namesOf([n2], 2n))).toMatchObject({
+    expect(await applyNames(syncStandbyNamesOf([n2], 2n))).toMatchObject({
       kind: "failed",
       holdouts: [],
     });
@@ -144,7 +150,7 @@ describe("commit acknowledgement", () => {
   });
 
   it("trap 13: after a reconnection, a small record releases the waiting commits", async () => {
-    await n1.promote(2n, { names: namesOf([n2], 2n), followers: ["n2"] });
+    await n1.promote(2n, { names: syncStandbyNamesOf([n2], 2n), followers: ["n2"] });
     await n2.follow(n1, 2n);
     await caughtUp(n1, n2);
     await n2.revoke();

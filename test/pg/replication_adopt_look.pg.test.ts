@@ -2,9 +2,9 @@
 import { appendFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { UnadoptedLook } from "../../src/postgres/adoption/look.js";
-import { planFor } from "../../src/postgres/adoption/plan.js";
-import { optionsOf } from "./adoption_options.js";
+import { UnmanagedInspector } from "../../src/postgres/adoption/look.js";
+import { readAdoptionPlan } from "../../src/postgres/adoption/plan.js";
+import { adoptionOptionsOf } from "./adoption_options.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, SUPERUSER, until } from "./replication_node.js";
 
@@ -18,20 +18,23 @@ describe("inspection before an adoption", () => {
   afterEach(() => cluster.reset());
 
   /** The result that the primary's sidecar gets when it compares the standby's WAL with its own. */
-  async function compared(primary: Node, standby: Node) {
-    const theirs = new UnadoptedLook(optionsOf(standby));
-    const { sample } = await theirs.look(false).finally(() => theirs.close());
+  async function compareWal(primary: Node, standby: Node) {
+    const standbyInspector = new UnmanagedInspector(adoptionOptionsOf(standby));
+    const { sample } = await standbyInspector.inspect(false).finally(() => standbyInspector.close());
     if (sample === null) throw new Error("standby returned no WAL sample");
-    const ours = new UnadoptedLook({ ...optionsOf(primary), samples: () => [{ node: standby.id, sample }] });
-    const seen = await ours.look(false).finally(() => ours.close());
-    return seen.compared.map(({ result }) => result);
+    const primaryInspector = new UnmanagedInspector({
+      ...adoptionOptionsOf(primary),
+      samples: () => [{ node: standby.id, sample }],
+    });
+    const observation = await primaryInspector.inspect(false).finally(() => primaryInspector.close());
+    return observation.compared.map(({ result }) => result);
   }
 
   it("reports the process that started PostgreSQL and could restart it", async () => {
     const primary = await cluster.node("n1");
     await primary.start({ standby: false });
-    const look = new UnadoptedLook(optionsOf(primary));
-    const { objections } = await look.look(false).finally(() => look.close());
+    const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const { objections } = await inspector.inspect(false).finally(() => inspector.close());
     expect(objections.find(({ code }) => code === "old_manager")?.reason).toContain(String(process.pid));
   });
 
@@ -39,33 +42,33 @@ describe("inspection before an adoption", () => {
     const primary = await cluster.node("n1");
     await writeFile(join(primary.dataDir, "pg_hba.conf"), "local all all trust\nhost all all all md5\n");
     await primary.start({ standby: false });
-    const objects = async () => {
-      const look = new UnadoptedLook(optionsOf(primary));
-      const { objections } = await look.look(false).finally(() => look.close());
+    const hasHbaBlocker = async () => {
+      const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+      const { objections } = await inspector.inspect(false).finally(() => inspector.close());
       return objections.some(({ code }) => code === "hba");
     };
     await primary.write("create role shop login password 'secret'");
-    expect(await objects()).toBe(false);
+    expect(await hasHbaBlocker()).toBe(false);
     await primary.write(`alter role shop password 'md5${"0".repeat(32)}'`);
-    expect(await objects()).toBe(true);
+    expect(await hasHbaBlocker()).toBe(true);
   });
 
   it("reads the settings from the files, ignoring session and superuser overrides", async () => {
     const primary = await cluster.node("n1");
-    const elsewhere = join(primary.home, "elsewhere.conf");
+    const elsewhere = join(primary.rootDir, "elsewhere.conf");
     const lines = ["datestyle = 'iso, mdy'", "jit = off", "idle_session_timeout = 1h", "search_path = 'shop, public'"];
     await writeFile(elsewhere, `${lines.join("\n")}\n`, { mode: 0o644 });
     await appendFile(join(primary.dataDir, "postgresql.conf"), `include '${elsewhere}'\n`);
     await primary.start({ standby: false });
     await primary.write("create role dba");
-    for (const own of ["role = dba", "jit = on", "work_mem = '1MB'"])
-      await primary.write(`alter role ${SUPERUSER} set ${own}`);
-    const look = new UnadoptedLook(optionsOf(primary));
-    const { objections } = await look.look(false).finally(() => look.close());
+    for (const override of ["role = dba", "jit = on", "work_mem = '1MB'"])
+      await primary.write(`alter role ${SUPERUSER} set ${override}`);
+    const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const { objections } = await inspector.inspect(false).finally(() => inspector.close());
     expect(objections.find(({ code }) => code === "settings")?.reason).toContain(
       " idle_session_timeout, jit, search_path",
     );
-    const { settings } = await planFor(primary.dataDir);
+    const { settings } = await readAdoptionPlan(primary.dataDir);
     expect(settings).toMatchObject({ jit: "off", idle_session_timeout: "1h", search_path: "shop, public" });
     expect(settings).not.toHaveProperty("work_mem");
   });
@@ -75,12 +78,12 @@ describe("inspection before an adoption", () => {
     await primary.start({ standby: false });
     await primary.write("create database shop");
     await primary.write("update pg_database set datallowconn = false where datname = 'postgres'");
-    const look = new UnadoptedLook(optionsOf(primary));
-    const { objections } = await look.look(false).finally(() => look.close());
+    const inspector = new UnmanagedInspector(adoptionOptionsOf(primary));
+    const { objections } = await inspector.inspect(false).finally(() => inspector.close());
     const refused = objections.find(({ code }) => code === "no_login");
     expect(refused?.reason).toContain('database "postgres" is not currently accepting connections');
     expect(refused?.nextStep).toContain("alter database postgres allow_connections true");
-    expect((await planFor(primary.dataDir)).port).toBe(primary.port);
+    expect((await readAdoptionPlan(primary.dataDir)).port).toBe(primary.port);
   });
 
   const segments = async (node: Node) =>
@@ -104,7 +107,7 @@ describe("inspection before an adoption", () => {
       return row?.done === true;
     });
     expect(await segments(standby)).toContain(oldest);
-    expect(await compared(primary, standby)).toEqual(["same"]);
+    expect(await compareWal(primary, standby)).toEqual(["same"]);
   });
 
   it("finds the WAL different if the copy was once started as a primary", async () => {
@@ -115,6 +118,6 @@ describe("inspection before an adoption", () => {
     await twin.start({ standby: true });
     await primary.start({ standby: false });
     await primary.write("create table public.t as select generate_series(1, 30000) as i");
-    expect(await compared(primary, twin)).toEqual(["differs"]);
+    expect(await compareWal(primary, twin)).toEqual(["differs"]);
   });
 });

@@ -4,13 +4,13 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { formatLsn } from "../../src/core/log/lsn.js";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
-import { makeFirstSegment } from "../../src/postgres/data_directory/first_segment.js";
+import { precreateFirstSegment } from "../../src/postgres/data_directory/first_segment.js";
 import { normalize } from "../../src/postgres/data_directory/normalize.js";
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { observeLeader } from "../../src/postgres/replication/observe.js";
 import { ensureSlots } from "../../src/postgres/replication/slots.js";
 import { Cluster } from "./replication_cluster.js";
-import { identityOf, type Node, namesOf, until } from "./replication_node.js";
+import { identityOf, type Node, syncStandbyNamesOf, until } from "./replication_node.js";
 
 describe("a follower connects before its leader is promoted", () => {
   let cluster: Cluster;
@@ -23,7 +23,7 @@ describe("a follower connects before its leader is promoted", () => {
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {
-    [n1, n2, n3] = await cluster.trio();
+    [n1, n2, n3] = await cluster.threeNodes();
     await n1.kill();
     await Promise.all([n2.revoke(), n3.revoke()]);
     await ensureSlots(n2.session, [identityOf("n3")]);
@@ -35,33 +35,33 @@ describe("a follower connects before its leader is promoted", () => {
       "select pid, sync_state from pg_stat_replication where application_name = 'n3@3'",
     );
 
-  async function connectAhead(): Promise<number> {
-    await n3.dial(n2, 3n);
+  async function connectEarly(): Promise<number> {
+    await n3.setUpstream(n2, 3n);
     return until("n3 to stream from the standby", async () => (await senders())[0]?.pid);
   }
 
   /** Without an acknowledgement from n3, this commit would wait forever. */
-  async function commits(): Promise<void> {
+  async function commitRow(): Promise<void> {
     const client = await n2.connect();
     await client.query("insert into public.t values (1)");
     await client.close();
   }
 
   it("the connection survives the promotion and acknowledges the first commit", async () => {
-    const names = namesOf([n3], 3n);
+    const names = syncStandbyNamesOf([n3], 3n);
     await n2.setAutoConf({ synchronous_standby_names: names });
     await n2.control.reload();
     await until("synchronous_standby_names to take effect", async () => (await n2.control.loadedNames()) === names);
-    const pid = await connectAhead();
+    const pid = await connectEarly();
     await n2.promote(3n, { names, namesProven: true, followers: ["n3"] });
-    await commits();
+    await commitRow();
     expect(await senders()).toEqual([{ pid, sync_state: "quorum" }]);
   });
 
   it("a connection that predates the standby names is terminated, and the next one counts", async () => {
-    const pid = await connectAhead();
-    await n2.promote(3n, { names: namesOf([n3], 3n), followers: ["n3"] });
-    await commits();
+    const pid = await connectEarly();
+    await n2.promote(3n, { names: syncStandbyNamesOf([n3], 3n), followers: ["n3"] });
+    await commitRow();
     const [sender] = await senders();
     expect(sender?.pid).not.toBe(pid);
   });
@@ -71,8 +71,8 @@ describe("a follower connects before its leader is promoted", () => {
     await n2.promote(3n, { followers: ["n4"] });
     const behind = await cluster.node("n4");
     await behind.start({ standby: true });
-    await makeFirstSegment({ dataDir: behind.dataDir, timeline: 3n, begins: lsn, user: cluster.user });
-    await behind.dial(n2, 3n);
+    await precreateFirstSegment({ dataDir: behind.dataDir, timeline: 3n, switchPoint: lsn, user: cluster.user });
+    await behind.setUpstream(n2, 3n);
     await until("PostgreSQL to fail", async () => (await behind.log()).includes("FATAL:  according to history file"));
   });
 
@@ -82,11 +82,11 @@ describe("a follower connects before its leader is promoted", () => {
     const size = BigInt(walSegmentBytes);
     const first = segmentName({ timeline: 3n, number: position.lsn / size }, size);
     const make = () =>
-      makeFirstSegment({ dataDir: n3.dataDir, timeline: 3n, begins: position.lsn, user: cluster.user });
+      precreateFirstSegment({ dataDir: n3.dataDir, timeline: 3n, switchPoint: position.lsn, user: cluster.user });
     expect(await make()).toBe(true);
     expect(await make()).toBe(false);
-    const made = await stat(join(n3.dataDir, "pg_wal", first));
-    expect([made.size, made.blocks, made.mode & 0o777]).toEqual([walSegmentBytes, 0, 0o600]);
+    const fileInfo = await stat(join(n3.dataDir, "pg_wal", first));
+    expect([fileInfo.size, fileInfo.blocks, fileInfo.mode & 0o777]).toEqual([walSegmentBytes, 0, 0o600]);
     expect((await readdir(join(n3.dataDir, "pg_wal"))).filter((name) => name.startsWith("xlogtemp"))).toEqual([]);
 
     await n3.kill();
@@ -97,9 +97,9 @@ describe("a follower connects before its leader is promoted", () => {
 
     // This time the leader's records fill the segment.
     expect(await make()).toBe(true);
-    await n2.promote(3n, { names: namesOf([n3], 3n), followers: ["n3"] });
+    await n2.promote(3n, { names: syncStandbyNamesOf([n3], 3n), followers: ["n3"] });
     await n3.follow(n2, 3n);
-    await commits();
+    await commitRow();
     const { flushLsn } = await observeLeader(n2.session);
     await until(`n3 to replay ${formatLsn(flushLsn)}`, async () => {
       const rows = await n3.session.query<{ there: boolean }>(

@@ -34,14 +34,14 @@ import { type Node, REPLICATION_PASSWORD, until } from "./replication_node.js";
 
 const run = promisify(execFile);
 
-async function present(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   return access(path).then(
     () => true,
     () => false,
   );
 }
 
-async function shownLevel(session: Session): Promise<string | undefined> {
+async function clientMinMessages(session: Session): Promise<string | undefined> {
   const [row] = await session.query<{ client_min_messages: string }>("show client_min_messages");
   await session.close();
   return row?.client_min_messages;
@@ -71,11 +71,11 @@ describe("clone", () => {
   });
 
   async function options(more: Partial<BaseBackupOptions> = {}): Promise<BaseBackupOptions> {
-    const home = join(cluster.dir, `clone${++serial}`);
-    await mkdir(home);
+    const nodeDir = join(cluster.dir, `clone${++serial}`);
+    await mkdir(nodeDir);
     return {
       source: { host: "127.0.0.1", port: leader.port, user: "quorate_replication", password: REPLICATION_PASSWORD },
-      dir: join(home, "data"),
+      dir: join(nodeDir, "data"),
       user: cluster.user,
       major: cluster.binaries.major,
       applicationName: "n2@2",
@@ -92,21 +92,21 @@ describe("clone", () => {
   }
 
   it("copies everything with the right owner and modes, and streams from the leader", async () => {
-    const seen: BackupProgress[] = [];
-    const wanted = await options({ onProgress: (progress) => seen.push(progress) });
-    const ends = await baseBackup(wanted);
+    const progressReports: BackupProgress[] = [];
+    const request = await options({ onProgress: (progress) => progressReports.push(progress) });
+    const ends = await baseBackup(request);
     expect(ends.startTimeline).toBe(2n);
     expect(ends.endTimeline).toBe(2n);
     expect(ends.endLsn).toBeGreaterThan(ends.startLsn);
-    expect(await readCloneMarker(wanted.dir)).toMatchObject({ kind: "complete", ends });
-    expect(seen[0]?.phase).toBe("waiting_for_checkpoint");
-    expect(seen.at(-1)?.phase).toBe("syncing");
+    expect(await readCloneMarker(request.dir)).toMatchObject({ kind: "complete", ends });
+    expect(progressReports[0]?.phase).toBe("waiting_for_checkpoint");
+    expect(progressReports.at(-1)?.phase).toBe("syncing");
     for (const path of ["", "base", "PG_VERSION", "global/pg_control", "backup_label", "pg_wal"]) {
-      const info = await stat(join(wanted.dir, path));
+      const info = await stat(join(request.dir, path));
       expect(info.uid, path).toBe(cluster.user.uid);
       expect(info.mode & 0o777, path).toBe(info.isDirectory() ? 0o700 : 0o600);
     }
-    const follower = await cluster.adopt("n2", wanted.dir);
+    const follower = await cluster.nodeFromClone("n2", request.dir);
     await follower.start({ standby: true });
     await follower.follow(leader, 2n);
     const rows = await follower.session.query<{ n: string }>("select count(*)::text as n from public.big");
@@ -115,26 +115,26 @@ describe("clone", () => {
   });
 
   it("creates a copy that pg_verifybackup accepts", async ({ skip }) => {
-    const program = join(cluster.binaries.binDir, "pg_verifybackup");
-    skip(!existsSync(program), "pg_verifybackup is not installed");
-    const wanted = await options();
-    await baseBackup(wanted);
-    await run(program, ["-n", wanted.dir]);
+    const binary = join(cluster.binaries.binDir, "pg_verifybackup");
+    skip(!existsSync(binary), "pg_verifybackup is not installed");
+    const request = await options();
+    await baseBackup(request);
+    await run(binary, ["-n", request.dir]);
   });
 
   it("gives a clone its own tablespaces, so that two nodes never share one", async () => {
     const space = join(cluster.dir, "space");
     await mkdir(space);
-    await cluster.giveAll(space);
+    await cluster.chownRecursive(space);
     await leader.write(`create tablespace fast location '${space}'`);
     await leader.write("create table public.placed(i int) tablespace fast");
     await leader.write("insert into public.placed select generate_series(1, 1000)");
-    const wanted = await options();
-    await baseBackup(wanted);
-    const [oid] = await readdir(join(wanted.dir, "pg_tblspc"));
-    const placed = await realpath(join(wanted.dir, "pg_tblspc", oid ?? ""));
-    expect(placed.startsWith(`${await realpath(wanted.dir)}.tablespaces.`)).toBe(true);
-    const follower = await cluster.adopt("n3", wanted.dir);
+    const request = await options();
+    await baseBackup(request);
+    const [oid] = await readdir(join(request.dir, "pg_tblspc"));
+    const tablespacePath = await realpath(join(request.dir, "pg_tblspc", oid ?? ""));
+    expect(tablespacePath.startsWith(`${await realpath(request.dir)}.tablespaces.`)).toBe(true);
+    const follower = await cluster.nodeFromClone("n3", request.dir);
     await follower.start({ standby: true });
     await follower.follow(leader, 2n);
     await leader.write("insert into public.placed select generate_series(1, 1000)");
@@ -145,13 +145,13 @@ describe("clone", () => {
     const second = await options();
     await baseBackup({ ...second, source: { ...second.source, port: follower.port } });
     const again = await realpath(join(second.dir, "pg_tblspc", oid ?? ""));
-    expect(again).not.toBe(placed);
-    expect(await treeOf(again)).toEqual(await treeOf(placed));
+    expect(again).not.toBe(tablespacePath);
+    expect(await treeOf(again)).toEqual(await treeOf(tablespacePath));
     await follower.kill();
     await discardClone(second.dir);
     expect(await readdir(join(second.dir, ".."))).toEqual([]);
     await discardOld({ dataDir: leader.dataDir, oldDir: follower.dataDir });
-    expect(await present(placed)).toBe(false);
+    expect(await exists(tablespacePath)).toBe(false);
     await leader.write("drop table public.placed");
     await leader.write("drop tablespace fast");
   });
@@ -160,7 +160,7 @@ describe("clone", () => {
     const directory = async (...names: string[]) => {
       const path = join(cluster.dir, ...names);
       await mkdir(path, { recursive: true });
-      await cluster.giveAll(join(cluster.dir, names[0] ?? ""));
+      await cluster.chownRecursive(join(cluster.dir, names[0] ?? ""));
       return path;
     };
     const long = "a_directory_whose_path_does_not_fit_into_a_header_of_tar".repeat(2);
@@ -169,7 +169,7 @@ describe("clone", () => {
     const first = await options();
     await baseBackup(first);
     const [oid = ""] = await readdir(join(first.dir, "pg_tblspc"));
-    const follower = await cluster.adopt("n4", first.dir);
+    const follower = await cluster.nodeFromClone("n4", first.dir);
     const { dataDir } = follower;
     // Move both to separate disks, as an administrator would.
     const disks = { [`pg_tblspc/${oid}`]: await directory("fast", long), pg_wal: await directory("wal") };
@@ -180,31 +180,31 @@ describe("clone", () => {
       await symlink(disk, path);
     }
     await mkdir(join(disks.pg_wal, "lost+found"));
-    const places = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
-    const follows = async () => {
+    const paths = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
+    const expectReplication = async () => {
       await follower.start({ standby: true });
       await follower.follow(leader, 2n);
       await leader.write("insert into public.placed select generate_series(1, 1000)");
       const count = "select count(*)::int as n from public.placed";
-      const [wanted] = await leader.session.query<{ n: number }>(count);
+      const [request] = await leader.session.query<{ n: number }>(count);
       await until(
         "all rows to be replicated",
-        async () => (await follower.session.query<{ n: number }>(count))[0]?.n === wanted?.n,
+        async () => (await follower.session.query<{ n: number }>(count))[0]?.n === request?.n,
       );
       await follower.stop();
     };
-    await follows();
+    await expectReplication();
     await symlink("../log", join(dataDir, "log"));
-    await baseBackup({ ...first, dir: places.cloneDir, replaces: dataDir });
-    await swap({ ...places, user: cluster.user });
+    await baseBackup({ ...first, dir: paths.cloneDir, replaces: dataDir });
+    await swap({ ...paths, user: cluster.user });
     await follower.configure();
     for (const [link, disk] of Object.entries(disks)) expect(await readlink(join(dataDir, link))).toBe(disk);
     expect(await readlink(join(dataDir, "log"))).toBe("../log");
-    expect(await readlink(join(places.oldDir, "pg_wal"))).toBe(join(disks.pg_wal, "quorate_old"));
-    await follows();
-    await discardOld(places);
+    expect(await readlink(join(paths.oldDir, "pg_wal"))).toBe(join(disks.pg_wal, "quorate_old"));
+    await expectReplication();
+    await discardOld(paths);
     for (const disk of Object.values(disks)) expect(await readdir(disk)).not.toContain("quorate_old");
-    await follows();
+    await expectReplication();
     await leader.write("drop table public.placed");
     await leader.write("drop tablespace far");
   });
@@ -219,9 +219,9 @@ describe("clone", () => {
       ),
     );
     await leader.write("create table public.inner tablespace inside as select generate_series(1, 1000) as i");
-    const wanted = await options();
-    await baseBackup(wanted);
-    const follower = await cluster.adopt("n5", wanted.dir);
+    const request = await options();
+    await baseBackup(request);
+    const follower = await cluster.nodeFromClone("n5", request.dir);
     await follower.start({ standby: true });
     await follower.follow(leader, 2n);
     const rows = await follower.session.query<{ n: number }>("select count(*)::int as n from public.inner");
@@ -238,13 +238,13 @@ describe("clone", () => {
     await quiet("error");
     await until(
       "client_min_messages to take effect",
-      async () => (await leader.connect().then(shownLevel)) === "error",
+      async () => (await leader.connect().then(clientMinMessages)) === "error",
     );
-    await symlink(leader.home, link);
+    await symlink(leader.rootDir, link);
     try {
-      const wanted = await options();
-      await expect(baseBackup(wanted)).rejects.toThrow("base/77777");
-      await expectNothingLeft(wanted.dir);
+      const request = await options();
+      await expect(baseBackup(request)).rejects.toThrow("base/77777");
+      await expectNothingLeft(request.dir);
     } finally {
       await rm(link);
       await quiet("notice");
@@ -252,9 +252,9 @@ describe("clone", () => {
   });
 
   it("rejects a source of another major version before copying any data", async () => {
-    const wanted = await options();
-    await expect(baseBackup({ ...wanted, major: 14 })).rejects.toThrow(/\b14\b.*postgres\.bin_dir/);
-    await expectNothingLeft(wanted.dir);
+    const request = await options();
+    await expect(baseBackup({ ...request, major: 14 })).rejects.toThrow(/\b14\b.*postgres\.bin_dir/);
+    await expectNothingLeft(request.dir);
   });
 
   it("reports the file with a corrupt page and leaves nothing behind; PostgreSQL counts the failure", async () => {
@@ -265,38 +265,38 @@ describe("clone", () => {
     // A base backup counts a file's checksum failures only if there are at least two.
     const pages = [];
     for (const at of [3 * 8192 + 4000, 5 * 8192 + 4000])
-      pages.push({ at, whole: (await file.read(Buffer.alloc(1), 0, 1, at)).buffer });
+      pages.push({ at, original: (await file.read(Buffer.alloc(1), 0, 1, at)).buffer });
     try {
-      for (const { at, whole } of pages) await file.write(Buffer.from([(whole[0] ?? 0) ^ 0xff]), 0, 1, at);
-      const wanted = await options();
-      const clone = baseBackup(wanted);
+      for (const { at, original } of pages) await file.write(Buffer.from([(original[0] ?? 0) ^ 0xff]), 0, 1, at);
+      const request = await options();
+      const clone = baseBackup(request);
       await expect(clone).rejects.toThrow(new RegExp(`127.0.0.1:${leader.port}.*${path}`));
       await expect(clone).rejects.toMatchObject({ sourceIsCorrupt: true });
-      await expectNothingLeft(wanted.dir);
+      await expectNothingLeft(request.dir);
       await until(
         "the checksum failure to be counted",
         async () => (await leader.session.query(CORRUPT_PAGES)).length === 1,
       );
     } finally {
-      for (const { at, whole } of pages) await file.write(whole, 0, 1, at);
+      for (const { at, original } of pages) await file.write(original, 0, 1, at);
       await file.close();
     }
   });
 
   it("leaves nothing behind when it is cancelled", async () => {
     const abort = new AbortController();
-    const wanted = await options({
+    const request = await options({
       maxRateKbPerS: 1024,
       signal: abort.signal,
       onProgress: (progress) => progress.receivedBytes > 0 && abort.abort(),
     });
-    await expect(baseBackup(wanted)).rejects.toMatchObject({ code: "clone_cancelled" });
-    await expectNothingLeft(wanted.dir);
+    await expect(baseBackup(request)).rejects.toMatchObject({ code: "clone_cancelled" });
+    await expectNothingLeft(request.dir);
   });
 
   it("leaves nothing behind when the leader's walsender dies", async () => {
     let ended = false;
-    const wanted = await options({
+    const request = await options({
       maxRateKbPerS: 1024,
       onProgress: (progress) => {
         if (ended || progress.receivedBytes === 0) return;
@@ -304,9 +304,9 @@ describe("clone", () => {
         void leader.session.query("select pg_terminate_backend(pid) from pg_stat_replication");
       },
     });
-    await expect(baseBackup(wanted)).rejects.toThrow(CloneFailed);
+    await expect(baseBackup(request)).rejects.toThrow(CloneFailed);
     expect(ended).toBe(true);
-    await expectNothingLeft(wanted.dir);
+    await expectNothingLeft(request.dir);
   });
 
   it("waits for an earlier clone to end, and obeys the rate limit", async () => {
@@ -316,11 +316,11 @@ describe("clone", () => {
     const throttled = "select 1 from pg_stat_activity where query like 'BASE_BACKUP%MAX_RATE 1024%'";
     await until("the first base backup to start", async () => (await leader.session.query(throttled)).length === 1);
     const phases = new Set<string>();
-    const waits = (phase: string) => {
+    const recordPhase = (phase: string) => {
       phases.add(phase);
       if (phase === "waiting_for_turn") abort.abort();
     };
-    const second = await options({ atOnce: 1, onProgress: ({ phase }) => waits(phase) });
+    const second = await options({ atOnce: 1, onProgress: ({ phase }) => recordPhase(phase) });
     await baseBackup(second);
     await ended;
     expect([...phases]).toEqual(["waiting_for_turn", "waiting_for_checkpoint", "copying", "syncing"]);
@@ -330,34 +330,34 @@ describe("clone", () => {
   });
 
   it("does not start without enough disk space, and reports how much is free", async () => {
-    const wanted = await options({ keepFreeBytes: 2 ** 60 });
-    await expect(baseBackup(wanted)).rejects.toMatchObject({
+    const request = await options({ keepFreeBytes: 2 ** 60 });
+    await expect(baseBackup(request)).rejects.toMatchObject({
       code: "disk_full",
       message: expect.stringMatching(/\d+ MB.*\d+ MB/),
     });
-    await expectNothingLeft(wanted.dir);
+    await expectNothingLeft(request.dir);
   });
 
   it("reports a wrong password and leaves nothing behind", async () => {
-    const wanted = await options();
-    await expect(baseBackup({ ...wanted, source: { ...wanted.source, password: "wrong" } })).rejects.toThrow(
+    const request = await options();
+    await expect(baseBackup({ ...request, source: { ...request.source, password: "wrong" } })).rejects.toThrow(
       /password authentication failed/,
     );
-    await expectNothingLeft(wanted.dir);
+    await expectNothingLeft(request.dir);
   });
 
   it("never touches a directory that no clone created, and replaces an interrupted clone", async () => {
-    const wanted = await options();
-    await mkdir(wanted.dir);
-    await writeFile(join(wanted.dir, "precious"), "data");
-    await expect(baseBackup(wanted)).rejects.toMatchObject({ code: "foreign_directory" });
-    expect(await readFile(join(wanted.dir, "precious"), "utf8")).toBe("data");
-    await markIncomplete({ cloneDir: wanted.dir, tablespacesDir: newTablespacesDir(wanted.dir), user: cluster.user });
-    await baseBackup(wanted);
-    expect(await present(join(wanted.dir, "precious"))).toBe(false);
-    await expect(baseBackup(wanted)).rejects.toMatchObject({ code: "clone_exists" });
-    await discardClone(wanted.dir);
-    expect(await present(cloneMarkerPath(wanted.dir))).toBe(false);
-    expect(await present(wanted.dir)).toBe(false);
+    const request = await options();
+    await mkdir(request.dir);
+    await writeFile(join(request.dir, "precious"), "data");
+    await expect(baseBackup(request)).rejects.toMatchObject({ code: "foreign_directory" });
+    expect(await readFile(join(request.dir, "precious"), "utf8")).toBe("data");
+    await markIncomplete({ cloneDir: request.dir, tablespacesDir: newTablespacesDir(request.dir), user: cluster.user });
+    await baseBackup(request);
+    expect(await exists(join(request.dir, "precious"))).toBe(false);
+    await expect(baseBackup(request)).rejects.toMatchObject({ code: "clone_exists" });
+    await discardClone(request.dir);
+    expect(await exists(cloneMarkerPath(request.dir))).toBe(false);
+    expect(await exists(request.dir)).toBe(false);
   });
 });

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { chmod, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chooseOsUser, giveTo, type OsUser } from "../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser, type OsUser } from "../../src/platform/os_user.js";
 import type { Binaries } from "../../src/postgres/programs/binaries.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { copyDirectory, copyOfInitdb } from "./harness/initdb_template.js";
@@ -36,10 +36,10 @@ export class Cluster {
 
   /** Creates a node from a copy of `from`, which must be stopped, or from the initdb template. */
   async node(id: string, from?: Node): Promise<Node> {
-    const home = join(this.dir, id);
-    await mkdir(home);
-    await giveTo(this.user, home);
-    const node = new Node(this, id, home, await freePort());
+    const nodeDir = join(this.dir, id);
+    await mkdir(nodeDir);
+    await chownToUser(this.user, nodeDir);
+    const node = new Node(this, id, nodeDir, await freePort());
     this.nodes.push(node);
     await copyDirectory(from?.dataDir ?? this.template, node.dataDir);
     await node.configure();
@@ -47,7 +47,7 @@ export class Cluster {
   }
 
   /** Creates three nodes. n1 leads term 2 and has created the table `public.t`; the others stream from it. */
-  async trio(): Promise<readonly [Node, Node, Node]> {
+  async threeNodes(): Promise<readonly [Node, Node, Node]> {
     const nodes = [await this.node("n1"), await this.node("n2"), await this.node("n3")] as const;
     const [n1, n2, n3] = nodes;
     await Promise.all(nodes.map((node) => node.start({ standby: true })));
@@ -58,18 +58,18 @@ export class Cluster {
   }
 
   /** Creates a node by moving a clone to its data directory. */
-  async adopt(id: string, cloneDir: string): Promise<Node> {
-    const home = join(this.dir, id);
-    await mkdir(home);
-    await giveTo(this.user, home);
-    const node = new Node(this, id, home, await freePort());
+  async nodeFromClone(id: string, cloneDir: string): Promise<Node> {
+    const nodeDir = join(this.dir, id);
+    await mkdir(nodeDir);
+    await chownToUser(this.user, nodeDir);
+    const node = new Node(this, id, nodeDir, await freePort());
     this.nodes.push(node);
     await rename(cloneDir, node.dataDir);
     await node.configure();
     return node;
   }
 
-  async giveAll(path: string): Promise<void> {
+  async chownRecursive(path: string): Promise<void> {
     if (!this.user.drop) return;
     const child = spawn("chown", ["-R", `${this.user.uid}:${this.user.gid}`, path]);
     await new Promise((done) => child.once("close", done));
@@ -79,7 +79,7 @@ export class Cluster {
   async reset(): Promise<void> {
     for (const node of this.nodes.splice(0)) {
       await node.kill();
-      await rm(node.home, { recursive: true, force: true });
+      await rm(node.rootDir, { recursive: true, force: true });
     }
   }
 

@@ -4,9 +4,13 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Position, Term } from "../../src/core/log/position.js";
 import type { NodeIdentity } from "../../src/core/ruleset/members.js";
-import { giveTo, type OsUser, spawnIdentity } from "../../src/platform/os_user.js";
+import { chownToUser, type OsUser, spawnIdentity } from "../../src/platform/os_user.js";
 import type { Binaries } from "../../src/postgres/programs/binaries.js";
-import { identifySystem, type ReplicationTarget, shownNames } from "../../src/postgres/replication/connection.js";
+import {
+  fetchSyncStandbyNames,
+  identifySystem,
+  type ReplicationTarget,
+} from "../../src/postgres/replication/connection.js";
 import { type Promoted, promote } from "../../src/postgres/replication/promote.js";
 import { finalPosition, type PostgresControl, revoke } from "../../src/postgres/replication/revoke.js";
 import { slotName } from "../../src/postgres/replication/slots.js";
@@ -40,23 +44,23 @@ const SETTINGS: Readonly<Record<string, string>> = {
 
 export async function until<T>(
   what: string,
-  ask: () => Promise<T | undefined | false>,
+  probe: () => Promise<T | undefined | false>,
   deadlineMs = DEADLINE_MS,
 ): Promise<T> {
   return waitForValue(what, deadlineMs, async () => {
-    const answer = await ask();
-    return answer === undefined || answer === false ? null : { answer };
-  }).then(({ answer }) => answer);
+    const value = await probe();
+    return value === undefined || value === false ? null : { value };
+  }).then(({ value }) => value);
 }
 
 /** The parts of its cluster that a node needs. */
-export interface Home {
+export interface NodeEnvironment {
   readonly binaries: Binaries;
   readonly user: OsUser;
-  giveAll(path: string): Promise<void>;
+  chownRecursive(path: string): Promise<void>;
 }
 
-interface PromoteChoices {
+interface PromoteOverrides {
   readonly names?: string;
   readonly namesProven?: boolean;
   readonly followers?: readonly string[];
@@ -71,16 +75,16 @@ export class Node {
   #sessions: Session[] = [];
 
   constructor(
-    readonly cluster: Home,
+    readonly cluster: NodeEnvironment,
     readonly id: string,
-    readonly home: string,
+    readonly rootDir: string,
     readonly port: number,
   ) {
-    this.dataDir = join(home, "data");
+    this.dataDir = join(rootDir, "data");
   }
 
   get logFile(): string {
-    return join(this.home, "log");
+    return join(this.rootDir, "log");
   }
 
   async configure(): Promise<void> {
@@ -94,7 +98,7 @@ export class Node {
     const lines = Object.entries(SETTINGS).map(([name, value]) => `${name} = '${value}'`);
     await writeFile(join(this.dataDir, "postgresql.conf"), `${lines.join("\n")}\n`);
     await this.setAutoConf({ synchronous_standby_names: NAMES_NOBODY });
-    await this.cluster.giveAll(this.dataDir);
+    await this.cluster.chownRecursive(this.dataDir);
   }
 
   async setAutoConf(settings: Readonly<Record<string, string>>): Promise<void> {
@@ -108,7 +112,7 @@ export class Node {
   }
 
   private get target(): ReplicationTarget {
-    const [host, port, user] = [this.home, this.port, SUPERUSER];
+    const [host, port, user] = [this.rootDir, this.port, SUPERUSER];
     return { host, port, user, password: null, applicationName: "identify", connectTimeoutMs: 2000 };
   }
 
@@ -117,7 +121,7 @@ export class Node {
       setAutoConf: (settings) => this.setAutoConf(settings),
       reload: async () => void process.kill(this.pid, "SIGHUP"),
       identify: () => identifySystem(this.target),
-      loadedNames: () => shownNames(this.target),
+      loadedNames: () => fetchSyncStandbyNames(this.target),
     };
   }
 
@@ -130,7 +134,7 @@ export class Node {
     const signal = join(this.dataDir, "standby.signal");
     if (options.standby) {
       await writeFile(signal, "");
-      await giveTo(this.cluster.user, signal);
+      await chownToUser(this.cluster.user, signal);
     } else await rm(signal, { force: true });
     const log = openSync(this.logFile, "a");
     const extra = Object.entries(options.settings ?? {}).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
@@ -140,14 +144,14 @@ export class Node {
       "-p",
       String(this.port),
       "-k",
-      this.home,
+      this.rootDir,
       "-c",
       "listen_addresses=127.0.0.1",
       ...extra,
     ];
     this.#child = spawn(join(this.cluster.binaries.binDir, "postgres"), args, {
       ...spawnIdentity(this.cluster.user),
-      cwd: this.home,
+      cwd: this.rootDir,
       stdio: ["ignore", log, log],
     });
     closeSync(log);
@@ -161,7 +165,7 @@ export class Node {
 
   async connect(): Promise<Session> {
     return Session.open({
-      socketDir: this.home,
+      socketDir: this.rootDir,
       port: this.port,
       superuser: SUPERUSER,
       major: this.cluster.binaries.major,
@@ -200,7 +204,7 @@ export class Node {
         [slotName(identityOf(this.id))],
       );
     }
-    await this.dial(leader, term, options);
+    await this.setUpstream(leader, term, options);
     await until(`${this.id} to stream from ${leader.id}`, async () => {
       const rows = await leader.session.query(
         "select 1 from pg_stat_replication where application_name = $1 and state = 'streaming'",
@@ -210,9 +214,9 @@ export class Node {
     });
   }
 
-  async dial(leader: Node, term: Term, options: { slot?: boolean } = {}): Promise<void> {
+  async setUpstream(leader: Node, term: Term, options: { slot?: boolean } = {}): Promise<void> {
     await this.setAutoConf({
-      primary_conninfo: `host=${leader.home} port=${leader.port} user=${SUPERUSER} application_name=${this.id}@${term}`,
+      primary_conninfo: `host=${leader.rootDir} port=${leader.port} user=${SUPERUSER} application_name=${this.id}@${term}`,
       primary_slot_name: options.slot === false ? "" : slotName(identityOf(this.id)),
     });
     await this.session.query("select pg_reload_conf()");
@@ -226,13 +230,13 @@ export class Node {
     return finalPosition({ session: this.session, control: this.control, dataDir: this.dataDir, deadlineMs });
   }
 
-  async promote(term: Term, options: PromoteChoices = {}): Promise<Promoted> {
+  async promote(term: Term, options: PromoteOverrides = {}): Promise<Promoted> {
     const outcome = await this.tryPromote(term, options);
     if (outcome.kind !== "promoted") throw new Error(`${this.id}: ${outcome.reason}`);
     return outcome;
   }
 
-  async tryPromote(term: Term, options: PromoteChoices = {}) {
+  async tryPromote(term: Term, options: PromoteOverrides = {}) {
     return promote({
       session: this.session,
       slotSession: this.session,
@@ -241,13 +245,13 @@ export class Node {
       user: this.cluster.user,
       term,
       position: options.position ?? (await this.position()),
-      namesProven: options.namesProven ?? false,
+      namesConfirmed: options.namesProven ?? false,
       permitted: Promise.resolve(),
       names: options.names ?? NAMES_NOBODY.replace("nobody", `nobody@${term}`),
       followers: (options.followers ?? []).map(identityOf),
       keepPids: this.#sessions.map((session) => session.backendPid),
       // These nodes do not control client access.
-      shutDoor: async () => {},
+      closeClientAccess: async () => {},
       deadlineMs: DEADLINE_MS,
     });
   }
@@ -255,7 +259,7 @@ export class Node {
   /** Runs a statement whose commit does not wait for a quorum. */
   async write(sql: string): Promise<void> {
     const session = await Session.open({
-      socketDir: this.home,
+      socketDir: this.rootDir,
       port: this.port,
       superuser: SUPERUSER,
       major: this.cluster.binaries.major,
@@ -273,6 +277,6 @@ export class Node {
   }
 }
 
-export function namesOf(followers: readonly Node[], term: Term): string {
+export function syncStandbyNamesOf(followers: readonly Node[], term: Term): string {
   return `ANY 1 (${followers.map((node) => `"${node.id}@${term}"`).join(", ")})`;
 }

@@ -7,18 +7,18 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Lsn, parseLsn } from "../../src/core/log/lsn.js";
 import type { Position } from "../../src/core/log/position.js";
-import { giveTo } from "../../src/platform/os_user.js";
+import { chownToUser } from "../../src/platform/os_user.js";
 import { historyFileName, realHistoriesAbove } from "../../src/postgres/data_directory/history_file.js";
-import { endOfLog } from "../../src/postgres/data_directory/log_end.js";
+import { findWalEnd } from "../../src/postgres/data_directory/log_end.js";
 import { normalize } from "../../src/postgres/data_directory/normalize.js";
-import { cutPartialRecord, hasPartialRecord } from "../../src/postgres/data_directory/partial_record.js";
+import { hasPartialRecord, truncatePartialRecord } from "../../src/postgres/data_directory/partial_record.js";
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { slotName } from "../../src/postgres/replication/slots.js";
-import { lookBeyond } from "../../src/postgres/replication/stand_still.js";
+import { inspectTrailingWal } from "../../src/postgres/replication/stand_still.js";
 import { InterimReceiver } from "../../src/postgres/wal_stream/interim_receiver.js";
 import { PgWalSink } from "../../src/postgres/wal_stream/pg_wal_sink.js";
 import { Cluster } from "./replication_cluster.js";
-import { identityOf, type Node, namesOf, SUPERUSER, until } from "./replication_node.js";
+import { identityOf, type Node, SUPERUSER, syncStandbyNamesOf, until } from "./replication_node.js";
 
 const PAGE = 8192n;
 const SEGMENT = 1024n * 1024n;
@@ -38,7 +38,7 @@ describe("WAL after the last complete record", () => {
   });
   afterAll(() => cluster?.destroy());
   beforeEach(async () => {
-    [n1, n2, n3] = await cluster.trio();
+    [n1, n2, n3] = await cluster.threeNodes();
     await n1.write("select pg_switch_wal()");
     await n1.write(`select pg_logical_emit_message(false, 'test', repeat('x', ${MESSAGE_BYTES}))`);
     const [row] = await n1.session.query<{ lsn: string }>("select pg_current_wal_insert_lsn()::text as lsn");
@@ -61,7 +61,7 @@ describe("WAL after the last complete record", () => {
    * Erases the WAL of a stopped node from `from` on, as if it had never been received. WAL beyond `until` is already
    * erased.
    */
-  async function loseFrom(node: Node, from: Lsn, until: Lsn): Promise<void> {
+  async function eraseWalFrom(node: Node, from: Lsn, until: Lsn): Promise<void> {
     for (let at = from; at < until; ) {
       const start = (at / SEGMENT) * SEGMENT;
       const path = join(node.dataDir, "pg_wal", segmentName({ timeline: 2n, number: start / SEGMENT }, SEGMENT));
@@ -75,14 +75,14 @@ describe("WAL after the last complete record", () => {
     }
   }
 
-  async function standsStill(node: Node): Promise<Position> {
+  async function startAndGetPosition(node: Node): Promise<Position> {
     await node.start({ standby: true });
     await node.revoke();
     return node.position();
   }
 
   /** Checks that a commit on n2 is acknowledged by n3 and becomes visible there. */
-  async function followsFully(): Promise<void> {
+  async function expectSynchronousReplication(): Promise<void> {
     await n3.follow(n2, 3n);
     const client = await n2.connect();
     await client.query("insert into public.t values (1)");
@@ -98,20 +98,20 @@ describe("WAL after the last complete record", () => {
     { what: "a segment", from: () => segment + SEGMENT, fills: true },
     { what: "a page of the next segment", from: () => segment + SEGMENT + 2n * PAGE, fills: true },
   ])("ends with $what, and the node can follow another timeline from there", async ({ from, fills }) => {
-    await Promise.all([n2, n3].map((node) => loseFrom(node, from(), end)));
-    const position = await standsStill(n3);
-    expect(position).toEqual(await standsStill(n2));
+    await Promise.all([n2, n3].map((node) => eraseWalFrom(node, from(), end)));
+    const position = await startAndGetPosition(n3);
+    expect(position).toEqual(await startAndGetPosition(n2));
     expect(position.lsn - segment).toBeLessThan(PAGE);
     expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(fills);
 
-    await n2.promote(3n, { names: namesOf([n3], 3n), followers: ["n3"] });
+    await n2.promote(3n, { names: syncStandbyNamesOf([n3], 3n), followers: ["n3"] });
     if (fills) {
       await n3.kill();
-      await cutPartialRecord({ dataDir: n3.dataDir, position });
-      expect(await standsStill(n3)).toEqual(position);
+      await truncatePartialRecord({ dataDir: n3.dataDir, position });
+      expect(await startAndGetPosition(n3)).toEqual(position);
       expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(false);
     }
-    await followsFully();
+    await expectSynchronousReplication();
   });
 
   it.each([
@@ -119,13 +119,13 @@ describe("WAL after the last complete record", () => {
     { what: "a segment", from: () => segment + SEGMENT },
     { what: "a page of the next segment", from: () => segment + SEGMENT + 2n * PAGE },
   ])("ends with $what, and the interim receiver gets past it without a restart", async ({ from }) => {
-    await Promise.all([n2, n3].map((node) => loseFrom(node, from(), end)));
-    const [position] = await Promise.all([standsStill(n3), standsStill(n2)]);
+    await Promise.all([n2, n3].map((node) => eraseWalFrom(node, from(), end)));
+    const [position] = await Promise.all([startAndGetPosition(n3), startAndGetPosition(n2)]);
     const ends = (replayed: Position) =>
-      Promise.all([false, true].map((isIntact) => endOfLog(n3.dataDir, replayed, { isIntact })));
+      Promise.all([false, true].map((isIntact) => findWalEnd(n3.dataDir, replayed, { isIntact })));
     expect(await ends({ timeline: 2n, lsn: segment - 1n })).toEqual([position, position]);
     // Term 3 had no leader.
-    await n2.promote(4n, { names: namesOf([n3], 4n), followers: ["n3"] });
+    await n2.promote(4n, { names: syncStandbyNamesOf([n3], 4n), followers: ["n3"] });
     const sink = await PgWalSink.open(n3.dataDir, cluster.user, position, 4n);
     const [row] = await n2.session.query<{ id: string }>(
       "select system_identifier::text as id from pg_control_system()",
@@ -138,15 +138,15 @@ describe("WAL after the last complete record", () => {
       systemIdentifier: row?.id ?? "",
       replicationUser: SUPERUSER,
       password: () => "",
-      placeOf: () => ({ host: n2.home, port: n2.port }),
+      addressOf: () => ({ host: n2.rootDir, port: n2.port }),
       sink,
       warn: (text) => warnings.push(text),
     });
     onTestFinished(() => receiver.end());
     const client = await n2.connect();
-    const shows = (rows: number) => async () => (await n3.session.query("select i from public.t")).length === rows;
+    const hasRows = (rows: number) => async () => (await n3.session.query("select i from public.t")).length === rows;
     await client.query("insert into public.t values (1)");
-    await until("n3 to replay the new timeline", shows(1));
+    await until("n3 to replay the new timeline", hasRows(1));
     // Write beyond the end of the partial record.
     await client.query(`select pg_logical_emit_message(true, 'test', repeat('y', ${2 * MESSAGE_BYTES}))`);
     await receiver.end();
@@ -157,11 +157,11 @@ describe("WAL after the last complete record", () => {
     await n3.follow(n2, 4n);
     await client.query("insert into public.t values (2)");
     await client.close();
-    await until("the walreceiver of n3 to stream", shows(2));
+    await until("the walreceiver of n3 to stream", hasRows(2));
   });
 
   it("an old record with a valid checksum in a recycled segment is not taken for the end of WAL", async () => {
-    const position = await standsStill(n3);
+    const position = await startAndGetPosition(n3);
     await n3.kill();
     const path = (lsn: Lsn) =>
       join(n3.dataDir, "pg_wal", segmentName({ timeline: 2n, number: lsn / SEGMENT }, SEGMENT));
@@ -173,14 +173,14 @@ describe("WAL after the last complete record", () => {
     await file.write(before, at, 24, Number(position.lsn % SEGMENT));
     await file.close();
     for (const isIntact of [false, true])
-      expect(await endOfLog(n3.dataDir, { timeline: 2n, lsn: segment }, { isIntact })).toEqual(position);
+      expect(await findWalEnd(n3.dataDir, { timeline: 2n, lsn: segment }, { isIntact })).toEqual(position);
   });
 
   it("trap 26: with a partial record up to a segment boundary, a node requests WAL that no leader has", async () => {
-    await Promise.all([n2, n3].map((node) => loseFrom(node, segment + SEGMENT, end)));
-    await Promise.all([n2, n3].map(standsStill));
+    await Promise.all([n2, n3].map((node) => eraseWalFrom(node, segment + SEGMENT, end)));
+    await Promise.all([n2, n3].map(startAndGetPosition));
     await n2.promote(3n, { followers: ["n3"] });
-    await n3.dial(n2, 3n);
+    await n3.setUpstream(n2, 3n);
     // PostgreSQL 15.18 fails with the first message. 18.6 waits and logs the second.
     const ahead = /ahead of the (WAL|upstream server's) flush position/;
     await until("the WAL request of n3 to fail", async () => ahead.test(await n3.log()));
@@ -193,90 +193,90 @@ describe("WAL after the last complete record", () => {
     let lsn: Lsn | null = null;
     // The position is known once the record is incomplete.
     for (const from of [((end - 1n) / PAGE) * PAGE, segment + SEGMENT + PAGE]) {
-      await loseFrom(n2, from, last);
+      await eraseWalFrom(n2, from, last);
       last = from;
-      lsn ??= (await standsStill(n2)).lsn;
+      lsn ??= (await startAndGetPosition(n2)).lsn;
       await n2.kill();
     }
     const position = { timeline: 2n, lsn: lsn ?? 0n };
     expect(await hasPartialRecord({ dataDir, position })).toBe(false);
     last = end;
     for (let from = ((end - 1n) / PAGE) * PAGE; from >= segment + PAGE; from -= PAGE) {
-      await loseFrom(n3, from, last);
+      await eraseWalFrom(n3, from, last);
       last = from;
-      const found = await hasPartialRecord({ dataDir, position });
-      if (found !== from >= segment + SEGMENT) wrong.push(`${from - segment}: ${found}`);
+      const isPartial = await hasPartialRecord({ dataDir, position });
+      if (isPartial !== from >= segment + SEGMENT) wrong.push(`${from - segment}: ${isPartial}`);
     }
     expect(wrong).toEqual([]);
   });
 
   it("a complete record that PostgreSQL rejects is not treated as partial, so later WAL is kept", async () => {
-    await loseFrom(n2, segment + SEGMENT, end);
-    const { lsn } = await standsStill(n2);
+    await eraseWalFrom(n2, segment + SEGMENT, end);
+    const { lsn } = await startAndGetPosition(n2);
     const file = await open(
       join(n3.dataDir, "pg_wal", segmentName({ timeline: 2n, number: segment / SEGMENT }, SEGMENT)),
       "r+",
     );
     await file.write("damaged", Number(20n * PAGE + 100n));
     await file.close();
-    const position = await standsStill(n3);
+    const position = await startAndGetPosition(n3);
     expect(position).toEqual({ timeline: 2n, lsn });
     expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(false);
   });
 
   it("WAL after a damaged page is kept, although the page looks like the end of a partial record", async () => {
-    await loseFrom(n2, segment + SEGMENT, end);
-    const position = await standsStill(n2);
+    await eraseWalFrom(n2, segment + SEGMENT, end);
+    const position = await startAndGetPosition(n2);
     const damaged = join(n3.dataDir, "pg_wal", segmentName({ timeline: 2n, number: segment / SEGMENT + 1n }, SEGMENT));
     const file = await open(damaged, "r+");
     await file.write(Buffer.alloc(Number(PAGE)), 0, undefined, Number(2n * PAGE));
     await file.close();
     const before = await readFile(damaged);
     expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(true);
-    await cutPartialRecord({ dataDir: n3.dataDir, position });
+    await truncatePartialRecord({ dataDir: n3.dataDir, position });
     expect((await readFile(damaged)).equals(before)).toBe(true);
     expect(await hasPartialRecord({ dataDir: n3.dataDir, position })).toBe(true);
   });
 
   it("unreplayed records of a newer timeline are detected, and a restart replays them", async () => {
-    const position = await standsStill(n3);
+    const position = await startAndGetPosition(n3);
     await n3.kill();
-    await standsStill(n1);
+    await startAndGetPosition(n1);
     await n1.promote(3n);
     await n1.write("insert into public.t values (1)");
     await n1.kill();
     for (const name of [historyFileName(3n), segmentName({ timeline: 3n, number: position.lsn / SEGMENT }, SEGMENT)]) {
       await copyFile(join(n1.dataDir, "pg_wal", name), join(n3.dataDir, "pg_wal", name));
-      await giveTo(cluster.user, join(n3.dataDir, "pg_wal", name));
+      await chownToUser(cluster.user, join(n3.dataDir, "pg_wal", name));
     }
-    expect((await lookBeyond({ dataDir: n3.dataDir, position })).isUnread).toBe(true);
-    const after = await standsStill(n3);
+    expect((await inspectTrailingWal({ dataDir: n3.dataDir, position })).isUnread).toBe(true);
+    const after = await startAndGetPosition(n3);
     expect(after.timeline).toBe(3n);
-    expect(await lookBeyond({ dataDir: n3.dataDir, position: after })).toEqual({ beyond: {}, isUnread: false });
+    expect(await inspectTrailingWal({ dataDir: n3.dataDir, position: after })).toEqual({ beyond: {}, isUnread: false });
   });
 
   it("trap 26: a timeline without records is requested from every leader until PostgreSQL restarts", async () => {
-    const position = await standsStill(n3);
-    expect(await standsStill(n2)).toEqual(position);
-    expect(await standsStill(n1)).toEqual(position);
+    const position = await startAndGetPosition(n3);
+    expect(await startAndGetPosition(n2)).toEqual(position);
+    expect(await startAndGetPosition(n1)).toEqual(position);
     await n1.promote(3n);
     const name = join("pg_wal", historyFileName(3n));
     await copyFile(join(n1.dataDir, name), join(n3.dataDir, name));
-    await giveTo(cluster.user, join(n3.dataDir, name));
+    await chownToUser(cluster.user, join(n3.dataDir, name));
     await until("n3 to select timeline 3", async () => (await n3.log()).includes("new target timeline is 3"));
     await n1.kill();
     expect(await n3.position()).toEqual(position);
     expect(await realHistoriesAbove(n3.dataDir, position.timeline)).toEqual([3n]);
 
-    await n2.promote(4n, { names: namesOf([n3], 4n), followers: ["n3"] });
-    await n3.dial(n2, 4n);
+    await n2.promote(4n, { names: syncStandbyNamesOf([n3], 4n), followers: ["n3"] });
+    await n3.setUpstream(n2, 4n);
     await until("the WAL request of n3 to fail", async () =>
       (await n3.log()).includes("requested timeline 3 is not in this server's history"),
     );
     await n3.kill();
     await n3.setAutoConf({ primary_conninfo: "" });
     await normalize(n3.dataDir);
-    expect(await standsStill(n3)).toEqual(position);
+    expect(await startAndGetPosition(n3)).toEqual(position);
     expect(await realHistoriesAbove(n3.dataDir, position.timeline)).toEqual([]);
     await n3.follow(n2, 4n);
   });

@@ -9,9 +9,9 @@ import { historyFileName, readHistory } from "../../src/postgres/data_directory/
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";
 import { observe, observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import { checkpoint } from "../../src/postgres/replication/promote.js";
-import { ensureSlots, keepSlots, slotName } from "../../src/postgres/replication/slots.js";
+import { ensureSlots, maintainStandbySlots, slotName } from "../../src/postgres/replication/slots.js";
 import { Cluster } from "./replication_cluster.js";
-import { identityOf, type Node, namesOf, until } from "./replication_node.js";
+import { identityOf, type Node, syncStandbyNamesOf, until } from "./replication_node.js";
 
 async function historyFilesOf(node: Node): Promise<string[]> {
   return (await readdir(join(node.dataDir, "pg_wal"))).filter((name) => name.endsWith(".history")).sort();
@@ -83,10 +83,10 @@ describe("promotion to a term", () => {
     const segments = async () => (await readdir(wal)).filter((file) => file.length === name(2n, 0n).length).sort();
     // Other recycled segments may already exist.
     for (const ahead of [1n, 9n]) await writeFile(join(wal, name(timeline, ahead)), full);
-    await cluster.giveAll(wal);
-    const aside = (await segments()).filter((file) => file > name(timeline, 0n)).length;
+    await cluster.chownRecursive(wal);
+    const recycledCount = (await segments()).filter((file) => file > name(timeline, 0n)).length;
     await n1.promote(2n, { followers: ["n2"] });
-    const expected = Array.from({ length: aside + 1 }, (_, ahead) => name(2n, BigInt(ahead)));
+    const expected = Array.from({ length: recycledCount + 1 }, (_, ahead) => name(2n, BigInt(ahead)));
     expect((await segments()).filter((file) => file > name(timeline, 0n))).toEqual(expected);
     await n2.follow(n1, 2n);
     await n1.write("create table public.t(i int)");
@@ -127,14 +127,14 @@ describe("promotion to a term", () => {
     await n2.revoke();
     const held = await n2.position();
     await writeFile(join(n2.dataDir, "pg_wal", historyFileName(3n)), "2\t0/7000000\tno recovery target specified\n");
-    await cluster.giveAll(n2.dataDir);
+    await cluster.chownRecursive(n2.dataDir);
     // The startup process switches to the newest timeline at its next rescan.
     await n2.session.query("select pg_reload_conf()");
     await until("n2 to select timeline 3", async () => (await n2.log()).includes("new target timeline is 3"));
     await n2.session.query("select pg_promote(false)");
     await until("n2 to be promoted", async () => !(await n2.recovering()));
-    const lying = await readHistory(n2.dataDir, 4n);
-    expect(lying.kind).toBe("refused");
+    const invalidHistory = await readHistory(n2.dataDir, 4n);
+    expect(invalidHistory.kind).toBe("refused");
     expect(held.timeline).toBe(2n);
   });
 
@@ -177,7 +177,7 @@ describe("promotion to a term", () => {
     const names = await historyFilesOf(n2);
     for (const name of names) await copyFile(join(n2.dataDir, "pg_wal", name), join(n3.dataDir, name));
     // PostgreSQL polls pg_wal continuously, and would exit if it found a file that it cannot read.
-    await cluster.giveAll(n3.dataDir);
+    await cluster.chownRecursive(n3.dataDir);
     for (const name of names) await rename(join(n3.dataDir, name), join(n3.dataDir, "pg_wal", name));
     await n3.session.query("select pg_reload_conf()");
     await until("n3 to select timeline 5", async () => (await n3.log()).includes("new target timeline is 5"));
@@ -212,7 +212,7 @@ describe("promotion to a term", () => {
     await twin.start({ standby: true });
     const connect = (slot: string) =>
       twin.setAutoConf({
-        primary_conninfo: `host=${n1.home} port=${n1.port} user=postgres application_name=n2@2`,
+        primary_conninfo: `host=${n1.rootDir} port=${n1.port} user=postgres application_name=n2@2`,
         primary_slot_name: slot,
       });
     const count = async () =>
@@ -255,7 +255,7 @@ describe("promotion to a term", () => {
     const [{ flushed } = { flushed: "" }] = await slots();
     const kept = (has: string | null) =>
       ["n1", "n3"].map((id) => ({ node: identityOf(id), has: has === null || id === "n3" ? null : parseLsn(has) }));
-    await keepSlots(n2.session, kept(flushed));
+    await maintainStandbySlots(n2.session, kept(flushed));
     const before = await slots();
     expect(before.map((row) => row.slot_name)).toEqual([
       slotName(identityOf("n1")),
@@ -263,17 +263,17 @@ describe("promotion to a term", () => {
       "quorates_own",
     ]);
     expect(Number(before[0]?.lag), "WAL needed for a restart is retained").toBeGreaterThan(20e6);
-    const moved = async () => (await slots()).map((row) => [row.slot_name, Number(row.lag) < 16e6]);
+    const advanced = async () => (await slots()).map((row) => [row.slot_name, Number(row.lag) < 16e6]);
     const redo =
       "select pg_wal_lsn_diff(pg_last_wal_replay_lsn(), redo_lsn) < 1e6 as near from pg_control_checkpoint()";
     await until("a later restartpoint", async () => {
       await n2.session.query("checkpoint");
       return (await n2.session.query<{ near: boolean }>(redo))[0]?.near === true;
     });
-    await keepSlots(n2.session, kept(null));
-    expect((await moved())[0], "the position of n1 is unknown").toEqual([slotName(identityOf("n1")), false]);
-    await keepSlots(n2.session, kept(flushed));
-    expect(await moved()).toEqual([
+    await maintainStandbySlots(n2.session, kept(null));
+    expect((await advanced())[0], "the position of n1 is unknown").toEqual([slotName(identityOf("n1")), false]);
+    await maintainStandbySlots(n2.session, kept(flushed));
+    expect(await advanced()).toEqual([
       [slotName(identityOf("n1")), true],
       [slotName(identityOf("n3")), false],
       ["quorates_own", false],
@@ -281,7 +281,7 @@ describe("promotion to a term", () => {
   });
 
   it("applies the standby names from the first commit on, which waits until a follower connects", async () => {
-    await n1.promote(2n, { names: namesOf([n2], 2n), followers: ["n2"] });
+    await n1.promote(2n, { names: syncStandbyNamesOf([n2], 2n), followers: ["n2"] });
     const client = await n1.connect();
     let acknowledged = false;
     const waiting = client.query("create table public.first(i int)").then(() => {

@@ -25,8 +25,13 @@ describe("long-running queries on a follower", () => {
   });
   afterAll(() => cluster?.destroy());
 
-  async function report(begin: string) {
-    const client = new pg.Client({ host: follower.home, port: follower.port, user: SUPERUSER, database: "postgres" });
+  async function openTransaction(begin: string) {
+    const client = new pg.Client({
+      host: follower.rootDir,
+      port: follower.port,
+      user: SUPERUSER,
+      database: "postgres",
+    });
     client.on("error", () => undefined);
     await client.connect();
     onTestFinished(() => client.end().catch(() => undefined));
@@ -49,7 +54,7 @@ describe("long-running queries on a follower", () => {
   }
 
   /** Brings the follower to its final position, as in an election, and then resumes streaming. */
-  async function standsStillSoon(): Promise<void> {
+  async function expectFinalPosition(): Promise<void> {
     const { flushLsn } = await observeLeader(leader.session);
     await follower.revoke();
     expect((await follower.position()).lsn).toBeGreaterThanOrEqual(flushLsn);
@@ -57,10 +62,10 @@ describe("long-running queries on a follower", () => {
   }
 
   it("may block replay until an election, which cancels them or terminates their session", async () => {
-    const query = await report("begin isolation level repeatable read");
-    const deaf = await report("begin isolation level repeatable read");
+    const query = await openTransaction("begin isolation level repeatable read");
+    const uncancellable = await openTransaction("begin isolation level repeatable read");
     const running = query.query("select count(*), pg_sleep(600) from public.t").then(String, String);
-    const ignoring = deaf
+    const ignoring = uncancellable
       .query(
         "do $$ begin loop begin perform pg_sleep(600) from public.t; exception when query_canceled then null; end; end loop; end $$",
       )
@@ -71,7 +76,7 @@ describe("long-running queries on a follower", () => {
     await leader.write("vacuum public.t");
     await leader.write("insert into public.t values (1)");
     await replayIsBlocked();
-    await standsStillSoon();
+    await expectFinalPosition();
     expect(await running).toContain("canceling statement");
     expect(await ignoring).toMatch(/terminat/);
     // The client whose query was cancelled keeps its session.
@@ -80,19 +85,19 @@ describe("long-running queries on a follower", () => {
   });
 
   it("are terminated if idle while holding a lock that replay needs; other sessions are kept", async () => {
-    const bystander = await report("begin");
-    const idle = await report("begin");
+    const bystander = await openTransaction("begin");
+    const idle = await openTransaction("begin");
     await idle.query("select from public.t");
     await leader.write("alter table public.t add column j int");
     await replayIsBlocked();
-    await standsStillSoon();
+    await expectFinalPosition();
     await expect(idle.query("select 1")).rejects.toThrow();
     expect((await bystander.query("select 1 as one")).rows).toEqual([{ one: 1 }]);
   });
 
   it("and slow dumps keep the server's timeouts, while followers and clones have their own", async () => {
-    const shown = async (options?: string) => {
-      const target = { host: leader.home, port: leader.port, user: SUPERUSER, password: null };
+    const timeoutsWith = async (options?: string) => {
+      const target = { host: leader.rootDir, port: leader.port, user: SUPERUSER, password: null };
       const client = replicationClient({
         ...target,
         applicationName: "asks",
@@ -101,14 +106,14 @@ describe("long-running queries on a follower", () => {
       });
       await client.connect();
       const value = async (name: string) => Object.values((await client.query(`SHOW ${name}`)).rows[0] ?? {})[0];
-      const seen = [await value("wal_sender_timeout"), await value("tcp_keepalives_idle")];
+      const values = [await value("wal_sender_timeout"), await value("tcp_keepalives_idle")];
       await client.end();
-      return seen;
+      return values;
     };
-    expect((await shown())[0]).toBe("1min");
+    expect((await timeoutsWith())[0]).toBe("1min");
     // A Unix-domain socket has no keepalives and reports 0.
-    expect(await shown(walsenderOptions())).toEqual(["5s", "0"]);
-    expect(await shown(walsenderOptions({ wal_sender_timeout: "20s" }))).toEqual(["1min", "0"]);
-    expect((await shown(backupOptions()))[0]).toBe("1min");
+    expect(await timeoutsWith(walsenderOptions())).toEqual(["5s", "0"]);
+    expect(await timeoutsWith(walsenderOptions({ wal_sender_timeout: "20s" }))).toEqual(["1min", "0"]);
+    expect((await timeoutsWith(backupOptions()))[0]).toBe("1min");
   });
 });

@@ -30,11 +30,11 @@ describe("how pg_rewind determines the timeline of its source", () => {
 
   async function rewind(target: Node, source: Node): Promise<string> {
     const args = ["-D", target.dataDir, "--source-server"];
-    const conninfo = `host=${source.home} port=${source.port} user=${SUPERUSER} dbname=postgres`;
-    const program = join(cluster.binaries.binDir, "pg_rewind");
-    const { stdout, stderr } = await run(program, [...args, conninfo], {
+    const conninfo = `host=${source.rootDir} port=${source.port} user=${SUPERUSER} dbname=postgres`;
+    const binary = join(cluster.binaries.binDir, "pg_rewind");
+    const { stdout, stderr } = await run(binary, [...args, conninfo], {
       ...spawnIdentity(cluster.user),
-      cwd: target.home,
+      cwd: target.rootDir,
     });
     return stdout + stderr;
   }
@@ -60,12 +60,12 @@ describe("how pg_rewind determines the timeline of its source", () => {
     await n2.setAutoConf({ checkpoint_completion_target: "1", checkpoint_timeout: "1h" });
     await n2.session.query("select pg_reload_conf()");
     await n2.promote(3n);
-    const unaware = await rewind(n1, n2);
-    expect(unaware).toContain("no rewind required");
+    const beforeCheckpoint = await rewind(n1, n2);
+    expect(beforeCheckpoint).toContain("no rewind required");
 
     await checkpoint(n2.session);
-    const aware = await rewind(n1, n2);
-    expect(aware).not.toContain("no rewind required");
-    expect(aware).toContain("Done!");
+    const afterCheckpoint = await rewind(n1, n2);
+    expect(afterCheckpoint).not.toContain("no rewind required");
+    expect(afterCheckpoint).toContain("Done!");
   });
 });

@@ -8,9 +8,9 @@ import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import type { TermEvidence } from "../../src/core/status/term_evidence.js";
 import { identifySystem } from "../../src/postgres/replication/connection.js";
 import { observeLeader } from "../../src/postgres/replication/observe.js";
-import { keepEvidence, readLeadershipLog } from "../../src/postgres/rulesets/leadership_table.js";
+import { readLeadershipLog, recordEvidence } from "../../src/postgres/rulesets/leadership_table.js";
 import {
-  foundCluster,
+  bootstrapCluster,
   type RulesetRow,
   readRulesets,
   writeRuleset,
@@ -41,7 +41,7 @@ const SECOND: RulesetRow = {
   cause: "policy",
 };
 /** The same two rulesets in their stored format, which the first releases can also read. */
-const OLDER = {
+const STORED = {
   first: { ...RULESET, policy: { kind: "at_least", copies: 2 } },
   second: { ...RULESET, policy: { kind: "majority" } },
 };
@@ -63,7 +63,7 @@ const EVIDENCE: TermEvidence = {
   establishMs: 4,
 };
 
-const FOUNDING = {
+const BOOTSTRAP = {
   superuser: { name: "postgres", password: "super'secret" },
   replication: { name: "quorate_replication", password: "repl secret", random: false },
   ruleset: RULESET,
@@ -95,10 +95,10 @@ describe("rulesets in the WAL", () => {
     expect(await readRulesets(leader.session)).toEqual({ kind: "none" });
     expect(await readLeadershipLog(leader.session)).toEqual({ records: [], evidence: [] });
     const before = (await observeLeader(leader.session)).flushLsn;
-    const lsn = await foundCluster(leader.session, FOUNDING);
+    const lsn = await bootstrapCluster(leader.session, BOOTSTRAP);
     expect(lsn).toBeGreaterThan(before);
     expect(await readRulesets(leader.session)).toEqual({ kind: "rows", rows: [FIRST] });
-    const { name, password } = FOUNDING.replication;
+    const { name, password } = BOOTSTRAP.replication;
     const target = {
       host: "127.0.0.1",
       port: leader.port,
@@ -112,7 +112,7 @@ describe("rulesets in the WAL", () => {
       host: "127.0.0.1",
       port: leader.port,
       user: "postgres",
-      password: FOUNDING.superuser.password,
+      password: BOOTSTRAP.superuser.password,
       database: "postgres",
     });
     await client.connect();
@@ -121,15 +121,15 @@ describe("rulesets in the WAL", () => {
   });
 
   it("are read oldest first, also on a standby; the view shows the newest decided one", async () => {
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     await writeRuleset(leader.session, SECOND);
-    expect(await current()).toEqual({ term: "2", subterm: 0, ruleset: OLDER.first });
+    expect(await current()).toEqual({ term: "2", subterm: 0, ruleset: STORED.first });
     await writeRuleset(leader.session, DECIDED);
-    expect(await current()).toEqual({ term: "2", subterm: 1, ruleset: OLDER.second });
+    expect(await current()).toEqual({ term: "2", subterm: 1, ruleset: STORED.second });
     const before = await readLeadershipLog(leader.session);
     expect(before.evidence).toEqual([]);
-    await keepEvidence(leader.session, EVIDENCE);
-    await keepEvidence(leader.session, { ...EVIDENCE, leader: "n3" });
+    await recordEvidence(leader.session, EVIDENCE);
+    await recordEvidence(leader.session, { ...EVIDENCE, leader: "n3" });
     const { flushLsn: lsn } = await observeLeader(leader.session);
     const follower = await cluster.node("n2");
     await follower.start({ standby: true });
@@ -154,7 +154,7 @@ describe("rulesets in the WAL", () => {
   });
 
   it("are written despite a user's lock on the table and a trigger that rejects inserts", async () => {
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     await leader.write(
       "create function public.no() returns trigger language plpgsql as 'begin raise exception ''no''; end'",
     );
@@ -168,7 +168,7 @@ describe("rulesets in the WAL", () => {
   });
 
   it("survive a dropped schema: the next write recreates it", async () => {
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     await leader.write("drop schema quorate cascade");
     expect(await readRulesets(leader.session)).toEqual({ kind: "none" });
     await writeRuleset(leader.session, SECOND);
@@ -177,60 +177,60 @@ describe("rulesets in the WAL", () => {
   });
 
   it("are rewritten before a proposal if the table was dropped or emptied, so it is never the first row", async () => {
-    const standing = [FIRST, { ...FIRST, state: "decided", ruleset: null } as const];
+    const effective = [FIRST, { ...FIRST, state: "decided", ruleset: null } as const];
     const cause = REWRITTEN;
-    await foundCluster(leader.session, FOUNDING);
-    await writeRuleset(leader.session, SECOND, standing);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
+    await writeRuleset(leader.session, SECOND, effective);
     expect(await readRulesets(leader.session)).toEqual({ kind: "rows", rows: [FIRST, SECOND] });
-    for (const meddling of ["drop schema quorate cascade", "delete from quorate.ruleset_history"]) {
-      await leader.write(meddling);
-      await writeRuleset(leader.session, SECOND, standing);
-      const rows = [...standing.map((record) => ({ ...record, cause })), SECOND];
+    for (const statement of ["drop schema quorate cascade", "delete from quorate.ruleset_history"]) {
+      await leader.write(statement);
+      await writeRuleset(leader.session, SECOND, effective);
+      const rows = [...effective.map((record) => ({ ...record, cause })), SECOND];
       expect(await readRulesets(leader.session)).toEqual({ kind: "rows", rows });
-      expect(await current()).toEqual({ term: "2", subterm: 0, ruleset: OLDER.first });
+      expect(await current()).toEqual({ term: "2", subterm: 0, ruleset: STORED.first });
     }
   });
 
   it("replace those restored from another cluster's dump, regardless of their numbers and members", async () => {
     const decided = { ...FIRST, state: "decided", ruleset: null } as const;
-    const standing = [FIRST, decided];
+    const effective = [FIRST, decided];
     const cause = REWRITTEN;
     const elsewhere = { ...RULESET, cohort: RULESET.cohort.map((member) => ({ ...member, incarnation: "elsewhere" })) };
     const same = { ...FIRST, ruleset: elsewhere };
     const later = { ...same, number: { term: 7n, subterm: 0 } };
     const givenUp = { ...later, givenUp: [{ id: "n2", incarnation: "i-n2" }] };
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     for (const foreign of [[same], [same, later], [FIRST, decided, later], [givenUp]]) {
       await leader.write("drop schema quorate cascade");
       for (const row of foreign) await writeRuleset(leader.session, row);
-      await writeRuleset(leader.session, FIRST, standing);
+      await writeRuleset(leader.session, FIRST, effective);
       const read = await readRulesets(leader.session);
-      expect(read).toEqual({ kind: "rows", rows: [...standing.map((record) => ({ ...record, cause })), FIRST] });
+      expect(read).toEqual({ kind: "rows", rows: [...effective.map((record) => ({ ...record, cause })), FIRST] });
     }
     await leader.write("update quorate.ruleset_history set ruleset = '{}' where ruleset is not null");
-    await writeRuleset(leader.session, FIRST, standing);
+    await writeRuleset(leader.session, FIRST, effective);
     expect(await readRulesets(leader.session)).toMatchObject({ kind: "rows", rows: [{ ruleset: RULESET }, {}, {}] });
     // An older dump of this cluster is kept, because the records in effect are appended after it.
     const before = { ...same, number: { term: 1n, subterm: 0 } };
     await leader.write("delete from quorate.ruleset_history");
     await writeRuleset(leader.session, before);
-    await writeRuleset(leader.session, FIRST, standing);
+    await writeRuleset(leader.session, FIRST, effective);
     expect(await readRulesets(leader.session)).toMatchObject({ kind: "rows", rows: [before, {}, {}, {}] });
   });
 
   it("list force-removed nodes in a separate table that earlier releases do not read", async () => {
     const givenUp = ["n2", "n3"].map((id) => ({ id, incarnation: `i-${id}` }));
     const without: RulesetRow = { ...FIRST, number: { term: 3n, subterm: 0 }, givenUp };
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     await writeRuleset(leader.session, without);
     await writeRuleset(leader.session, SECOND);
     expect(await readRulesets(leader.session)).toEqual({ kind: "rows", rows: [FIRST, without, SECOND] });
     const [row] = await leader.session.query("select ruleset from quorate.ruleset_history where term = 3");
-    expect(row).toEqual({ ruleset: OLDER.first });
+    expect(row).toEqual({ ruleset: STORED.first });
   });
 
   it("are reported as damaged, with the row number, if a user has changed them", async () => {
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     await leader.write(`update quorate.ruleset_history set ruleset = '{"policy": {"kind": "whim"}, "cohort": []}'`);
     const read = await readRulesets(leader.session);
     expect(read).toMatchObject({
@@ -243,7 +243,7 @@ describe("rulesets in the WAL", () => {
     await leader.stop();
     await leader.start({ standby: true, settings: { max_prepared_transactions: "2" } });
     await leader.promote(3n);
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
     await leader.write(
       "begin; lock table quorate.ruleset_history in access exclusive mode; prepare transaction 'stuck'",
     );

@@ -44,7 +44,7 @@ describe("trap 24, subscriptions", () => {
     until(`${node.id} to have rows ${rows}`, async () => (await rowsOf(node)) === rows, 30_000);
 
   async function subscribe(node: Node, synchronousCommit: string): Promise<void> {
-    const from = `host=${publisher.home} port=${publisher.port} user=postgres dbname=postgres`;
+    const from = `host=${publisher.rootDir} port=${publisher.port} user=postgres dbname=postgres`;
     await node.session.query(
       `create subscription s connection '${from}' publication p with (synchronous_commit = ${synchronousCommit})`,
     );
@@ -84,7 +84,7 @@ describe("trap 24, subscriptions", () => {
   }
 
   const cutPower = () =>
-    killAll(() => listProc().filter(({ program, cwd }) => program === "postgres" && cwd === leader.dataDir));
+    killAll(() => listProc().filter(({ executable, cwd }) => executable === "postgres" && cwd === leader.dataDir));
 
   it("by default, rows are confirmed before they are replicated, and are lost until a resync", async () => {
     await follow("off");

@@ -42,16 +42,16 @@ describe("only one clone writes to a directory at a time", () => {
   afterAll(() => cluster?.destroy());
 
   it("a cancelled clone exits before the next one starts, also when cancelled repeatedly", async ({ skip }) => {
-    const home = join(cluster.dir, "n2");
-    await mkdir(home);
+    const nodeDir = join(cluster.dir, "n2");
+    await mkdir(nodeDir);
     const reports: PostgresReport[] = [];
     // Slow enough that a clone cannot finish before it is cancelled.
     const limits = { atOnce: 2, maxRateKbPerS: 512 };
-    const postgres = localPostgres(home, reports, limits);
-    let most = 0;
+    const postgres = localPostgres(nodeDir, reports, limits);
+    let maxWriters = 0;
     let sampling = true;
     const sampler = (async () => {
-      for (; sampling; await sleep(SAMPLE_EVERY_MS)) most = Math.max(most, writers());
+      for (; sampling; await sleep(SAMPLE_EVERY_MS)) maxWriters = Math.max(maxWriters, writers());
     })();
 
     for (const op of [1, 2, 3]) {
@@ -68,18 +68,18 @@ describe("only one clone writes to a directory at a time", () => {
     sampling = false;
     await sampler;
 
-    expect(most).toBe(1);
+    expect(maxWriters).toBe(1);
     const ended = reports.filter(({ kind }) => kind === "cloned" || kind === "failed");
     expect(ended.map((report) => ("op" in report ? [report.kind, report.op] : []))).toEqual([["cloned", 6]]);
-    expect(await readCloneMarker(join(home, "pgdata.clone"))).toMatchObject({ kind: "complete" });
-    expect((await readdir(home)).sort()).toEqual(["pgdata.clone", "pgdata.clone.clone"]);
+    expect(await readCloneMarker(join(nodeDir, "pgdata.clone"))).toMatchObject({ kind: "complete" });
+    expect((await readdir(nodeDir)).sort()).toEqual(["pgdata.clone", "pgdata.clone.clone"]);
     await postgres.close();
-    const program = join(cluster.binaries.binDir, "pg_verifybackup");
-    skip(!existsSync(program), "the last check requires pg_verifybackup");
-    await run(program, ["-n", join(home, "pgdata.clone")]);
+    const binary = join(cluster.binaries.binDir, "pg_verifybackup");
+    skip(!existsSync(binary), "the last check requires pg_verifybackup");
+    await run(binary, ["-n", join(nodeDir, "pgdata.clone")]);
   });
 
-  function localPostgres(home: string, reports: PostgresReport[], clones: CloneLimits): LocalPostgres {
+  function localPostgres(nodeDir: string, reports: PostgresReport[], clones: CloneLimits): LocalPostgres {
     const passwords = { superuserPassword: "", replicationPassword: REPLICATION_PASSWORD };
     return new LocalPostgres({
       self: "n2",
@@ -87,8 +87,8 @@ describe("only one clone writes to a directory at a time", () => {
       start: {
         binaries: cluster.binaries,
         user: cluster.user,
-        dataDir: join(home, "pgdata"),
-        stateDir: join(home, "state"),
+        dataDir: join(nodeDir, "pgdata"),
+        stateDir: join(nodeDir, "state"),
         port: leader.port + 1,
         listenAddresses: ["127.0.0.1"],
         hba: { superuser: "postgres", replicationUser: "quorate_replication" },
@@ -96,8 +96,8 @@ describe("only one clone writes to a directory at a time", () => {
       report: (report) => void reports.push(report),
       clones,
       timed: () => undefined,
-      troubles: () => undefined,
-      said: () => undefined,
+      reportProblems: () => undefined,
+      logLine: () => undefined,
       warn: (text, cause) => {
         throw new Error(text, { cause });
       },
@@ -105,7 +105,7 @@ describe("only one clone writes to a directory at a time", () => {
       evidence: () => null,
       credentials: fixedPasswords(passwords),
       idAt: () => null,
-      placeOf: () => ({ host: "127.0.0.1", port: leader.port }),
+      addressOf: () => ({ host: "127.0.0.1", port: leader.port }),
     });
   }
 });

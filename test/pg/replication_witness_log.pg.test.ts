@@ -5,26 +5,26 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { Lsn } from "../../src/core/log/lsn.js";
 import { parseLsn } from "../../src/core/log/lsn.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
-import { OneAtATime } from "../../src/platform/one_at_a_time.js";
+import { SerialQueue } from "../../src/platform/one_at_a_time.js";
 import type { OsUser } from "../../src/platform/os_user.js";
-import { type Told, WalWalk } from "../../src/postgres/data_directory/wal_walk.js";
+import { type WalEvent, WalWalk } from "../../src/postgres/data_directory/wal_walk.js";
 import type { LeaderView } from "../../src/postgres/replication/observe.js";
-import { foundCluster, type RulesetRow, writeRuleset } from "../../src/postgres/rulesets/ruleset_table.js";
-import { tellRules } from "../../src/postgres/rulesets/wal_message.js";
+import { bootstrapCluster, type RulesetRow, writeRuleset } from "../../src/postgres/rulesets/ruleset_table.js";
+import { emitRulesetMessage } from "../../src/postgres/rulesets/wal_message.js";
 import type { SqlRunner } from "../../src/postgres/session/runner.js";
-import { NewWitnessLogs } from "../../src/postgres/watch/new_witness_logs.js";
-import { hearing, type RulesKept, recordsOf } from "../../src/witness/rules_heard.js";
-import { WalLog } from "../../src/witness/wal_log.js";
+import { WitnessRulesetSender } from "../../src/postgres/watch/new_witness_logs.js";
+import { applyWalRecord, parseStoredRulesets, type StoredRulesets } from "../../src/witness/rules_heard.js";
+import { WalStore } from "../../src/witness/wal_log.js";
 import { Rng } from "../sim/world/prng.js";
 import { Cluster } from "./replication_cluster.js";
 import type { Node } from "./replication_node.js";
 
 const SEGMENT = 2 ** 20;
-const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
-const COHORT = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `i-${id}`, labels: {}, eligible: id !== "n3" }));
+const CURRENT_USER: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
+const MEMBERS = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `i-${id}`, labels: {}, eligible: id !== "n3" }));
 const RULESET: Ruleset = {
   policy: "majority",
-  cohort: COHORT.map((member) => (member.id === "n3" ? { ...member, witness: true } : member)),
+  cohort: MEMBERS.map((member) => (member.id === "n3" ? { ...member, witness: true } : member)),
 };
 const FIRST: RulesetRow = {
   number: { term: 2n, subterm: 0 },
@@ -38,7 +38,7 @@ const SECOND: RulesetRow = {
   number: { term: 2n, subterm: 1 },
   ruleset: { ...RULESET, policy: { at_least: 3 } },
 };
-const FOUNDING = {
+const BOOTSTRAP = {
   superuser: null,
   replication: { name: "quorate_replication", password: "repl secret", random: true },
   ruleset: RULESET,
@@ -60,7 +60,7 @@ describe("the WAL of a witness", () => {
     await leader.start({ standby: true });
     await leader.promote(2n);
     await leader.session.query("set synchronous_commit = local");
-    await foundCluster(leader.session, FOUNDING);
+    await bootstrapCluster(leader.session, BOOTSTRAP);
   });
   afterEach(() => cluster.reset());
 
@@ -70,12 +70,12 @@ describe("the WAL of a witness", () => {
   }
 
   /** Simulates a walsender: appends timeline 2 from the start of its first segment, in chunks of random size. */
-  async function received(rng: Rng, upTo: Lsn): Promise<{ readonly log: WalLog; readonly from: Lsn }> {
+  async function received(rng: Rng, upTo: Lsn): Promise<{ readonly log: WalStore; readonly from: Lsn }> {
     const wal = join(leader.dataDir, "pg_wal");
     const names = (await readdir(wal)).filter((name) => /^00000002[0-9A-F]{16}$/.test(name)).sort();
     const [first = ""] = names;
     const from = (BigInt(`0x${first.slice(8, 16)}`) << 32n) + BigInt(`0x${first.slice(16)}`) * BigInt(SEGMENT);
-    const log = await WalLog.begin(join(cluster.dir, `wal-${rng.below(1e9)}`), AS_OURSELVES, {
+    const log = await WalStore.begin(join(cluster.dir, `wal-${rng.below(1e9)}`), CURRENT_USER, {
       systemIdentifier: "1",
       segmentBytes: SEGMENT,
       serverVersion: "15",
@@ -87,18 +87,18 @@ describe("the WAL of a witness", () => {
       Number(upTo - from),
     );
     for (let at = 0; at < bytes.length; ) {
-      const pieces: Buffer[] = [];
+      const chunks: Buffer[] = [];
       for (let i = 0; i < 500 && at < bytes.length; i++) {
         const size = rng.pick([1, 3, 24, 500, 8192]);
-        pieces.push(bytes.subarray(at, at + size));
+        chunks.push(bytes.subarray(at, at + size));
         at += size;
       }
-      await log.append(2n, pieces);
+      await log.append(2n, chunks);
     }
     return { log, from };
   }
 
-  async function writeMuch(rng: Rng): Promise<void> {
+  async function generateWal(rng: Rng): Promise<void> {
     await leader.session.query("create table if not exists public.t (id serial, pad text)");
     for (let i = 0; i < 12; i++) {
       const bytes = rng.pick([1, 100, 7_000, 60_000]);
@@ -112,19 +112,19 @@ describe("the WAL of a witness", () => {
 
   it.each([1, 2, 3])("has the leader's position and rulesets regardless of chunk sizes (seed %i)", async (seed) => {
     const rng = new Rng(seed, "witness log");
-    await writeMuch(rng);
+    await generateWal(rng);
     await writeRuleset(leader.session, SECOND, [FIRST]);
-    await writeMuch(rng);
+    await generateWal(rng);
     const end = await flushed();
     const { log } = await received(rng, end);
     expect(log.position).toEqual({ timeline: 2n, lsn: end });
-    expect(recordsOf(log.rulesKept).map(({ number, ruleset }) => [number.subterm, ruleset])).toEqual([
+    expect(parseStoredRulesets(log.storedRulesets).map(({ number, ruleset }) => [number.subterm, ruleset])).toEqual([
       [0, RULESET],
       [1, SECOND.ruleset],
     ]);
     await log.close();
-    const again = await WalLog.open(log.dir, AS_OURSELVES);
-    expect([again?.position, again?.rulesKept]).toEqual([log.position, log.rulesKept]);
+    const again = await WalStore.open(log.dir, CURRENT_USER);
+    expect([again?.position, again?.storedRulesets]).toEqual([log.position, log.storedRulesets]);
     await again?.close();
   });
 
@@ -137,11 +137,11 @@ describe("the WAL of a witness", () => {
     await session.query("set role postgres");
     await session.query("begin");
     await session.query("create table public.undone (i int)");
-    await tellRules(session, [other]);
+    await emitRulesetMessage(session, [other]);
     await session.query("rollback");
     await session.query("select pg_logical_emit_message(false, 'quorate', '[]'); create table public.done (i int)");
     const { log } = await received(new Rng(1, "forged"), await flushed());
-    expect(recordsOf(log.rulesKept).map(({ ruleset }) => ruleset)).toEqual([RULESET]);
+    expect(parseStoredRulesets(log.storedRulesets).map(({ ruleset }) => ruleset)).toEqual([RULESET]);
     await log.close();
   });
 
@@ -155,16 +155,16 @@ describe("the WAL of a witness", () => {
   it("picks up rulesets that commit after a timeline that never received a record", async () => {
     const { session } = leader;
     await session.query("begin");
-    await tellRules(session, [FIRST, SECOND]);
+    await emitRulesetMessage(session, [FIRST, SECOND]);
     await session.query("select pg_switch_wal()");
-    const forks = await flushed();
+    const forkLsn = await flushed();
     await session.query("commit");
     const end = await flushed();
-    const { log } = await received(new Rng(1, "fork"), forks);
-    await log.branch({ timeline: 3n, ancestors: [{ timeline: 2n, end: forks }] }, forks);
-    expect(await log.resume()).toEqual({ timeline: 2n, lsn: forks });
-    await log.append(2n, [await bytesOf(forks, end)]);
-    expect(recordsOf(log.rulesKept).map(({ number }) => number.subterm)).toEqual([0, 1]);
+    const { log } = await received(new Rng(1, "fork"), forkLsn);
+    await log.branch({ timeline: 3n, ancestors: [{ timeline: 2n, end: forkLsn }] }, forkLsn);
+    expect(await log.resume()).toEqual({ timeline: 2n, lsn: forkLsn });
+    await log.append(2n, [await bytesOf(forkLsn, end)]);
+    expect(parseStoredRulesets(log.storedRulesets).map(({ number }) => number.subterm)).toEqual([0, 1]);
     await log.close();
   });
 
@@ -172,46 +172,48 @@ describe("the WAL of a witness", () => {
     const history = await readFile(join(leader.dataDir, "pg_wal", "00000002.history"), "utf8");
     const begins = parseLsn(history.trim().split("\t")[1] ?? "");
     const from = begins - (begins % BigInt(SEGMENT));
-    let rules: RulesKept = { text: "", at: String(begins), begun: [{ xid: 4_000_000, text: "[]" }] };
-    const told = (record: Told) => {
-      rules = hearing(rules, record);
+    let rules: StoredRulesets = { text: "", at: String(begins), begun: [{ xid: 4_000_000, text: "[]" }] };
+    const onRecord = (record: WalEvent) => {
+      rules = applyWalRecord(rules, record);
     };
-    new WalWalk({ from, segmentBytes: SEGMENT, checked: true, told }).push(await bytesOf(from, await flushed()));
+    new WalWalk({ from, segmentBytes: SEGMENT, checked: true, onEvent: onRecord }).push(
+      await bytesOf(from, await flushed()),
+    );
     expect(rules.begun).toEqual([]);
   });
 
   it("does not receive stale rulesets when another witness starts during a ruleset change", async () => {
-    const queue = new OneAtATime<() => Promise<void>>((run) => run());
-    const inTurn = (run: () => Promise<void>) =>
+    const queue = new SerialQueue<() => Promise<void>>((run) => run());
+    const enqueue = (run: () => Promise<void>) =>
       new Promise<void>((go, fail) => queue.push(() => run().then(go, fail)));
     let written: Promise<void> | null = null;
-    const looking: SqlRunner = {
-      async query(...asked) {
+    const interceptor: SqlRunner = {
+      async query(...args) {
         // Make the change happen between reading the rulesets and emitting them.
-        if (written === null && asked[0].includes("pg_logical_emit_message")) {
+        if (written === null && args[0].includes("pg_logical_emit_message")) {
           let hasBegun = false;
-          written = inTurn(async () => {
+          written = enqueue(async () => {
             hasBegun = true;
             await writeRuleset(leader.session, SECOND, [FIRST]);
           });
           if (hasBegun) await written;
         }
-        return leader.session.query(...asked);
+        return leader.session.query(...args);
       },
     };
     const walsenders = [
       { applicationName: "n4-witness-clone@2", backendPid: 1 },
     ] as unknown as LeaderView["walsenders"];
-    await new NewWitnessLogs(inTurn, (text) => expect.unreachable(text)).look(looking, { walsenders });
+    await new WitnessRulesetSender(enqueue, (text) => expect.unreachable(text)).check(interceptor, { walsenders });
     await written;
     const { log } = await received(new Rng(1, "race"), await flushed());
-    expect(recordsOf(log.rulesKept).map(({ number }) => number.subterm)).toEqual([0, 1]);
+    expect(parseStoredRulesets(log.storedRulesets).map(({ number }) => number.subterm)).toEqual([0, 1]);
     await log.close();
   });
 
   it("ends at its last complete record after a crash, regardless of what follows", async () => {
     const rng = new Rng(7, "torn");
-    await writeMuch(rng);
+    await generateWal(rng);
     const end = await flushed();
     const { log, from } = await received(rng, end);
     // Append part of the next record, as sent by a leader that then crashes.
@@ -221,7 +223,7 @@ describe("the WAL of a witness", () => {
     const all = Buffer.concat(await Promise.all(names.map((name) => readFile(join(wal, name)))));
     await log.append(2n, [all.subarray(Number(end - from), Number(end - from) + 40)]);
     await log.close();
-    const again = await WalLog.open(log.dir, AS_OURSELVES);
+    const again = await WalStore.open(log.dir, CURRENT_USER);
     expect(again?.position).toEqual({ timeline: 2n, lsn: end });
     expect(await again?.resume()).toEqual({ timeline: 2n, lsn: end });
     await again?.close();

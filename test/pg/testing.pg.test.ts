@@ -7,14 +7,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { homeAt } from "../../src/local_cluster/home.js";
-import { listDemoProcesses } from "../../src/local_cluster/processes.js";
+import { clusterPathsAt } from "../../src/local_cluster/home.js";
+import { listClusterProcesses } from "../../src/local_cluster/processes.js";
 import { startCluster } from "../../src/testing/index.js";
 import { testingPostgres } from "./cluster/binaries.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PACKAGES = ["pg", "vitest", "@types/node", "@types/pg", "typescript"];
-const GONE_MS = 60_000;
+const CLEANUP_TIMEOUT_MS = 60_000;
 const run = promisify(execFile);
 
 /** A user's project that has the package installed. Its test runs put temporary files in `tmp`. */
@@ -71,14 +71,14 @@ test.each([
     env: environment(),
     stdio: ["ignore", "pipe", "inherit"],
   });
-  const home = homeAt(await clusterDir());
+  const home = clusterPathsAt(await clusterDir());
   if (moment === "frozen") await once(child.stdout as NonNullable<typeof child.stdout>, "data");
-  else while (!listDemoProcesses(home).some(({ kind }) => kind === "postgres")) await delay(20);
+  else while (!listClusterProcesses(home).some(({ kind }) => kind === "postgres")) await delay(20);
   child.kill("SIGKILL");
-  const deadline = performance.now() + GONE_MS;
+  const deadline = performance.now() + CLEANUP_TIMEOUT_MS;
   while ((await readdir(join(project, "tmp"))).length > 0 && performance.now() < deadline) await delay(100);
   expect(await readdir(join(project, "tmp"))).toEqual([]);
-  expect(listDemoProcesses(home)).toEqual([]);
+  expect(listClusterProcesses(home)).toEqual([]);
 });
 
 test("startCluster fails on a setting that PostgreSQL rejects", async () => {
@@ -94,7 +94,7 @@ test("after a freeze, a switchover and a kill, another node accepts writes at th
     await using cluster = await startCluster({ postgres, settings: { max_connections: 177 }, detect: "600ms" });
     dir = dirname(cluster.config);
     expect(() => cluster.poolerUri).toThrow("startCluster({ pooler: true })");
-    const ask = async (uri: string, query: string) => {
+    const queryValue = async (uri: string, query: string) => {
       const client = new pg.Client(uri);
       client.on("error", () => undefined);
       await client.connect();
@@ -102,22 +102,22 @@ test("after a freeze, a switchover and a kill, another node accepts writes at th
       await client.end();
       return rows[0]?.answer;
     };
-    expect(await ask(cluster.uri, "select current_setting('max_connections') as answer")).toBe("177");
+    expect(await queryValue(cluster.uri, "select current_setting('max_connections') as answer")).toBe("177");
     const frozen = await cluster.freezeLeader();
     const port = "select current_setting('port') as answer";
     const portOf = (id: string) => String(cluster.nodes.find((node) => node.id === id)?.port);
-    expect(await ask(cluster.uri, port)).toBe(portOf(frozen.to));
+    expect(await queryValue(cluster.uri, port)).toBe(portOf(frozen.to));
     await expect(cluster.switchover("n9")).rejects.toThrow(/n9.*n1, n2, n3/);
     await expect(cluster.switchover(frozen.to)).rejects.toThrow(frozen.to);
     const back = await cluster.switchover(frozen.from);
     expect(back).toEqual({ from: frozen.to, to: frozen.from });
-    expect(await ask(cluster.uri, port)).toBe(portOf(frozen.from));
+    expect(await queryValue(cluster.uri, port)).toBe(portOf(frozen.from));
     const killed = await cluster.killLeader();
     expect(killed.from).toBe(back.to);
     expect(killed.to).not.toBe(killed.from);
     await cluster.heal();
-    for (const { uri, id } of cluster.nodes) expect(await ask(uri, port)).toBe(portOf(id));
+    for (const { uri, id } of cluster.nodes) expect(await queryValue(uri, port)).toBe(portOf(id));
   }
   await expect(readdir(dir)).rejects.toThrow(/ENOENT/);
-  expect(listDemoProcesses(homeAt(dir))).toEqual([]);
+  expect(listClusterProcesses(clusterPathsAt(dir))).toEqual([]);
 });

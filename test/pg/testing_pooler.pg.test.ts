@@ -11,13 +11,13 @@ test("a client behind PgBouncer writes without errors during a switchover", asyn
   const client = new pg.Client(cluster.poolerUri);
   await client.connect();
   await client.query("create table orders (n int primary key)");
-  let over = false;
-  const handedOver = cluster.switchover().finally(() => {
-    over = true;
+  let finished = false;
+  const switchover = cluster.switchover().finally(() => {
+    finished = true;
   });
   let written = 0;
-  while (!over) await client.query("insert into orders values ($1)", [++written]);
-  const { from, to } = await handedOver;
+  while (!finished) await client.query("insert into orders values ($1)", [++written]);
+  const { from, to } = await switchover;
   expect(to).not.toBe(from);
   const { rows } = await client.query("select count(*)::int as n, current_setting('port')::int as port from orders");
   expect(rows).toEqual([{ n: written, port: cluster.nodes.find(({ id }) => id === to)?.port }]);

@@ -12,7 +12,7 @@ const run = promisify(execFile);
 /** The usual uid of `nobody`. Any user other than root works. */
 const UID = 65534;
 const MODULE = new URL("../../src/platform/proc_table.ts", import.meta.url).href;
-const PROGRAM = `
+const SCRIPT = `
   const { listByDataDir } = await import(${JSON.stringify(MODULE)});
   let listed;
   try { listed = listByDataDir(process.argv[1]); } catch (error) { listed = error.message; }
@@ -20,11 +20,16 @@ const PROGRAM = `
 `;
 
 /** Runs the script as root without CAP_SYS_PTRACE, as in most containers. */
-async function blind(dataDir: string, env: Readonly<Record<string, string>> = {}): Promise<Said> {
-  const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", PROGRAM, dataDir];
-  const given = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-  const { stdout } = await run("/usr/bin/setpriv", ["--bounding-set=-sys_ptrace", "/usr/bin/env", ...given, ...node]);
-  return JSON.parse(stdout) as Said;
+async function listWithoutPtrace(dataDir: string, env: Readonly<Record<string, string>> = {}): Promise<ListResult> {
+  const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, dataDir];
+  const assignments = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+  const { stdout } = await run("/usr/bin/setpriv", [
+    "--bounding-set=-sys_ptrace",
+    "/usr/bin/env",
+    ...assignments,
+    ...node,
+  ]);
+  return JSON.parse(stdout) as ListResult;
 }
 
 /** Returns a full pipe, so that a write to it blocks forever. */
@@ -38,7 +43,7 @@ async function fullPipe(): Promise<number> {
   return openSync(path, constants.O_WRONLY);
 }
 
-interface Said {
+interface ListResult {
   /** The processes, or the error message. */
   readonly listed: readonly { readonly pid: number }[] | string;
 }
@@ -57,13 +62,13 @@ describe("listing processes as root without CAP_SYS_PTRACE", NEEDS_ROOT, () => {
   ): Promise<{ readonly dataDir: string; readonly pid: number }> {
     const root = await tempDir();
     const dataDir = join(root, "pgdata");
-    const program = join(root, "postgres");
+    const binary = join(root, "postgres");
     await chmod(root, 0o755);
     await mkdir(dataDir);
     await chown(dataDir, UID, UID);
-    await copyFile("/bin/bash", program);
-    await chmod(program, (await stat(program)).mode | 0o555);
-    if (name !== "postgres") await symlink(program, join(root, name));
+    await copyFile("/bin/bash", binary);
+    await chmod(binary, (await stat(binary)).mode | 0o555);
+    if (name !== "postgres") await symlink(binary, join(root, name));
     child = spawn(join(root, name), [...args, ...(named ? ["-D", dataDir] : [])], {
       cwd: dataDir,
       uid: UID,
@@ -80,44 +85,44 @@ describe("listing processes as root without CAP_SYS_PTRACE", NEEDS_ROOT, () => {
     async (name) => {
       const { dataDir, pid } = await fakePostgres(UID, true, ["-c", "read"], "ignore", name);
       expect(listByDataDir(dataDir).map((process) => process.pid)).toEqual([pid]);
-      const said = await blind(dataDir);
-      expect(said.listed).toMatchObject([{ pid }]);
+      const result = await listWithoutPtrace(dataDir);
+      expect(result.listed).toMatchObject([{ pid }]);
       await rm(dataDir, { recursive: true });
       await mkdir(dataDir);
       await chown(dataDir, UID, UID);
-      expect((await blind(dataDir)).listed, "a process in another working directory").toEqual([]);
+      expect((await listWithoutPtrace(dataDir)).listed, "a process in another working directory").toEqual([]);
     },
   );
 
   it("fails instead of returning an empty list without bash and without -D on the command line", async () => {
     const { dataDir, pid } = await fakePostgres(UID, false);
-    const said = await blind(dataDir, { PATH: "/nonexistent" });
-    expect(said.listed).toMatch(new RegExp(`\\b${pid}\\b`));
-    expect(said.listed).toContain(dataDir);
+    const result = await listWithoutPtrace(dataDir, { PATH: "/nonexistent" });
+    expect(result.listed).toMatch(new RegExp(`\\b${pid}\\b`));
+    expect(result.listed).toContain(dataDir);
   });
 
   it("ignores a process that only prints its version", async () => {
     const { dataDir, pid } = await fakePostgres(UID, false, ["--version"], await fullPipe());
-    expect((await blind(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);
+    expect((await listWithoutPtrace(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);
     expect(title(pid), "the process is still running").toContain("--version");
   });
 
   it("uses the command line to find the data directory of a server that runs with another group", async () => {
     const { dataDir, pid } = await fakePostgres(1);
-    const own = join(dataDir, "..", "own");
-    await mkdir(own);
-    await chown(own, UID, UID);
-    const look = (directory: string) => {
-      const command = [process.execPath, "--import", "tsx", "--input-type=module", "-e", PROGRAM, directory];
+    const otherDir = join(dataDir, "..", "own");
+    await mkdir(otherDir);
+    await chown(otherDir, UID, UID);
+    const listAsUser = (directory: string) => {
+      const command = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, directory];
       return run("/usr/bin/setpriv", [`--reuid=${UID}`, `--regid=${UID}`, "--clear-groups", ...command]);
     };
-    expect(JSON.parse((await look(dataDir)).stdout)).toMatchObject({ listed: [{ pid }] });
-    expect(JSON.parse((await look(own)).stdout)).toEqual({ listed: [] });
+    expect(JSON.parse((await listAsUser(dataDir)).stdout)).toMatchObject({ listed: [{ pid }] });
+    expect(JSON.parse((await listAsUser(otherDir)).stdout)).toEqual({ listed: [] });
   });
 
   it("ignores a server of a user other than the owner of the data directory", async () => {
     const { dataDir } = await fakePostgres();
     await chown(dataDir, 1, 1);
-    expect((await blind(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);
+    expect((await listWithoutPtrace(dataDir, { PATH: "/nonexistent" })).listed).toEqual([]);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isShutOut, lacks } from "../../src/platform/mounts.js";
+import { isHiddenFromProcess, isMissingFromMounts } from "../../src/platform/mounts.js";
 import { tempDir } from "../temp_dir.js";
 
 const HOST = `
@@ -50,11 +50,14 @@ test.each([
   ],
   ["a process on the host", DATA, HOST.split("\n"), false],
   ["a process in a chroot", DATA, [HOSTNAME], false],
-])("%s: %s", (_, path, theirs, shutOut) => {
-  expect(lacks(theirs.join("\n"), HOST, path)).toBe(shutOut);
+])("%s: %s", (_, path, processMounts, isolated) => {
+  expect(isMissingFromMounts(processMounts.join("\n"), HOST, path)).toBe(isolated);
 });
 
 test("a local process and an exited process do not count as isolated from the directory", async () => {
   const directory = await tempDir();
-  expect([isShutOut(process.pid, directory), isShutOut(2 ** 30, directory)]).toEqual([false, false]);
+  expect([isHiddenFromProcess(process.pid, directory), isHiddenFromProcess(2 ** 30, directory)]).toEqual([
+    false,
+    false,
+  ]);
 });

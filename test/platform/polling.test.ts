@@ -5,9 +5,9 @@ const HOUR_MS = 3_600_000;
 
 describe("poll", () => {
   it("returns the first value that is not undefined", async () => {
-    const answers = [undefined, undefined, null, 1];
-    expect(await poll(deadlineAfter(HOUR_MS), 1, () => answers.shift())).toBeNull();
-    expect(answers).toEqual([1]);
+    const results = [undefined, undefined, null, 1];
+    expect(await poll(deadlineAfter(HOUR_MS), 1, () => results.shift())).toBeNull();
+    expect(results).toEqual([1]);
   });
 
   it("checks once even if the deadline has passed", async () => {

@@ -5,16 +5,21 @@ import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { Agent } from "../../src/pooler/agent.js";
 import type { ReadName } from "../../src/pooler/hosts_file.js";
 import { FakeConsole } from "./fake_console.js";
-import { HOST, sidecar } from "./sidecar.js";
+import { fakeSidecar, HOST } from "./sidecar.js";
 
-async function agentOf(
+async function startTestAgent(
   nodes: readonly { readonly id: string; readonly port: number }[],
   holdMs = 60_000,
   reads: readonly ReadName[] = [],
 ) {
   const pgbouncer = await FakeConsole.start();
   const configOf = (of: typeof nodes) => {
-    const all = of.map((node) => ({ ...node, host: HOST, data_dir: pgbouncer.place.folder, postgres: { port: 5432 } }));
+    const all = of.map((node) => ({
+      ...node,
+      host: HOST,
+      data_dir: pgbouncer.place.directory,
+      postgres: { port: 5432 },
+    }));
     return { cluster: "shop", nodes: all } as unknown as ClusterConfig;
   };
   const agent = new Agent({
@@ -22,7 +27,7 @@ async function agentOf(
     name: "app1",
     tls: () => null,
     console: pgbouncer.place,
-    file: join(pgbouncer.place.folder, "quorate.ini"),
+    file: join(pgbouncer.place.directory, "quorate.ini"),
     reads,
     holdMs,
     log: { info: () => undefined, warn: () => undefined },
@@ -32,61 +37,61 @@ async function agentOf(
 }
 
 test("routes to a leader that was added to the configuration at run time", async () => {
-  const [first, second] = [await sidecar(), await sidecar()];
-  const { agent, pgbouncer, configOf } = await agentOf([{ id: "n1", port: first.port }]);
+  const [first, second] = [await fakeSidecar(), await fakeSidecar()];
+  const { agent, pgbouncer, configOf } = await startTestAgent([{ id: "n1", port: first.port }]);
   first.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   second.desk.publish({ state: "serves", term: 3n, askedMs: null, port: 5002 });
-  await expect.poll(() => agent.does).toContain("n1");
-  agent.know(
+  await expect.poll(() => agent.statusText).toContain("n1");
+  agent.setClusters(
     configOf([
       { id: "n1", port: first.port },
       { id: "n2", port: second.port },
     ]),
   );
-  await expect.poll(() => agent.does).toContain("n2");
-  const text = () => readFile(join(pgbouncer.place.folder, "quorate.ini"), "utf8");
+  await expect.poll(() => agent.statusText).toContain("n2");
+  const text = () => readFile(join(pgbouncer.place.directory, "quorate.ini"), "utf8");
   await expect.poll(text).toContain("port=5002");
 });
 
 test("resends the pause response after the connection to the leader is lost", async () => {
-  const { desk, port, told } = await sidecar();
-  const { pgbouncer } = await agentOf([{ id: "n1", port }]);
+  const { desk, port, reports } = await fakeSidecar();
+  const { pgbouncer } = await startTestAgent([{ id: "n1", port }]);
   desk.publish({ state: "serves", term: 2n, askedMs: null, port });
-  await expect.poll(() => pgbouncer.asked).toContain("RELOAD");
+  await expect.poll(() => pgbouncer.queries).toContain("RELOAD");
   desk.publish({ state: "leaves", term: 2n, askedMs: 77, port });
-  await expect.poll(() => told.at(-1)?.[0]).toMatchObject({ name: "app1", answer: { askedMs: 77, held: true } });
-  told.length = 0;
+  await expect.poll(() => reports.at(-1)?.[0]).toMatchObject({ name: "app1", answer: { askedMs: 77, held: true } });
+  reports.length = 0;
   // Closing the desk ends its streams, and the same agent reconnects.
   desk.close();
-  await expect.poll(() => told.map(([pooler]) => pooler?.answer?.held)).toEqual([undefined, true]);
+  await expect.poll(() => reports.map(([pooler]) => pooler?.answer?.held)).toEqual([undefined, true]);
 });
 
 test("confirms a migration pause at once if the pooler has no clients of the standalone source", async () => {
-  const { desk, port, told } = await sidecar();
-  const { pgbouncer } = await agentOf([{ id: "n1", port }], 100);
+  const { desk, port, reports } = await fakeSidecar();
+  const { pgbouncer } = await startTestAgent([{ id: "n1", port }], 100);
   desk.publish({ state: "serves", term: 2n, askedMs: null, port });
-  await expect.poll(() => pgbouncer.asked).toContain("RELOAD");
+  await expect.poll(() => pgbouncer.queries).toContain("RELOAD");
   const part = { serves: false, turn: 0 };
   desk.publish({ state: "closed", term: 2n, askedMs: null, port, part });
   // The agent pauses clients until the timeout, then resumes them.
-  await expect.poll(() => pgbouncer.asked.slice(pgbouncer.asked.indexOf("PAUSE"))).toContain("RESUME");
+  await expect.poll(() => pgbouncer.queries.slice(pgbouncer.queries.indexOf("PAUSE"))).toContain("RESUME");
   desk.publish({ state: "closed", term: 2n, askedMs: 77, port, part });
-  await expect.poll(() => told.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
+  await expect.poll(() => reports.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
 });
 
 test("confirms a follower's drain at once if no reads are routed to followers", async () => {
-  const { desk, port, told } = await sidecar();
-  const { pgbouncer } = await agentOf([{ id: "n2", port }]);
+  const { desk, port, reports } = await fakeSidecar();
+  const { pgbouncer } = await startTestAgent([{ id: "n2", port }]);
   desk.publish({ state: "leaves", term: 0n, askedMs: 77, port });
-  await expect.poll(() => told.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
-  expect(pgbouncer.asked).not.toContain("PAUSE");
+  await expect.poll(() => reports.at(-1)?.[0]?.answer).toEqual({ askedMs: 77, held: true, running: "" });
+  expect(pgbouncer.queries).not.toContain("PAUSE");
 });
 
 test("confirms a follower's drain after rerouting reads, waiting only for that follower's clients", async () => {
-  const [leader, follower] = [await sidecar(), await sidecar()];
+  const [leader, follower] = [await fakeSidecar(), await fakeSidecar()];
   const nodes = [leader, follower].map(({ port }, i) => ({ id: `n${i + 1}`, port }));
-  const { pgbouncer } = await agentOf(nodes, 60_000, [{ name: "shop_ro", database: "shop" }]);
-  const text = () => readFile(join(pgbouncer.place.folder, "quorate.ini"), "utf8").catch(() => "");
+  const { pgbouncer } = await startTestAgent(nodes, 60_000, [{ name: "shop_ro", database: "shop" }]);
+  const text = () => readFile(join(pgbouncer.place.directory, "quorate.ini"), "utf8").catch(() => "");
   leader.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   follower.desk.publish({ state: "reads", term: 2n, askedMs: null, port: 5432 });
   await expect.poll(text).toContain("port=5432");
@@ -94,10 +99,10 @@ test("confirms a follower's drain after rerouting reads, waiting only for that f
   pgbouncer.servers = [{ ptr: "s1", link: "c1", addr: HOST, port: 5432 }, elsewhere];
   pgbouncer.clients = [1, 2].map((n) => ({ ptr: `c${n}`, link: `s${n}`, user: `user${n}`, addr: HOST, port: n }));
   follower.desk.publish({ state: "leaves", term: 0n, askedMs: 77, port: 5432 });
-  const answer = () => follower.told.at(-1)?.[0]?.answer;
+  const answer = () => follower.reports.at(-1)?.[0]?.answer;
   await expect.poll(answer).toEqual({ askedMs: 77, held: false, running: "(user1 at 127.0.0.1:1)" });
   expect(await text()).not.toContain("port=5432");
   pgbouncer.servers = [elsewhere];
   await expect.poll(answer).toEqual({ askedMs: 77, held: true, running: "" });
-  expect(pgbouncer.asked).not.toContain("PAUSE");
+  expect(pgbouncer.queries).not.toContain("PAUSE");
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { parseLines } from "../../src/pooler/database_lines.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
-import { judgeConfig, judgeVersion } from "../../src/pooler/settings.js";
+import { checkSettings, checkVersion } from "../../src/pooler/settings.js";
 
 /** SHOW CONFIG of PgBouncer 1.18 with Debian's default configuration. */
 const DEBIAN = new Map<string, unknown>([
@@ -12,7 +12,7 @@ const DEBIAN = new Map<string, unknown>([
   ["server_check_delay", "30"],
   ["server_check_query", "select 1"],
 ]);
-const SET_UP = new Map<string, unknown>([
+const RECOMMENDED = new Map<string, unknown>([
   ["pool_mode", "transaction"],
   ["server_login_retry", "0.1"],
   ["query_wait_timeout", "60"],
@@ -20,46 +20,47 @@ const SET_UP = new Map<string, unknown>([
   ["server_check_delay", "0"],
   ["server_check_query", "<empty>"],
 ]);
-const whats = (findings: ReturnType<typeof judgeConfig>) => findings.map(({ kind, next }) => `${kind}: ${next}`);
+const summarize = (findings: ReturnType<typeof checkSettings>) => findings.map(({ kind, next }) => `${kind}: ${next}`);
 
 describe("quorate pooler --check", () => {
   it("reports the settings to change in Debian's default configuration", () => {
-    expect(whats(judgeConfig(DEBIAN, 60_000))).toEqual([
+    expect(summarize(checkSettings(DEBIAN, 60_000))).toEqual([
       "wrong: pool_mode = transaction",
       "wrong: server_login_retry = 0.1",
       "better: server_connect_timeout = 3",
       "better: server_check_delay = 0",
     ]);
-    expect(whats(judgeConfig(new Map([...SET_UP, ["server_check_query", ""]]), 60_000))).toEqual([
+    expect(summarize(checkSettings(new Map([...RECOMMENDED, ["server_check_query", ""]]), 60_000))).toEqual([
       "better: server_check_query = select 1",
     ]);
-    expect(whats(judgeConfig(new Map([...DEBIAN, ["query_wait_timeout", "30"]]), 60_000))).toContain(
+    expect(summarize(checkSettings(new Map([...DEBIAN, ["query_wait_timeout", "30"]]), 60_000))).toContain(
       "wrong: query_wait_timeout = 60",
     );
-    expect(judgeConfig(new Map([...SET_UP, ["query_wait_timeout", "0"]]), 60_000)).toEqual([]);
-    expect(judgeConfig(SET_UP, 60_000)).toEqual([]);
+    expect(checkSettings(new Map([...RECOMMENDED, ["query_wait_timeout", "0"]]), 60_000)).toEqual([]);
+    expect(checkSettings(RECOMMENDED, 60_000)).toEqual([]);
   });
 
   it("reports missing features of old versions", () => {
-    expect(["1.18.0", "1.20", "1.22.1", "1.24.0", "1.25.2", "2.0"].map((one) => judgeVersion(one).length)).toEqual([
-      1, 1, 1, 0, 0, 0,
-    ]);
+    expect(
+      ["1.18.0", "1.20", "1.22.1", "1.24.0", "1.25.2", "2.0"].map((version) => checkVersion(version).length),
+    ).toEqual([1, 1, 1, 0, 0, 0]);
   });
 
   it("describes only the features that the version lacks", { tags: ["wording"] }, () => {
-    expect(judgeVersion("1.20")[0]?.what).toMatch(/prepared/);
-    expect(judgeVersion("1.22.1")[0]?.what).not.toMatch(/prepared/);
+    expect(checkVersion("1.20")[0]?.what).toMatch(/prepared/);
+    expect(checkVersion("1.22.1")[0]?.what).not.toMatch(/prepared/);
   });
 
   it("reads max_prepared_statements, which is 0 by default from 1.21 to 1.23", () => {
-    const judged = (value: string) => judgeConfig(new Map([...SET_UP, ["max_prepared_statements", value]]), 60_000);
-    expect(judged("0")).toMatchObject([{ kind: "better", code: "max_prepared_statements" }]);
-    expect(judged("200")).toEqual([]);
+    const evaluate = (value: string) =>
+      checkSettings(new Map([...RECOMMENDED, ["max_prepared_statements", value]]), 60_000);
+    expect(evaluate("0")).toMatchObject([{ kind: "better", code: "max_prepared_statements" }]);
+    expect(evaluate("200")).toEqual([]);
   });
 
   it("accepts session mode as the default if databases of the cluster set their own mode", () => {
-    const config = new Map([...SET_UP, ["pool_mode", "session"]]);
-    expect(judgeConfig(config, 60_000, true)).toMatchObject([{ kind: "better", code: "pool_mode" }]);
+    const config = new Map([...RECOMMENDED, ["pool_mode", "session"]]);
+    expect(checkSettings(config, 60_000, true)).toMatchObject([{ kind: "better", code: "pool_mode" }]);
   });
 });
 

@@ -3,7 +3,7 @@ import { createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { ConsolePlace, Row } from "../../src/pooler/console.js";
+import type { ConsoleAddress, Row } from "../../src/pooler/console.js";
 import { addressOf, optionOf, parseLines } from "../../src/pooler/database_lines.js";
 
 const READY = message("Z", Buffer.from("I"));
@@ -11,7 +11,7 @@ const DONE = Buffer.concat([message("C", text("DONE")), READY]);
 
 /** A fake PgBouncer admin console that proxies no connections. */
 export class FakeConsole {
-  readonly asked: string[] = [];
+  readonly queries: string[] = [];
   /** The rows of SHOW SERVERS. PAUSE does not return while a server is linked to a client. */
   servers: readonly Row[] = [];
   clients: readonly Row[] = [];
@@ -19,31 +19,31 @@ export class FakeConsole {
   /** The databases as of the last RELOAD of `quorate.ini`. The fallback entry appears as `shop`. */
   private databases: readonly Row[] = [];
   /** Called before each response. */
-  before: (query: string) => Promise<void> | void = () => undefined;
+  beforeQuery: (query: string) => Promise<void> | void = () => undefined;
   private readonly sockets = new Set<Socket>();
 
-  private constructor(readonly place: ConsolePlace) {}
+  private constructor(readonly place: ConsoleAddress) {}
 
   static async start(): Promise<FakeConsole> {
-    const folder = await mkdtemp(join(tmpdir(), "quorate-console-"));
-    await writeFile(join(folder, "quorate.ini"), "");
-    await writeFile(join(folder, "pgbouncer.ini"), `[databases]\n%include ${join(folder, "quorate.ini")}\n`);
+    const dir = await mkdtemp(join(tmpdir(), "quorate-console-"));
+    await writeFile(join(dir, "quorate.ini"), "");
+    await writeFile(join(dir, "pgbouncer.ini"), `[databases]\n%include ${join(dir, "quorate.ini")}\n`);
     const server = createServer();
-    const fake = new FakeConsole({ folder, port: 6432 });
+    const fake = new FakeConsole({ directory: dir, port: 6432 });
     server.on("connection", (socket) => fake.serve(socket));
     // Listen under another name, so that the socket lookup finds no process and no guard signals the test process.
-    await new Promise<void>((done) => server.listen(join(folder, "other"), done));
-    await symlink(join(folder, "other"), join(folder, ".s.PGSQL.6432"));
+    await new Promise<void>((done) => server.listen(join(dir, "other"), done));
+    await symlink(join(dir, "other"), join(dir, ".s.PGSQL.6432"));
     onTestFinished(async () => {
-      fake.cut();
+      fake.dropConnections();
       server.close();
-      await rm(folder, { recursive: true });
+      await rm(dir, { recursive: true });
     });
     return fake;
   }
 
   /** Closes all connections and keeps the state. */
-  cut(): void {
+  dropConnections(): void {
     for (const socket of this.sockets) socket.destroy();
   }
 
@@ -63,32 +63,32 @@ export class FakeConsole {
         const [kind, body] = [started ? String.fromCharCode(rest[0] ?? 0) : "", rest.subarray(head + 4, end)];
         rest = rest.subarray(end);
         if (!started) socket.write(Buffer.concat([message("R", Buffer.alloc(4)), READY]));
-        else if (kind === "Q") void this.answer(socket, body.toString("utf8", 0, body.length - 1));
+        else if (kind === "Q") void this.respond(socket, body.toString("utf8", 0, body.length - 1));
         started = true;
       }
     });
   }
 
-  private async answer(socket: Socket, query: string): Promise<void> {
-    this.asked.push(query);
-    await this.before(query);
-    if (query === "RESUME" && !this.paused) return void socket.write(refusal("pooler is not paused/suspended"));
+  private async respond(socket: Socket, query: string): Promise<void> {
+    this.queries.push(query);
+    await this.beforeQuery(query);
+    if (query === "RESUME" && !this.paused) return void socket.write(errorResponse("pooler is not paused/suspended"));
     if (query === "PAUSE" || query === "RESUME") this.paused = query === "PAUSE";
     if (query === "PAUSE" && this.servers.some(({ link }) => link !== "")) return;
     if (query === "RELOAD")
-      this.databases = parseLines(await readFile(join(this.place.folder, "quorate.ini"), "utf8")).map((line) => ({
+      this.databases = parseLines(await readFile(join(this.place.directory, "quorate.ini"), "utf8")).map((line) => ({
         name: line.name === "*" ? "shop" : line.name,
         database: optionOf(line, "dbname") ?? "shop",
         paused: 0,
         ...addressOf(line),
       }));
-    const shown = new Map<string, readonly Row[]>([
-      ["SHOW CONFIG", [{ key: "conffile", value: join(this.place.folder, "pgbouncer.ini") }]],
+    const rows = new Map<string, readonly Row[]>([
+      ["SHOW CONFIG", [{ key: "conffile", value: join(this.place.directory, "pgbouncer.ini") }]],
       ["SHOW SERVERS", this.servers],
       ["SHOW CLIENTS", this.clients],
       ["SHOW DATABASES", this.databases],
     ]).get(query);
-    socket.write(shown === undefined ? DONE : table(shown));
+    socket.write(rows === undefined ? DONE : table(rows));
   }
 }
 
@@ -102,7 +102,7 @@ function text(value: string): Buffer {
   return Buffer.from(`${value}\0`);
 }
 
-function refusal(reason: string): Buffer {
+function errorResponse(reason: string): Buffer {
   return Buffer.concat([
     message("E", Buffer.concat([text("SERROR"), text("C08P01"), text(`M${reason}`), text("")])),
     READY,

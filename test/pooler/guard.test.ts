@@ -6,22 +6,22 @@ import { identify } from "../../src/platform/proc_table.js";
 import { Guard } from "../../src/pooler/guard.js";
 
 /** Starts a process that prints a line on SIGUSR2, which PgBouncer treats as RESUME. */
-async function standIn() {
+async function fakePgBouncer() {
   const script =
     'process.on("SIGUSR2", () => console.log("resumed")); setInterval(() => {}, 1000); console.log("ready")';
   const child = spawn(process.execPath, ["-e", script], { stdio: ["ignore", "pipe", "ignore"] });
-  let said = "";
+  let output = "";
   child.stdout.on("data", (bytes: Buffer) => {
-    said += bytes.toString();
+    output += bytes.toString();
   });
   onTestFinished(async () => {
     child.kill("SIGKILL");
     if (child.exitCode === null && child.signalCode === null) await once(child, "exit");
   });
-  await expect.poll(() => said).toBe("ready\n");
-  const found = identify(child.pid ?? 0);
-  if (found === null) throw new Error("the fake PgBouncer process has exited");
-  return { found, said: () => said };
+  await expect.poll(() => output).toBe("ready\n");
+  const identity = identify(child.pid ?? 0);
+  if (identity === null) throw new Error("the fake PgBouncer process has exited");
+  return { identity, output: () => output };
 }
 
 /** Bash does not ignore SIGTERM until the script has set its trap. */
@@ -31,22 +31,22 @@ async function ignoresTerm(pid: number | undefined): Promise<boolean> {
 }
 
 test("resumes paused clients when the agent exits, even if the whole unit received SIGTERM", async () => {
-  const { found, said } = await standIn();
-  const guard = Guard.watch(found, "unused");
-  guard.hold(60);
+  const { identity, output } = await fakePgBouncer();
+  const guard = Guard.watch(identity, "unused");
+  guard.arm(60);
   await expect.poll(() => ignoresTerm(guard.pid)).toBe(true);
   process.kill(guard.pid ?? 0, "SIGTERM");
   guard.close();
-  await expect.poll(said).toBe("ready\nresumed\n");
-  await expect.poll(() => guard.runs).toBe(false);
+  await expect.poll(output).toBe("ready\nresumed\n");
+  await expect.poll(() => guard.isRunning).toBe(false);
 });
 
 test("sends no signal if clients were already resumed", async () => {
-  const { found, said } = await standIn();
-  const guard = Guard.watch(found, "unused");
-  guard.hold(60);
-  guard.free();
+  const { identity, output } = await fakePgBouncer();
+  const guard = Guard.watch(identity, "unused");
+  guard.arm(60);
+  guard.disarm();
   guard.close();
-  await expect.poll(() => guard.runs).toBe(false);
-  expect(said()).toBe("ready\n");
+  await expect.poll(() => guard.isRunning).toBe(false);
+  expect(output()).toBe("ready\n");
 });

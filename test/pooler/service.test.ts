@@ -4,38 +4,38 @@ import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { startAgent } from "../../src/pooler/service.js";
 import { NotifySocket } from "../platform/systemd/notify_socket.js";
 import { FakeConsole } from "./fake_console.js";
-import { sidecar } from "./sidecar.js";
+import { fakeSidecar } from "./sidecar.js";
 
 test("notifies systemd of readiness only after PgBouncer has loaded the leader's address", async () => {
   const [socket, pgbouncer, { desk, port }] = await Promise.all([
     NotifySocket.listen(),
     FakeConsole.start(),
-    sidecar(),
+    fakeSidecar(),
   ]);
   vi.stubEnv("NOTIFY_SOCKET", socket.path);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { folder } = pgbouncer.place;
-  let knows = false;
-  pgbouncer.before = async (query) => {
+  const { directory: dir } = pgbouncer.place;
+  let reloadedBeforeReady = false;
+  pgbouncer.beforeQuery = async (query) => {
     if (query !== "RELOAD") return;
     await new Promise((done) => setTimeout(done, 300));
-    knows = socket.messages.length === 0;
+    reloadedBeforeReady = socket.messages.length === 0;
   };
   const agent = startAgent({
     config: {
       cluster: "shop",
-      nodes: [{ id: "n1", host: "127.0.0.1", port, data_dir: folder, postgres: { port: 5001 } }],
+      nodes: [{ id: "n1", host: "127.0.0.1", port, data_dir: dir, postgres: { port: 5001 } }],
     } as unknown as ClusterConfig,
     name: "app1",
     tls: () => null,
     console: pgbouncer.place,
-    file: join(folder, "quorate.ini"),
+    file: join(dir, "quorate.ini"),
     reads: [],
     holdMs: 60_000,
   });
   onTestFinished(() => agent.close());
   desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   await socket.until("the service to be ready", () => socket.messages.length > 0);
-  expect(knows).toBe(true);
+  expect(reloadedBeforeReady).toBe(true);
   expect(socket.messages).toEqual([expect.stringMatching(/^READY=1\tSTATUS=.*\bn1\b/)]);
 });

@@ -2,18 +2,18 @@ import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import type { Pooler } from "../../src/core/messages/poolers.js";
 import { PROTOCOL } from "../../src/transport/envelope.js";
-import { PoolerDesk } from "../../src/transport/pooler_desk.js";
+import { PoolerRegistry } from "../../src/transport/pooler_desk.js";
 
 export const HOST = "127.0.0.1";
 
 /** Starts the part of a sidecar that pooler agents connect to. */
-export async function sidecar() {
+export async function fakeSidecar() {
   const server = new Server();
-  const told: (readonly Pooler[])[] = [];
-  const desk = new PoolerDesk({
+  const reports: (readonly Pooler[])[] = [];
+  const desk = new PoolerRegistry({
     refusal: () => undefined,
     envelope: () => ({ cluster: "shop", protocol: PROTOCOL, sender: null, to: null }),
-    changed: (poolers) => told.push(poolers),
+    changed: (poolers) => reports.push(poolers),
   });
   desk.serve(server);
   const port = await new Promise<number>((done, fail) =>
@@ -22,5 +22,5 @@ export async function sidecar() {
     ),
   );
   onTestFinished(() => server.forceShutdown());
-  return { desk, port, told };
+  return { desk, port, reports };
 }

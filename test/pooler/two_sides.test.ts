@@ -2,12 +2,18 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { MoveNotes } from "../../src/core/messages/postgres_facts.js";
-import { type Route, routeInMove } from "../../src/core/view/route.js";
-import { type Access, type StepName, take } from "../../src/migration/cutover/write_block_rules.js";
-import { askedBy, freshHolder, type Holder, hear, type News } from "../../src/pooler/holder.js";
+import type { MigrationStatus } from "../../src/core/messages/postgres_facts.js";
+import { type Route, routeDuringMigration } from "../../src/core/view/route.js";
+import { type Access, applyStep, type StepName } from "../../src/migration/cutover/write_block_rules.js";
+import {
+  handleRoutingEvent,
+  initialRoutingState,
+  pendingPauseRequest,
+  type RoutingEvent,
+  type RoutingState,
+} from "../../src/pooler/holder.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
-import { SINGLE_NODE, singleAt } from "../../src/pooler/single_postgres.js";
+import { loadStandaloneSource, STANDALONE_NODE } from "../../src/pooler/single_postgres.js";
 import { tempDir } from "../temp_dir.js";
 
 /** The source and target clusters of a migration. The source has the higher term, which must not affect routing. */
@@ -17,59 +23,77 @@ const TERMS = { old: 9n, fresh: 2n };
 const HOLD_MS = 60_000;
 
 const serves = (side: Side): Route => ({ state: "serves", term: TERMS[side], askedMs: null, port: 5432 });
-const noted = (state: MoveNotes["state"], turn: number): MoveNotes => ({ state, turn, wish: null, near: false });
+const migrationState = (state: MigrationStatus["state"], turn: number): MigrationStatus => ({
+  state,
+  turn,
+  wish: null,
+  near: false,
+});
 
-function says(side: Side, notes: MoveNotes | null, askedMs: number | null = null): News {
-  return { kind: "route", node: side, route: routeInMove(serves(side), notes, askedMs) };
+function routeEvent(side: Side, notes: MigrationStatus | null, askedMs: number | null = null): RoutingEvent {
+  return { kind: "route", node: side, route: routeDuringMigration(serves(side), notes, askedMs) };
 }
 
-function following(...news: readonly News[]): Holder {
-  return news.reduce<Holder>((holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS), freshHolder(NODES));
+function stateAfter(...events: readonly RoutingEvent[]): RoutingState {
+  return events.reduce<RoutingState>(
+    (routing, event, i) => handleRoutingEvent(routing, event, 1_000 * i, HOLD_MS),
+    initialRoutingState(NODES),
+  );
 }
 
 describe("client routing during a migration between clusters", () => {
-  const before = [says("fresh", null), says("old", null), says("old", noted("open", 0))];
-  const copied = [...before, says("fresh", noted("follows", 0))];
-  const asked = [...copied, says("old", noted("open", 0), 77)];
-  const left = [...asked, says("old", noted("shut", 0)), says("old", noted("follows", 1))];
-  const moved = [...left, says("fresh", noted("open", 1))];
+  const before = [routeEvent("fresh", null), routeEvent("old", null), routeEvent("old", migrationState("open", 0))];
+  const copied = [...before, routeEvent("fresh", migrationState("follows", 0))];
+  const pauseRequested = [...copied, routeEvent("old", migrationState("open", 0), 77)];
+  const left = [
+    ...pauseRequested,
+    routeEvent("old", migrationState("shut", 0)),
+    routeEvent("old", migrationState("follows", 1)),
+  ];
+  const moved = [...left, routeEvent("fresh", migrationState("open", 1))];
 
   it("stays on the source while the target is empty or copying, even if the source has no leader", () => {
-    expect(following(says("fresh", null))).toMatchObject({ leader: null, heldMs: null });
-    for (const told of [before, copied]) {
-      expect(following(...told)).toMatchObject({ leader: { node: "old" }, heldMs: null });
-      const gone: News = { kind: "route", node: "old", route: { ...serves("old"), state: "closed", term: 0n } };
-      expect(following(...told, gone)).toMatchObject({ leader: { node: "old" }, heldMs: 1_000 * told.length });
+    expect(stateAfter(routeEvent("fresh", null))).toMatchObject({ leader: null, pausedSinceMs: null });
+    for (const history of [before, copied]) {
+      expect(stateAfter(...history)).toMatchObject({ leader: { node: "old" }, pausedSinceMs: null });
+      const gone: RoutingEvent = { kind: "route", node: "old", route: { ...serves("old"), state: "closed", term: 0n } };
+      expect(stateAfter(...history, gone)).toMatchObject({
+        leader: { node: "old" },
+        pausedSinceMs: 1_000 * history.length,
+      });
     }
   });
 
   it("pauses on request and resumes on the cluster that accepts writes", () => {
-    expect(askedBy(following(...asked))).toEqual({ node: "old", askedMs: 77 });
-    expect(following(...asked).heldMs).toBe(4_000);
-    expect(following(...left)).toMatchObject({ leader: { node: "old" }, heldMs: 4_000 });
-    expect(following(...moved)).toMatchObject({ leader: { node: "fresh", term: 2n }, heldMs: null });
-    const back = [says("fresh", noted("follows", 2)), says("old", noted("open", 2))];
-    expect(following(...moved, ...back)).toMatchObject({ leader: { node: "old", term: 9n }, heldMs: null });
+    expect(pendingPauseRequest(stateAfter(...pauseRequested))).toEqual({ node: "old", askedMs: 77 });
+    expect(stateAfter(...pauseRequested).pausedSinceMs).toBe(4_000);
+    expect(stateAfter(...left)).toMatchObject({ leader: { node: "old" }, pausedSinceMs: 4_000 });
+    expect(stateAfter(...moved)).toMatchObject({ leader: { node: "fresh", term: 2n }, pausedSinceMs: null });
+    const back = [routeEvent("fresh", migrationState("follows", 2)), routeEvent("old", migrationState("open", 2))];
+    expect(stateAfter(...moved, ...back)).toMatchObject({ leader: { node: "old", term: 9n }, pausedSinceMs: null });
   });
 
   it("stays on the target after the migration, also for an agent that starts afterwards", () => {
-    const over = [says("old", noted("left", 1)), says("fresh", null)];
-    expect(following(...moved, ...over)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
-    expect(following(...over)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
+    const over = [routeEvent("old", migrationState("left", 1)), routeEvent("fresh", null)];
+    expect(stateAfter(...moved, ...over)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
+    expect(stateAfter(...over)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
   });
 
   it("stays on the source after a rollback, ignoring the last report of an unreachable node", () => {
     const nodes = { ...NODES, gone: { host: "10.0.0.3", side: 1 } };
     const reads: Route = { state: "reads", term: 2n, askedMs: null, port: 5432 };
-    const news: readonly News[] = [
+    const events: readonly RoutingEvent[] = [
       ...moved,
-      { kind: "route", node: "gone", route: routeInMove(reads, noted("open", 1), null) },
+      { kind: "route", node: "gone", route: routeDuringMigration(reads, migrationState("open", 1), null) },
       { kind: "lost", node: "gone" },
-      ...[says("fresh", noted("follows", 2)), says("old", noted("open", 2))],
-      ...[says("fresh", null), says("old", null)],
+      ...[routeEvent("fresh", migrationState("follows", 2)), routeEvent("old", migrationState("open", 2))],
+      ...[routeEvent("fresh", null), routeEvent("old", null)],
     ];
-    const over = news.reduce((holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS), freshHolder(nodes));
-    expect(over).toMatchObject({ leader: { node: "old" }, heldMs: null });
+    const over = events.reduce(
+      (routing, event, i) => handleRoutingEvent(routing, event, 1_000 * i, HOLD_MS),
+      initialRoutingState(nodes),
+    );
+    expect(over).toMatchObject({ leader: { node: "old" }, pausedSinceMs: null });
   });
 
   it("routes only to a cluster last reported as open, and eventually to the one that is open", () => {
@@ -81,35 +105,42 @@ describe("client routing during a migration between clusters", () => {
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const doors: Record<Side, Access> = {
+        const accessStates: Record<Side, Access> = {
           old: { state: "open", turn: 0, attempt: null },
           fresh: { state: "follows", turn: 0, attempt: null },
         };
-        const sent: Record<Side, Access[]> = { old: [doors.old], fresh: [doors.fresh] };
+        const sent: Record<Side, Access[]> = { old: [accessStates.old], fresh: [accessStates.fresh] };
         const last: Partial<Record<Side, Access>> = {};
-        let [holder, nowMs] = [freshHolder(NODES), 0];
-        const listen = (side: Side) => {
-          const door = sent[side].shift();
-          if (door === undefined) return;
-          last[side] = door;
+        let [routing, nowMs] = [initialRoutingState(NODES), 0];
+        const deliver = (side: Side) => {
+          const access = sent[side].shift();
+          if (access === undefined) return;
+          last[side] = access;
           nowMs += 1;
-          holder = hear(holder, says(side, noted(door.state, door.turn)), nowMs, HOLD_MS);
-          const { leader, heldMs } = holder;
-          if (leader !== null && heldMs === null) expect(last[leader.node as Side]?.state).toBe("open");
+          routing = handleRoutingEvent(
+            routing,
+            routeEvent(side, migrationState(access.state, access.turn)),
+            nowMs,
+            HOLD_MS,
+          );
+          const { leader, pausedSinceMs } = routing;
+          if (leader !== null && pausedSinceMs === null) expect(last[leader.node as Side]?.state).toBe("open");
         };
         for (const { side, name, heard } of steps) {
-          const other = doors[side === "old" ? "fresh" : "old"];
+          const other = accessStates[side === "old" ? "fresh" : "old"];
           // The command opens a cluster only after the other one has handed over.
-          const may = name !== "enter" || (other.state === "follows" && other.turn > doors[side].turn);
-          const next = may ? take(doors[side], name, { turn: doors[side].turn, attempt: "a" }) : null;
+          const allowed = name !== "enter" || (other.state === "follows" && other.turn > accessStates[side].turn);
+          const next = allowed
+            ? applyStep(accessStates[side], name, { turn: accessStates[side].turn, attempt: "a" })
+            : null;
           if (next !== null) sent[side].push(next);
-          doors[side] = next ?? doors[side];
-          if (heard !== null) listen(heard);
+          accessStates[side] = next ?? accessStates[side];
+          if (heard !== null) deliver(heard);
         }
-        while (sent.old.length + sent.fresh.length > 0) for (const side of ["old", "fresh"] as const) listen(side);
-        const open = (["old", "fresh"] as const).find((side) => doors[side].state === "open");
-        if (open !== undefined) expect(holder).toMatchObject({ leader: { node: open }, heldMs: null });
-        else expect(holder.heldMs).not.toBe(null);
+        while (sent.old.length + sent.fresh.length > 0) for (const side of ["old", "fresh"] as const) deliver(side);
+        const open = (["old", "fresh"] as const).find((side) => accessStates[side].state === "open");
+        if (open !== undefined) expect(routing).toMatchObject({ leader: { node: open }, pausedSinceMs: null });
+        else expect(routing.pausedSinceMs).not.toBe(null);
       }),
       { seed: 32, numRuns: 2_000 },
     );
@@ -117,33 +148,39 @@ describe("client routing during a migration between clusters", () => {
 });
 
 describe("client routing during a migration from a standalone server", () => {
-  const single = { host: "10.0.0.9", port: 5432, left: false };
-  const heard = (left: boolean, ...news: readonly News[]) =>
-    news.reduce<Holder>(
-      (holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS),
-      freshHolder({ fresh: NODES.fresh }, { ...single, left }),
+  const standalone = { host: "10.0.0.9", port: 5432, isCutOver: false };
+  const heard = (left: boolean, ...events: readonly RoutingEvent[]) =>
+    events.reduce<RoutingState>(
+      (routing, event, i) => handleRoutingEvent(routing, event, 1_000 * i, HOLD_MS),
+      initialRoutingState({ fresh: NODES.fresh }, { ...standalone, isCutOver: left }),
     );
-  const at = { node: SINGLE_NODE, host: "10.0.0.9", port: 5432 };
-  const wanted = { ...noted("follows", 0), wish: "a", near: true };
-  const follows = [says("fresh", null), says("fresh", noted("follows", 0))];
-  const asked = [...follows, says("fresh", wanted, 77)];
-  const moved = [...asked, says("fresh", noted("open", 1))];
+  const at = { node: STANDALONE_NODE, host: "10.0.0.9", port: 5432 };
+  const cutoverPending = { ...migrationState("follows", 0), wish: "a", near: true };
+  const follows = [routeEvent("fresh", null), routeEvent("fresh", migrationState("follows", 0))];
+  const pauseRequested = [...follows, routeEvent("fresh", cutoverPending, 77)];
+  const moved = [...pauseRequested, routeEvent("fresh", migrationState("open", 1))];
 
   it("stays on the source before and during the copy", () => {
-    expect(heard(false, says("fresh", null))).toMatchObject({ leader: at, heldMs: null });
-    expect(heard(false, ...follows)).toMatchObject({ leader: at, heldMs: null });
+    expect(heard(false, routeEvent("fresh", null))).toMatchObject({ leader: at, pausedSinceMs: null });
+    expect(heard(false, ...follows)).toMatchObject({ leader: at, pausedSinceMs: null });
   });
 
   it("pauses at the target's request and responds to the target", () => {
-    expect(heard(false, ...asked)).toMatchObject({ leader: at, heldMs: 2_000 });
-    expect(askedBy(heard(false, ...asked))).toEqual({ node: "fresh", askedMs: 77 });
-    expect(heard(false, ...asked, says("fresh", noted("follows", 0)))).toMatchObject({ leader: at, heldMs: null });
+    expect(heard(false, ...pauseRequested)).toMatchObject({ leader: at, pausedSinceMs: 2_000 });
+    expect(pendingPauseRequest(heard(false, ...pauseRequested))).toEqual({ node: "fresh", askedMs: 77 });
+    expect(heard(false, ...pauseRequested, routeEvent("fresh", migrationState("follows", 0)))).toMatchObject({
+      leader: at,
+      pausedSinceMs: null,
+    });
   });
 
   it("routes to the target after cutover and completion, also for an agent that starts afterwards", () => {
-    expect(heard(false, ...moved)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
-    expect(heard(false, ...moved, says("fresh", null))).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
-    expect(heard(true, says("fresh", null))).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
+    expect(heard(false, ...moved)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
+    expect(heard(false, ...moved, routeEvent("fresh", null))).toMatchObject({
+      leader: { node: "fresh" },
+      pausedSinceMs: null,
+    });
+    expect(heard(true, routeEvent("fresh", null))).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
   });
 
   it("infers a cutover from the include file only if a migration wrote it", async () => {
@@ -152,38 +189,60 @@ describe("client routing during a migration from a standalone server", () => {
       { host: "10.0.0.9", port: 5432 },
       { host: "10.0.0.2", port: 5432 },
     ];
-    expect(singleAt(old, file).left).toBe(false);
+    expect(loadStandaloneSource(old, file).isCutOver).toBe(false);
     await writeFile(file, hostsText({ leader, readers: [] }, []));
-    expect(singleAt(old, file).left).toBe(false);
-    await writeFile(file, hostsText({ leader, readers: [], movedFrom: old }, []));
-    expect([singleAt(old, file).left, singleAt({ ...old, port: 5433 }, file).left]).toEqual([true, false]);
+    expect(loadStandaloneSource(old, file).isCutOver).toBe(false);
+    await writeFile(file, hostsText({ leader, readers: [], migratedFrom: old }, []));
+    expect([
+      loadStandaloneSource(old, file).isCutOver,
+      loadStandaloneSource({ ...old, port: 5433 }, file).isCutOver,
+    ]).toEqual([true, false]);
   });
 
   it("routes back only after the target reports that the source is open", () => {
-    const shut = [...moved, says("fresh", { ...noted("open", 1), wish: "b" }, 88), says("fresh", noted("shut", 1))];
-    expect(heard(false, ...shut)).toMatchObject({ leader: { node: "fresh" }, heldMs: 4_000 });
-    const left = [...shut, says("fresh", { ...noted("follows", 2), wish: "b" }, 88)];
-    expect(heard(false, ...left)).toMatchObject({ leader: { node: "fresh" }, heldMs: 4_000 });
-    expect(heard(false, ...left, says("fresh", noted("follows", 2)))).toMatchObject({ leader: at, heldMs: null });
+    const shut = [
+      ...moved,
+      routeEvent("fresh", { ...migrationState("open", 1), wish: "b" }, 88),
+      routeEvent("fresh", migrationState("shut", 1)),
+    ];
+    expect(heard(false, ...shut)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
+    const left = [...shut, routeEvent("fresh", { ...migrationState("follows", 2), wish: "b" }, 88)];
+    expect(heard(false, ...left)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
+    expect(heard(false, ...left, routeEvent("fresh", migrationState("follows", 2)))).toMatchObject({
+      leader: at,
+      pausedSinceMs: null,
+    });
   });
 
   it("follows the report of the target's leader and ignores stale reports of other nodes", () => {
     const nodes = { fresh: NODES.fresh, other: { host: "10.0.0.3", side: 1 } };
     const reads: Route = { state: "reads", term: 2n, askedMs: null, port: 5432 };
-    const other = (notes: MoveNotes | null): News => ({
+    const other = (notes: MigrationStatus | null): RoutingEvent => ({
       kind: "route",
       node: "other",
-      route: routeInMove(reads, notes, null),
+      route: routeDuringMigration(reads, notes, null),
     });
-    const led = (...news: readonly News[]) =>
-      news.reduce((holder, one, i) => hear(holder, one, 1_000 * i, HOLD_MS), freshHolder(nodes, single));
-    const ended = [other(noted("follows", 0)), ...moved, says("fresh", null), other(null)];
-    expect(led(...ended)).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
-    const lost: News = { kind: "lost", node: "other" };
-    const returned = [...moved, other(noted("open", 1)), lost, says("fresh", noted("follows", 2)), says("fresh", null)];
-    expect(led(...returned)).toMatchObject({ leader: at, heldMs: null });
-    const anew = [...returned, says("fresh", noted("follows", 0))];
-    expect(led(...anew)).toMatchObject({ leader: at, heldMs: null });
-    expect(led(...anew, says("fresh", noted("open", 1)))).toMatchObject({ leader: { node: "fresh" }, heldMs: null });
+    const routingAfter = (...events: readonly RoutingEvent[]) =>
+      events.reduce(
+        (routing, event, i) => handleRoutingEvent(routing, event, 1_000 * i, HOLD_MS),
+        initialRoutingState(nodes, standalone),
+      );
+    const ended = [other(migrationState("follows", 0)), ...moved, routeEvent("fresh", null), other(null)];
+    expect(routingAfter(...ended)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
+    const lost: RoutingEvent = { kind: "lost", node: "other" };
+    const returned = [
+      ...moved,
+      other(migrationState("open", 1)),
+      lost,
+      routeEvent("fresh", migrationState("follows", 2)),
+      routeEvent("fresh", null),
+    ];
+    expect(routingAfter(...returned)).toMatchObject({ leader: at, pausedSinceMs: null });
+    const restarted = [...returned, routeEvent("fresh", migrationState("follows", 0))];
+    expect(routingAfter(...restarted)).toMatchObject({ leader: at, pausedSinceMs: null });
+    expect(routingAfter(...restarted, routeEvent("fresh", migrationState("open", 1)))).toMatchObject({
+      leader: { node: "fresh" },
+      pausedSinceMs: null,
+    });
   });
 });

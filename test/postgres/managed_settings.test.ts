@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { refusalMessage, refuseSetting } from "../../src/postgres/managed_settings.js";
+import { checkSetting, rejectionMessage } from "../../src/postgres/managed_settings.js";
 
 const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])[] = [
   ["synchronous_standby_names", "*", /durability policy/],
@@ -29,15 +29,15 @@ const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])
 
 describe("PostgreSQL settings", () => {
   test.each(REFUSED)("%s = %s is rejected", (name, value) => {
-    expect(refuseSetting(name, value, 7)).toBeDefined();
+    expect(checkSetting(name, value, 7)).toBeDefined();
   });
 
   test.each(REFUSED)(
     "the message for %s = %s has a reason and a hint",
     { tags: ["wording"] },
     (name, value, reason) => {
-      const refusal = refuseSetting(name, value, 7);
-      const message = refusal && refusalMessage(refusal);
+      const refusal = checkSetting(name, value, 7);
+      const message = refusal && rejectionMessage(refusal);
       expect(message).toMatch(reason);
       expect(message).toMatch(/; \S/);
     },
@@ -55,6 +55,6 @@ describe("PostgreSQL settings", () => {
     ["log_line_prefix", "%t [%p]: db=%d,user=%u "],
     ["constructor", "x"],
   ])("%s = %s is accepted", (name, value) => {
-    expect(refuseSetting(name, value, 7)).toBeUndefined();
+    expect(checkSetting(name, value, 7)).toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { EXIT, STATUS_EXIT } from "../../src/admin/errors.js";
 import { allEntries, type CommandEntry } from "../../src/cli/output/command_tree.js";
-import { capitalized, code, codeBlock, page, paragraph, plain, table } from "./markdown.js";
+import { capitalized, code, codeBlock, escapeMarkdown, page, paragraph, table } from "./markdown.js";
 
 const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   done: "Success.",
@@ -41,7 +41,7 @@ export function cliPage(root: CommandEntry): string {
       ["Command", "Description"],
       commands.map(({ path, description }) => [
         `[${code(path)}](#${path.replaceAll(" ", "-")})`,
-        plain(capitalized(description)),
+        escapeMarkdown(capitalized(description)),
       ]),
     ),
     "## Exit codes",
@@ -67,19 +67,19 @@ function exitTable<Name extends string>(
 }
 
 function section(entry: CommandEntry): readonly string[] {
-  const options = entry.options.filter(({ words }) => !words.includes("--help"));
+  const options = entry.options.filter(({ words: spellings }) => !spellings.includes("--help"));
   return [
     `## ${entry.path}`,
-    paragraph(plain(capitalized(entry.description.replace(/\.?$/, ".")))),
+    paragraph(escapeMarkdown(capitalized(entry.description.replace(/\.?$/, ".")))),
     codeBlock(entry.usage),
     entry.aliases.length === 0 ? "" : `Alias: ${entry.aliases.map(code).join(", ")}.`,
     table(
       ["Argument", "Description"],
-      entry.arguments.map(({ name, description }) => [code(name), plain(capitalized(description))]),
+      entry.arguments.map(({ name, description }) => [code(name), escapeMarkdown(capitalized(description))]),
     ),
     table(
       ["Option", "Description"],
-      options.map(({ flags, description }) => [code(flags), plain(capitalized(description))]),
+      options.map(({ flags, description }) => [code(flags), escapeMarkdown(capitalized(description))]),
     ),
     codeBlock(entry.notes),
   ];

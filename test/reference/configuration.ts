@@ -1,6 +1,6 @@
 /** docs/reference/configuration.md, from the descriptions in the zod schema. */
 import type { KeyDefault } from "../../src/config/schema.js";
-import { kilobytesText } from "../../src/config/units.js";
+import { formatKilobytes } from "../../src/config/units.js";
 import type { Annotated } from "./json_schema.js";
 import { code, codeBlock, page, paragraph, requireNone, table } from "./markdown.js";
 
@@ -40,7 +40,7 @@ function typeOf({ form, type, properties }: Annotated): string {
       return `duration, \`${form.minMs}ms\` to \`${form.maxMs / 1000}s\``;
     case "size": {
       const { min, max, word } = form.bounds;
-      const range = `size, ${code(kilobytesText(min))} to ${code(kilobytesText(max))}`;
+      const range = `size, ${code(formatKilobytes(min))} to ${code(formatKilobytes(max))}`;
       return word === undefined ? range : `${range}, or ${code(word)}`;
     }
     case "log_level":
@@ -90,11 +90,11 @@ const ENVIRONMENT = [
 ];
 
 export function configurationPage(keys: readonly Key[]): string {
-  const keyTable = (wanted: Key["scope"]) =>
+  const keyTable = (tableScope: Key["scope"]) =>
     table(
       ["Key", "Type", "Default", "Description"],
       keys
-        .filter(({ scope }) => scope === wanted)
+        .filter(({ scope }) => scope === tableScope)
         .map(({ path, schema }) => [
           code(path),
           typeOf(schema),

@@ -33,7 +33,7 @@ export function codeBlock(text: string, language = "text"): string {
 }
 
 /** Escapes a help text, which is not Markdown apart from its code spans. */
-export function plain(text: string): string {
+export function escapeMarkdown(text: string): string {
   return text.replace(/`[^`]*`|[<*]/g, (found) => (found.length === 1 ? `\\${found}` : found));
 }
 

@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { FeedReport } from "../../src/cli/output/cdc_report.js";
 import type { Feed } from "../../src/feed/api.js";
-import { gaugesText } from "../../src/http/gauges.js";
-import { patroniText } from "../../src/http/patroni_metrics.js";
+import { renderGauges } from "../../src/http/gauges.js";
+import { renderPatroniMetrics } from "../../src/http/patroni_metrics.js";
 import { EventMetrics } from "../../src/telemetry/prometheus.js";
 import { leader, row, STATUS } from "../http/fake_view.js";
 import type { Source } from "../tidy/sources.js";
-import { code, codeBlock, page, paragraph, plain, requireNone, table } from "./markdown.js";
+import { code, codeBlock, escapeMarkdown, page, paragraph, requireNone, table } from "./markdown.js";
 
 export interface Metric {
   readonly name: string;
@@ -70,14 +70,14 @@ async function sidecarMetrics(): Promise<readonly Metric[]> {
   const options = { cluster: "shop", node: "n1", version: "0", nodeVersion: "0" };
   const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
   const events = new EventMetrics(options);
-  events.note({ kind: "note", level: "info", mark: "chosen", text: "", data: { recruit_ms: 1 } });
-  const gauges = await gaugesText({ kind: "seen", view: sampleView() }, figures, options);
+  events.recordEvent({ kind: "note", level: "info", mark: "chosen", text: "", data: { recruit_ms: 1 } });
+  const gauges = await renderGauges({ kind: "seen", view: sampleView() }, figures, options);
   return metricsIn(`${gauges}\n${await events.registry.metrics()}`);
 }
 
 async function patroniMetrics(): Promise<readonly Metric[]> {
   const times = { startedUnixSeconds: 1, replayedUnixSeconds: 1, replayPaused: false };
-  return metricsIn(await patroniText(sampleView(), { scope: "shop", nowUnixMs: 1000, times }));
+  return metricsIn(await renderPatroniMetrics(sampleView(), { scope: "shop", nowUnixMs: 1000, times }));
 }
 
 async function feedMetrics(): Promise<readonly Metric[]> {
@@ -93,7 +93,7 @@ function metricTable(metrics: readonly Metric[], common: readonly string[]): str
     code(metric.name),
     metric.type,
     ownLabels(metric).map(code).join(", "),
-    plain(metric.help),
+    escapeMarkdown(metric.help),
   ]);
   const columns = (cells: readonly string[]) => (hasLabels ? cells : cells.toSpliced(2, 1));
   return table(columns(["Metric", "Type", "Labels", "Description"]), rows.map(columns));
@@ -108,7 +108,9 @@ function alertSections(): readonly string[] {
       `### ${rule.alert}`,
       `Severity: ${rule.labels.severity}. Fires ${rule.for === undefined ? "immediately" : `after ${code(rule.for)}`}.`,
       codeBlock(rule.expr, "promql"),
-      ...Object.values(rule.annotations).map((text) => paragraph(plain(withPlaceholders(text).replace(/\.?$/, ".")))),
+      ...Object.values(rule.annotations).map((text) =>
+        paragraph(escapeMarkdown(withPlaceholders(text).replace(/\.?$/, "."))),
+      ),
     ]);
 }
 

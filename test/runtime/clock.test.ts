@@ -13,11 +13,11 @@ test("is not affected by setting the wall clock back or forward by an hour", () 
   let beforeMs = clock.nowMs();
   for (const set of [-HOUR_MS, 0, HOUR_MS, -HOUR_MS]) {
     vi.spyOn(Date, "now").mockImplementation(() => wall() + set);
-    const askedMs = performance.now();
+    const calledMs = performance.now();
     const nowMs = clock.nowMs();
     expect(nowMs).toBeGreaterThanOrEqual(beforeMs);
     // Allow for a scheduling delay between the two calls.
-    expect(nowMs - beforeMs).toBeLessThan(performance.now() - askedMs + 5_000);
+    expect(nowMs - beforeMs).toBeLessThan(performance.now() - calledMs + 5_000);
     beforeMs = nowMs;
   }
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { Effect } from "../../src/core/messages/effects.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
-import { freshDurable } from "../../src/core/state/durable.js";
+import { initialDurable } from "../../src/core/state/durable.js";
 import { earlyOperation } from "../../src/runtime/loop.js";
 
-const DURABLE = freshDurable("shop", "n1", "n1-a");
+const DURABLE = initialDurable("shop", "n1", "n1-a");
 const REVOKE: PostgresAction = { kind: "revoke", syncStandbyNames: null, followers: [] };
 const promotion = (founding: boolean): PostgresAction => ({
   kind: "promote",

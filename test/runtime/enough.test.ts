@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { Blocked } from "../../src/core/messages/nodes.js";
-import type { InForce } from "../../src/core/ruleset/in_force.js";
-import { inForce } from "../../src/core/ruleset/in_force.js";
+import type { EffectiveRulesets } from "../../src/core/ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../../src/core/ruleset/in_force.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
-import { enoughToGoOn, spareFollowers, survivable } from "../../src/runtime/enough.js";
+import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../../src/runtime/enough.js";
 import { member } from "../core/rulesets.js";
 
 const blocked = (code: string, missing: readonly string[] = []): Blocked => ({
@@ -13,7 +13,7 @@ const blocked = (code: string, missing: readonly string[] = []): Blocked => ({
   nextStep: "",
 });
 
-function rulesOf(policies: readonly Policy[], size: number): InForce {
+function rulesOf(policies: readonly Policy[], size: number): EffectiveRulesets {
   const cohort = Array.from({ length: size }, (_, i) => member(`n${i + 1}`));
   const records = policies.map((policy, subterm) => ({
     number: { term: 2n, subterm },
@@ -21,7 +21,7 @@ function rulesOf(policies: readonly Policy[], size: number): InForce {
     writtenBy: "n1",
     ruleset: { policy, cohort },
   }));
-  const rules = inForce(records);
+  const rules = effectiveRulesetsOf(records);
   if (rules === undefined) throw new Error("expected an effective ruleset");
   return rules;
 }
@@ -34,30 +34,37 @@ describe("the nodes needed to unblock the cluster", () => {
 
   test("are the smallest sets that complete the quorum of a waiting leader", () => {
     const waits = { blocked: blocked("no_quorum"), leader: "n1" };
-    expect(enoughToGoOn({ ...waits, rules: three, there: new Set(["n1"]) })).toEqual([["n2"], ["n3"]]);
-    expect(enoughToGoOn({ ...waits, rules: five, there: new Set(["n1"]) })).toHaveLength(6);
-    expect(enoughToGoOn({ ...waits, rules: five, there: new Set(["n1", "n4"]) })).toEqual([["n2"], ["n3"], ["n5"]]);
+    expect(nodeSetsToUnblock({ ...waits, rulesets: three, available: new Set(["n1"]) })).toEqual([["n2"], ["n3"]]);
+    expect(nodeSetsToUnblock({ ...waits, rulesets: five, available: new Set(["n1"]) })).toHaveLength(6);
+    expect(nodeSetsToUnblock({ ...waits, rulesets: five, available: new Set(["n1", "n4"]) })).toEqual([
+      ["n2"],
+      ["n3"],
+      ["n5"],
+    ]);
   });
 
   test("complete a quorum of each ruleset during a joint change", () => {
     const joint = rulesOf(["majority", atLeast(3)], 3);
-    const waits = { blocked: blocked("no_quorum"), leader: "n1", rules: joint, there: new Set(["n1"]) };
-    expect(enoughToGoOn(waits)).toEqual([["n2", "n3"]]);
+    const waits = { blocked: blocked("no_quorum"), leader: "n1", rulesets: joint, available: new Set(["n1"]) };
+    expect(nodeSetsToUnblock(waits)).toEqual([["n2", "n3"]]);
   });
 
   test("also cover revocation for an election, which needs more than a quorum under a weak policy", () => {
     const cannot = { blocked: blocked("not_enough"), leader: null };
-    expect(enoughToGoOn({ ...cannot, rules: three, there: new Set(["n3"]) })).toEqual([["n1"], ["n2"]]);
+    expect(nodeSetsToUnblock({ ...cannot, rulesets: three, available: new Set(["n3"]) })).toEqual([["n1"], ["n2"]]);
     const small = rulesOf([atLeast(2)], 4);
-    expect(enoughToGoOn({ ...cannot, rules: small, there: new Set(["n1", "n2"]) })).toEqual([["n3"], ["n4"]]);
+    expect(nodeSetsToUnblock({ ...cannot, rulesets: small, available: new Set(["n1", "n2"]) })).toEqual([
+      ["n3"],
+      ["n4"],
+    ]);
   });
 
   test("are all missing nodes before bootstrap, and none if the cause is not a missing node", () => {
-    const founding = { blocked: blocked("founding_incomplete", ["n2", "n3"]), rules: undefined, leader: null };
-    expect(enoughToGoOn({ ...founding, there: new Set() })).toEqual([["n2", "n3"]]);
-    const other = { blocked: blocked("mixed_clusters"), leader: null, there: new Set<string>() };
-    expect(enoughToGoOn({ ...other, rules: undefined })).toEqual([]);
-    expect(enoughToGoOn({ ...other, rules: three })).toEqual([]);
+    const founding = { blocked: blocked("founding_incomplete", ["n2", "n3"]), rulesets: undefined, leader: null };
+    expect(nodeSetsToUnblock({ ...founding, available: new Set() })).toEqual([["n2", "n3"]]);
+    const other = { blocked: blocked("mixed_clusters"), leader: null, available: new Set<string>() };
+    expect(nodeSetsToUnblock({ ...other, rulesets: undefined })).toEqual([]);
+    expect(nodeSetsToUnblock({ ...other, rulesets: three })).toEqual([]);
   });
 });
 
@@ -76,7 +83,7 @@ describe("a node without free disk space", () => {
   const three = rulesOf(["majority"], 3);
   const all = ["n1", "n2", "n3"];
   const survives = (full: readonly string[], stays = "") =>
-    survivable(three.rulesInForce, all, (id) => id === stays, new Set(full));
+    tolerableFailures(three.effectiveRulesets, all, (id) => id === stays, new Set(full));
 
   test("is the only node whose loss is tolerated", () => {
     expect(survives([])).toEqual([["n1"], ["n2"], ["n3"]]);

@@ -3,13 +3,13 @@ import { decodeBigintJson, encodeBigintJson } from "../../src/core/bigint_json.j
 import type { Event } from "../../src/core/messages/events.js";
 import { nextTickMs } from "../../src/core/next_tick.js";
 import { step } from "../../src/core/step.js";
-import { DETECT_MS, freshState, recruit, Scripted } from "./scripted_ports.js";
+import { DETECT_MS, freshState, recruit, ScriptedPorts } from "./scripted_ports.js";
 
-const effects = (ports: Scripted) => ports.take().filter((line) => !/^note|^postgres observe/.test(line));
+const effects = (ports: ScriptedPorts) => ports.take().filter((line) => !/^note|^postgres observe/.test(line));
 
 describe("persisting the state", () => {
   it("finishes before any effect of the step", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
     expect(ports.take()).toEqual(["persist promise 3"]);
     ports.finishWrite();
@@ -17,7 +17,7 @@ describe("persisting the state", () => {
   });
 
   it("delays all later events and preserves their order", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
     ports.loop.deliver(recruit(2n));
     ports.loop.deliver(recruit(5n));
@@ -35,13 +35,13 @@ describe("persisting the state", () => {
   });
 
   it("writes the state that the current step produced", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n, "x-7"));
     expect(ports.writes[0]?.durable.promise).toEqual({ term: 3n, attempt: { node: "n2", nonce: "x-7" } });
   });
 
   it("is skipped if nothing changed, so a repeated request is answered immediately", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.autoPersist = true;
     ports.loop.deliver(recruit(3n));
     ports.take();
@@ -51,7 +51,7 @@ describe("persisting the state", () => {
   });
 
   it("works with a store that calls back synchronously, even for many events", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.autoPersist = true;
     for (let term = 2n; term < 500n; term++) ports.loop.deliver(recruit(term));
     expect(effects(ports).slice(-2)).toEqual(["persist promise 499", "answer call 499 yes"]);
@@ -60,9 +60,9 @@ describe("persisting the state", () => {
 
 describe("the fencing watchdog", () => {
   it("is updated after each step, before the state file is written and before any effect", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
-    expect(ports.fuseUpdates).toEqual([{ promise: 3n, done: 0 }]);
+    expect(ports.watchdogUpdates).toEqual([{ promise: 3n, done: 0 }]);
     expect(ports.take()).toEqual(["persist promise 3"]);
   });
 });
@@ -76,46 +76,46 @@ describe("a slow or failing disk", () => {
   };
 
   it("does not fence a server that cannot be serving clients as a primary", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
-    ports.pass(DETECT_MS);
+    ports.advance(DETECT_MS);
     expect(ports.take()).toEqual(["persist promise 3"]);
   });
 
   it("fences when the write misses its deadline, and continues once it completes", () => {
-    const ports = new Scripted(hasLed());
+    const ports = new ScriptedPorts(hasLed());
     ports.loop.deliver(recruit(3n));
-    ports.pass(DETECT_MS / 4 - 1);
+    ports.advance(DETECT_MS / 4 - 1);
     expect(ports.take()).toEqual(["persist promise 3"]);
-    ports.pass(1);
+    ports.advance(1);
     expect(ports.take()).toEqual(["emergency_fence"]);
     ports.finishWrite();
     expect(effects(ports)).toContain("answer call 3 yes");
   });
 
   it("does not fence when the write completes in time", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
     ports.finishWrite();
     ports.take();
-    ports.pass(DETECT_MS / 4 + 1);
+    ports.advance(DETECT_MS / 4 + 1);
     expect(ports.take()).not.toContain("emergency_fence");
   });
 
   it("fences and stops the loop without further effects when the write fails", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
     ports.loop.deliver(recruit(4n));
     ports.take();
     ports.finishWrite(new Error("no space left"));
     expect(ports.take()).toEqual(["emergency_fence", expect.stringMatching(/^fatal: persist_failed: .*no space left/)]);
     ports.loop.deliver(recruit(5n));
-    ports.pass(60_000);
+    ports.advance(60_000);
     expect(ports.take()).toEqual([]);
   });
 
   it("stops the loop when too many events are queued", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
     ports.take();
     for (let n = 0; n < 10_001; n++) ports.loop.deliver({ kind: "tick" });
@@ -123,7 +123,7 @@ describe("a slow or failing disk", () => {
   });
 
   it("ignores a write that completes after the loop has stopped", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.loop.deliver(recruit(3n));
     ports.loop.end();
     ports.take();
@@ -134,7 +134,7 @@ describe("a slow or failing disk", () => {
 
 describe("event serialization", () => {
   it("queues an event caused by an effect until all effects of the step have run", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.autoPersist = true;
     let once = true;
     ports.reenter = (effect) => {
@@ -153,7 +153,7 @@ describe("event serialization", () => {
   });
 
   it("also queues such an event after an asynchronous write", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.reenter = (effect) => {
       if (effect === "answer call 3 yes") ports.loop.deliver(recruit(4n));
     };
@@ -169,7 +169,7 @@ describe("event serialization", () => {
 });
 
 /** Makes all nodes reachable, empty and identically configured, so that n1, the first by name, starts the bootstrap. */
-function everybodyIsThere(ports: Scripted): void {
+function connectAllPeers(ports: ScriptedPorts): void {
   for (const peer of ["n2", "n3"]) {
     let status: Extract<Event, { kind: "peer_status" }>["status"] | null = null;
     const other = step(freshState(peer), { kind: "tick" }, { nowMs: 0, jitter: 0 });
@@ -181,22 +181,22 @@ function everybodyIsThere(ports: Scripted): void {
 
 describe("a node that recruits itself", () => {
   it("uses the mailbox, and so responds only after its promise is persisted", () => {
-    const ports = new Scripted();
-    everybodyIsThere(ports);
-    ports.pass(DETECT_MS);
+    const ports = new ScriptedPorts();
+    connectAllPeers(ports);
+    ports.advance(DETECT_MS);
     const lines = ports.take();
     expect(lines).toContain("persist promise 2");
     expect(lines.filter((line) => line.startsWith("promote"))).toEqual([]);
-    expect(ports.loop.state.volatile.election).toMatchObject({ stage: "recruiting", answers: {} });
+    expect(ports.loop.state.volatile.election).toMatchObject({ stage: "recruiting", replies: {} });
     ports.finishWrite();
-    expect(ports.loop.state.volatile.election).toMatchObject({ answers: { n1: { voter: true } } });
+    expect(ports.loop.state.volatile.election).toMatchObject({ replies: { n1: { voter: true } } });
     expect(lines.some((line) => line === "recruit 2 to n1")).toBe(false);
   });
 
   it("counts its own response only for the attempt that requested it", () => {
-    const ports = new Scripted();
-    everybodyIsThere(ports);
-    ports.pass(DETECT_MS);
+    const ports = new ScriptedPorts();
+    connectAllPeers(ports);
+    ports.advance(DETECT_MS);
     // A higher term supersedes this attempt while the node's own promise is being written, so its response is too late.
     ports.loop.deliver(recruit(9n));
     ports.finishWrite();
@@ -210,7 +210,7 @@ describe("an invariant violation", () => {
   it("fences PostgreSQL, then stops the sidecar", () => {
     const state = freshState();
     // A promotion in a term above the promise. No sequence of events leads to this state.
-    const ports = new Scripted({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
+    const ports = new ScriptedPorts({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
     ports.loop.start();
     const [first, second, ...rest] = ports.take();
     expect([first, rest]).toEqual(["emergency_fence", []]);
@@ -222,7 +222,7 @@ describe("an invariant violation", () => {
 
 describe("an external message whose step fails", () => {
   it("is dropped without any effect, and the sidecar continues", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.autoPersist = true;
     ports.loop.start();
     const { state } = ports.loop;
@@ -236,24 +236,24 @@ describe("an external message whose step fails", () => {
 
   it("does not hide an invalid local state: the next internal step fences", () => {
     const state = freshState();
-    const ports = new Scripted({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
+    const ports = new ScriptedPorts({ ...state, durable: { ...state.durable, promotionStarted: 7n } });
     ports.loop.deliver(recruit(3n));
     expect(ports.take()).toEqual(["note message_dropped"]);
-    ports.pass(DETECT_MS);
+    ports.advance(DETECT_MS);
     expect(ports.take()[0]).toBe("emergency_fence");
   });
 });
 
 describe("timers", () => {
   it("wake the loop repeatedly without busy-waiting", () => {
-    const ports = new Scripted();
+    const ports = new ScriptedPorts();
     ports.autoPersist = true;
     ports.loop.start();
-    everybodyIsThere(ports);
+    connectAllPeers(ports);
     let wakes = 0;
     for (let n = 0; n < 200; n++) {
       const before = ports.timers.size;
-      ports.pass(50);
+      ports.advance(50);
       wakes += before;
       expect(ports.timers.size).toBeLessThan(5);
     }
@@ -289,8 +289,8 @@ describe("timers", () => {
           startedMs: 0,
           decidedMs: 0,
           suspectedMs: 0,
-          askAgainMs: 1000,
-          giveUpMs: 60_000,
+          resendAtMs: 1000,
+          deadlineMs: 60_000,
           accepted: true,
           failedAttempts: 0,
         },

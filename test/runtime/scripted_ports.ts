@@ -1,6 +1,6 @@
 import type { Reply } from "../../src/core/messages/effects.js";
 import type { Durable } from "../../src/core/state/durable.js";
-import { freshDurable } from "../../src/core/state/durable.js";
+import { initialDurable } from "../../src/core/state/durable.js";
 import type { State } from "../../src/core/state/state.js";
 import { initialState } from "../../src/core/state/state.js";
 import { timingsFrom } from "../../src/core/timings.js";
@@ -28,27 +28,27 @@ export function freshState(self = "n1", boot = "boot1"): State {
       admitObservers: false,
       observers: [],
     },
-    freshDurable("shop", self, `${self}-a`),
+    initialDurable("shop", self, `${self}-a`),
     { present: false, previousDataKept: false },
     0,
   );
 }
 
-function said(result: Reply["result"]): string {
+function formatResult(result: Reply["result"]): string {
   if ("orders" in result) return `${result.orders.length} orders`;
   if ("pause" in result) return `${result.pause.number}`;
   return "kind" in result ? result.kind : result.ok ? "yes" : result.refusal.code;
 }
 
 /** Ports that record the loop's calls, with a disk and a clock that the test controls. */
-export class Scripted {
+export class ScriptedPorts {
   readonly done: string[] = [];
   readonly writes: { readonly durable: Durable; readonly finish: (error: Error | null) => void }[] = [];
   readonly timers = new Map<number, { readonly atMs: number; readonly fire: () => void }>();
   nowMs = 0;
   autoPersist = false;
   /** The fencing watchdog update of each step, and how many effects had run by then. */
-  readonly fuseUpdates: { readonly promise: bigint; readonly done: number }[] = [];
+  readonly watchdogUpdates: { readonly promise: bigint; readonly done: number }[] = [];
   /** Called during an effect, to simulate an adapter that reports synchronously. */
   reenter: (effect: string) => void = () => {};
   private next = 1;
@@ -58,7 +58,7 @@ export class Scripted {
     this.loop = new Loop(state, this.ports());
   }
 
-  private saw(effect: string): void {
+  private recordEffect(effect: string): void {
     this.done.push(effect);
     this.reenter(effect);
   }
@@ -66,17 +66,18 @@ export class Scripted {
   private ports(): Ports {
     return {
       transport: {
-        send: ({ kind, to, request }) => this.saw(`${CALL_OF[kind].replace("_", " ")} ${request.term} to ${to}`),
-        answer: ({ call, result }) => this.saw(`answer ${call} ${said(result)}`),
-        publish: (status) => this.saw(`publish promise ${status.promise}`),
+        send: ({ kind, to, request }) =>
+          this.recordEffect(`${CALL_OF[kind].replace("_", " ")} ${request.term} to ${to}`),
+        answer: ({ call, result }) => this.recordEffect(`answer ${call} ${formatResult(result)}`),
+        publish: (status) => this.recordEffect(`publish promise ${status.promise}`),
       },
       postgres: {
-        perform: (op, action) => this.saw(`postgres ${action.kind} ${op}`),
-        permitPromotion: (op) => this.saw(`permit ${op}`),
-        emergencyFence: () => this.saw("emergency_fence"),
+        perform: (op, action) => this.recordEffect(`postgres ${action.kind} ${op}`),
+        permitPromotion: (op) => this.recordEffect(`permit ${op}`),
+        emergencyFence: () => this.recordEffect("emergency_fence"),
       },
-      fuse: {
-        update: ({ durable }) => this.fuseUpdates.push({ promise: durable.promise.term, done: this.done.length }),
+      fencingWatchdog: {
+        update: ({ durable }) => this.watchdogUpdates.push({ promise: durable.promise.term, done: this.done.length }),
       },
       store: {
         persist: (durable, finish) => {
@@ -94,14 +95,14 @@ export class Scripted {
           return () => void this.timers.delete(id);
         },
       },
-      notes: { note: (note) => this.saw(`note ${note.mark}`) },
+      eventLog: { logEvent: (note) => this.recordEffect(`note ${note.mark}`) },
       credentials: () => null,
       fatal: (reason, code) => this.done.push(`fatal: ${code}: ${reason}`),
     };
   }
 
   /** Advances the clock and runs the timers that are due. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     const end = this.nowMs + ms;
     for (;;) {
       const due = [...this.timers].filter(([, t]) => t.atMs <= end).sort(([, a], [, b]) => a.atMs - b.atMs)[0];

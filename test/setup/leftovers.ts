@@ -15,7 +15,7 @@ export function removeRunDirectory(directory: string): void {
   const running = processes();
   for (const entry of running) {
     // After SIGQUIT a postmaster releases its shared memory.
-    sendSignal(entry, entry.program === "postgres" ? "SIGQUIT" : "SIGKILL");
+    sendSignal(entry, entry.executable === "postgres" ? "SIGQUIT" : "SIGKILL");
     sendSignal(entry, "SIGCONT");
   }
   if (running.length > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SHUTDOWN_MS);

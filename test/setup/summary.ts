@@ -32,8 +32,8 @@ export class SummaryReporter implements Reporter {
   }
 
   onTestModuleEnd(module: TestModule): void {
-    const own = this.#resultOf(module);
-    const result = { ...own, failed: [...own.failed, ...this.#newUnhandled()] };
+    const moduleResult = this.#resultOf(module);
+    const result = { ...moduleResult, failed: [...moduleResult.failed, ...this.#newUnhandled()] };
     this.#results.push(result);
     if (!this.#isCancelled) this.#journal?.add(result);
   }
@@ -80,7 +80,7 @@ export class SummaryReporter implements Reporter {
         ...suites.map((suite) => ({ test: "setup or teardown", error: describe(suite.errors()) })),
       ],
       skipped: tests("skipped").flatMap((test) => {
-        const reason = noteOf(test) ?? (suites.length > 0 ? "the setup failed" : undefined);
+        const reason = skipReasonOf(test) ?? (suites.length > 0 ? "the setup failed" : undefined);
         // vitest also marks as skipped what a filter did not select.
         if (reason === undefined && this.#isFiltered) return [];
         return [{ test: test.fullName, reason: reason ?? "no reason given" }];
@@ -89,7 +89,7 @@ export class SummaryReporter implements Reporter {
   }
 }
 
-function noteOf(test: TestCase): string | undefined {
+function skipReasonOf(test: TestCase): string | undefined {
   const result = test.result();
   return result.state === "skipped" ? (result.note ?? test.meta().skipReason) : undefined;
 }

@@ -1,30 +1,30 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { freshDurable } from "../../src/core/state/durable.js";
-import { holdsOthersData, missingMount, refuseOthersPlace } from "../../src/sidecar/own_data.js";
+import { initialDurable } from "../../src/core/state/durable.js";
+import { checkDataDirLocation, containsUnknownData, findMissingMount } from "../../src/sidecar/own_data.js";
 import { tempDir } from "../temp_dir.js";
 
 /** Creates a directory that looks like a PostgreSQL data directory. */
-async function postgresIn(folder: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, "PG_VERSION"), "15\n");
-  return folder;
+async function postgresIn(dir: string): Promise<string> {
+  await mkdir(dir, { recursive: true });
+  await writeFile(join(dir, "PG_VERSION"), "15\n");
+  return dir;
 }
 
 const refusal = (code: string, path: string) => ({ code, message: expect.stringContaining(path) });
 
 describe("data_dir of a new node", () => {
-  const refused = (data_dir: string) =>
-    refuseOthersPlace({ id: "n1", data_dir, postgres: { data_dir: null } }).then(
+  const errorFor = (data_dir: string) =>
+    checkDataDirLocation({ id: "n1", data_dir, postgres: { data_dir: null } }).then(
       () => null,
       (error: unknown) => error,
     );
 
   test("must not be a PostgreSQL data directory, as in Patroni, or be inside one", async () => {
     const main = await postgresIn(join(await tempDir(), "15/main"));
-    expect(await refused(main)).toMatchObject(refusal("data_dir_in_pgdata", main));
-    expect(await refused(join(main, "quorate/n1"))).toMatchObject(refusal("data_dir_in_pgdata", main));
+    expect(await errorFor(main)).toMatchObject(refusal("data_dir_in_pgdata", main));
+    expect(await errorFor(join(main, "quorate/n1"))).toMatchObject(refusal("data_dir_in_pgdata", main));
     expect(await readdir(main)).toEqual(["PG_VERSION"]);
   });
 
@@ -33,21 +33,21 @@ describe("data_dir of a new node", () => {
     await postgresIn(join(node, "pgdata"));
     await mkdir(join(node, "state"));
     await writeFile(join(node, "state/quorate.state"), "");
-    expect(await refused(join(node, "pgdata"))).toMatchObject({
+    expect(await errorFor(join(node, "pgdata"))).toMatchObject({
       code: "data_dir_in_pgdata",
       message: expect.stringMatching(`${node}(?!/)`),
     });
-    expect(await refused(node)).toBeNull();
+    expect(await errorFor(node)).toBeNull();
   });
 
   test("may be missing, empty, or any directory that already holds the node's state", async () => {
-    const folder = await tempDir();
-    expect(await refused(join(folder, "a/b"))).toBeNull();
-    expect(await refused(folder)).toBeNull();
-    await postgresIn(folder);
-    await mkdir(join(folder, "state"));
-    await writeFile(join(folder, "state/quorate.state"), "");
-    expect(await refused(folder)).toBeNull();
+    const dir = await tempDir();
+    expect(await errorFor(join(dir, "a/b"))).toBeNull();
+    expect(await errorFor(dir)).toBeNull();
+    await postgresIn(dir);
+    await mkdir(join(dir, "state"));
+    await writeFile(join(dir, "state/quorate.state"), "");
+    expect(await errorFor(dir)).toBeNull();
   });
 });
 
@@ -69,41 +69,41 @@ describe("unmounted disk detection", () => {
     ["/srv/pgother/n1", null, "/"],
     ["/var/lib/quorate/shop/n1", null, "/"],
   ])("%s: %s is missing while %s are mounted", (path, missing, points) => {
-    expect(missingMount(path, fstab, mounted(...points.split(" ")))).toBe(missing);
+    expect(findMissingMount(path, fstab, mounted(...points.split(" ")))).toBe(missing);
   });
 
   test("reports nothing if the mount table is unavailable", () => {
-    expect(missingMount("/srv/pg/n1", fstab, null)).toBeNull();
+    expect(findMissingMount("/srv/pg/n1", fstab, null)).toBeNull();
   });
 });
 
 describe("data directory of a node", () => {
   const user = { name: "me", uid: process.geteuid?.() ?? 0 };
-  const fresh = freshDurable("shop", "n1", "abc");
-  const refused = (ground: Parameters<typeof holdsOthersData>[0]) =>
-    holdsOthersData(ground).then(
+  const fresh = initialDurable("shop", "n1", "abc");
+  const errorFor = (environment: Parameters<typeof containsUnknownData>[0]) =>
+    containsUnknownData(environment).then(
       () => null,
       (error: unknown) => error,
     );
 
   test("is accepted only if the state file records data", async () => {
     const dataDir = await postgresIn(join(await tempDir(), "pgdata"));
-    expect(await refused({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
-    expect(await refused({ durable: { ...fresh, hadData: true }, dataDir, user })).toBeNull();
-    expect(await refused({ durable: { ...fresh, joining: 3n }, dataDir, user })).toBeNull();
-    expect(await refused({ durable: fresh, dataDir: `${dataDir}.none`, user })).toBeNull();
+    expect(await errorFor({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
+    expect(await errorFor({ durable: { ...fresh, hadData: true }, dataDir, user })).toBeNull();
+    expect(await errorFor({ durable: { ...fresh, joining: 3n }, dataDir, user })).toBeNull();
+    expect(await errorFor({ durable: fresh, dataDir: `${dataDir}.none`, user })).toBeNull();
   });
 
   test("must be owned by the sidecar's user", async () => {
     const dataDir = await postgresIn(join(await tempDir(), "pgdata"));
     const other = { name: "other", uid: user.uid + 1 };
-    const error = await refused({ durable: { ...fresh, hadData: true }, dataDir, user: other });
+    const error = await errorFor({ durable: { ...fresh, hadData: true }, dataDir, user: other });
     expect(error).toMatchObject(refusal("wrong_data_owner", dataDir));
   });
 
   test("with an interrupted swap is rejected if the state file records no data", async () => {
     const dataDir = join(await tempDir(), "pgdata");
     await writeFile(`${dataDir}.swap`, "{}");
-    expect(await refused({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
+    expect(await errorFor({ durable: fresh, dataDir, user })).toMatchObject(refusal("unknown_data", dataDir));
   });
 });

@@ -2,8 +2,8 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadConfig } from "../../src/config/load.js";
-import { planOf } from "../../src/postgres/adoption/plan.js";
-import { configFor } from "../../src/sidecar/plan_adoption.js";
+import { buildAdoptionPlan } from "../../src/postgres/adoption/plan.js";
+import { formatAdoptionConfig } from "../../src/sidecar/plan_adoption.js";
 import { tempDir } from "../temp_dir.js";
 
 const FACTS = {
@@ -21,7 +21,7 @@ const FACTS = {
 };
 
 test("the configuration generated for a Debian cluster keeps supported settings and lists the rest", async () => {
-  const plan = planOf(FACTS, [
+  const plan = buildAdoptionPlan(FACTS, [
     { name: "DateStyle", value: "ISO, DMY" },
     { name: "shared_preload_libraries", value: "pg_stat_statements" },
     { name: "wal_level", value: "replica" },
@@ -45,7 +45,7 @@ test("the configuration generated for a Debian cluster keeps supported settings 
     "max_wal_senders",
     "primary_conninfo",
   ]);
-  const text = configFor(plan, "10.0.0.1");
+  const text = formatAdoptionConfig(plan, "10.0.0.1");
   expect(text).toContain('listen_addresses = "*"');
   expect(text).toContain("user=standby");
   expect(text).not.toContain("sesame");
@@ -71,15 +71,15 @@ test("keeps a cluster name set by a manager, and notes that pg_ident.conf must b
     { name: "cluster_name", value: "shop" },
     { name: "ident_file", value: IDENT },
   ];
-  const plan = planOf({ ...FACTS, ident: "admins ada postgres\n" }, rows);
+  const plan = buildAdoptionPlan({ ...FACTS, ident: "admins ada postgres\n" }, rows);
   expect([plan.cluster, plan.settings.ident_file]).toEqual(["shop", IDENT]);
-  expect(configFor(plan, "10.0.0.1")).toMatch(/^cluster: shop$/m);
+  expect(formatAdoptionConfig(plan, "10.0.0.1")).toMatch(/^cluster: shop$/m);
   expect(plan.notes).toContainEqual(expect.stringContaining(IDENT));
 });
 
 test("keeps Debian's name for a Patroni cluster, although it begins with a digit", () => {
-  const plan = planOf(FACTS, [{ name: "cluster_name", value: "15-main" }]);
-  expect(configFor(plan, "10.0.0.1")).toMatch(/^cluster: 15-main$/m);
+  const plan = buildAdoptionPlan(FACTS, [{ name: "cluster_name", value: "15-main" }]);
+  expect(formatAdoptionConfig(plan, "10.0.0.1")).toMatch(/^cluster: 15-main$/m);
 });
 
 test.each([
@@ -87,5 +87,7 @@ test.each([
   ["localhost", "laptop"],
   [null, "laptop"],
 ])("uses the PostgreSQL host for the first node, even when run remotely: %s", (host, first) => {
-  expect(configFor({ ...planOf(FACTS, []), host }, "laptop")).toContain(`  n1:\n    host: ${first}\n`);
+  expect(formatAdoptionConfig({ ...buildAdoptionPlan(FACTS, []), host }, "laptop")).toContain(
+    `  n1:\n    host: ${first}\n`,
+  );
 });

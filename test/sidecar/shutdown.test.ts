@@ -3,7 +3,7 @@ import type { Event } from "../../src/core/messages/events.js";
 import { hasSuccessor } from "../../src/core/view/electability.js";
 import { SystemClock } from "../../src/runtime/clock.js";
 import type { Loop } from "../../src/runtime/loop.js";
-import { handOverFirst } from "../../src/sidecar/shutdown.js";
+import { switchOverBeforeShutdown } from "../../src/sidecar/shutdown.js";
 
 vi.mock("../../src/core/view/electability.js");
 
@@ -17,7 +17,7 @@ async function stalledHandover(successorAt: (poll: number) => boolean, completes
     return successorAt(polls);
   });
   const loop = { settled: true, state, deliver: () => undefined };
-  await handOverFirst({ loop: loop as unknown as Loop, clock: { nowMs: () => polls * 400 } as SystemClock });
+  await switchOverBeforeShutdown({ loop: loop as unknown as Loop, clock: { nowMs: () => polls * 400 } as SystemClock });
   return volatile.leaderTransfer === null;
 }
 
@@ -31,18 +31,18 @@ test("a leader without a possible successor stops waiting", async () => {
 });
 
 test("a leader that is shutting down cancels a switchover that is still waiting", async () => {
-  const told: Event[] = [];
+  const delivered: Event[] = [];
   const volatile = { leading: { stage: "established" }, leaderTransfer: { stage: "waiting", cause: "a new disk" } };
   const loop = {
     settled: true,
     state: { config: { self: "n1", timings: { establishMs: 1 } }, volatile },
     deliver: (event: Event) => {
-      told.push(event);
+      delivered.push(event);
       Object.assign(volatile, { leaderTransfer: null });
     },
   };
-  await handOverFirst({ loop: loop as unknown as Loop, clock: new SystemClock() });
-  expect(told).toMatchObject([
+  await switchOverBeforeShutdown({ loop: loop as unknown as Loop, clock: new SystemClock() });
+  expect(delivered).toMatchObject([
     { kind: "cancel_order", request: { cause: "a new disk" } },
     { kind: "switchover", request: { to: null, force: true } },
   ]);

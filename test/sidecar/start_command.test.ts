@@ -5,11 +5,11 @@ import { hbaLines, nextSteps, startCommand } from "../../src/sidecar/leave/steps
 test("the command that starts a standalone PostgreSQL quotes paths for the shell", () => {
   const user = { name: "postgres", uid: 999, gid: 999, drop: false };
   const binaries = { binDir: "/opt/pg 15/bin", version: "15.18", major: 15, source: "configured" as const };
-  const plain = { binaries, dataDir: "/srv/it's (new)/pgdata", user };
-  expect(startCommand(null, plain)).toBe(
+  const standalone = { binaries, dataDir: "/srv/it's (new)/pgdata", user };
+  expect(startCommand(null, standalone)).toBe(
     "sudo -u postgres '/opt/pg 15/bin/pg_ctl' -D '/srv/it'\\''s (new)/pgdata' -l '/srv/it'\\''s (new)/pgdata.log' start",
   );
-  expect(startCommand("15 main", plain)).toBe("pg_ctlcluster 15 main start");
+  expect(startCommand("15 main", standalone)).toBe("pg_ctlcluster 15 main start");
 });
 
 test("a witness is not offered as a standby", () => {
@@ -22,7 +22,7 @@ test("a witness is not offered as a standby", () => {
   const config = { nodes } as unknown as ClusterConfig;
   expect(hbaLines(config, nodes[0]).join()).not.toContain("10.0.0.3");
   const steps = nextSteps({
-    order: { config, node: nodes[0], as: { kind: "primary", heard: [] }, dryRun: false, warn: () => undefined },
+    request: { config, node: nodes[0], as: { kind: "primary", heard: [] }, dryRun: false, warn: () => undefined },
     start: { binaries: { binDir: "/bin" }, dataDir: "/d", user: { name: "postgres" } },
     files: { config: { folder: "/d", debian: null }, kept: [], revived: [], refused: null },
     ended: { roles: ["standby"], refused: [] },

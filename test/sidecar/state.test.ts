@@ -7,7 +7,7 @@ import { openState } from "../../src/sidecar/state.js";
 import type { Reserve } from "../../src/store/reserve.js";
 import { tempDir } from "../temp_dir.js";
 
-const RESERVE = { whileFull: (write: () => unknown) => write() } as unknown as Reserve;
+const RESERVE = { retryOnDiskFull: (write: () => unknown) => write() } as unknown as Reserve;
 
 function open(directory: string, cluster = "shop") {
   return openState({ cluster } as ClusterConfig, { id: "n1" } as NodeConfig, directory, RESERVE);

@@ -20,7 +20,7 @@ Exit codes: 0 success, 1 invariant violation or surviving mutant, 64 invalid opt
 `;
 const EXIT_USAGE = 64;
 
-function refuse(message: string): never {
+function exitWithUsageError(message: string): never {
   process.stderr.write(`${message}\n`);
   process.exit(EXIT_USAGE);
 }
@@ -39,7 +39,7 @@ function readOptions() {
       },
     }).values;
   } catch (error) {
-    return refuse(`${error instanceof Error ? error.message : error}\n\n${USAGE}`);
+    return exitWithUsageError(`${error instanceof Error ? error.message : error}\n\n${USAGE}`);
   }
 }
 
@@ -49,11 +49,13 @@ if (values.help) {
   process.exit(0);
 }
 for (const name of ["soak-minutes", "search-minutes"] as const)
-  if (!(Number(values[name]) > 0)) refuse(`--${name} must be a positive number, got ${values[name]}`);
+  if (!(Number(values[name]) > 0)) exitWithUsageError(`--${name} must be a positive number, got ${values[name]}`);
 for (const name of ["mutant-seeds", "workers"] as const)
-  if (!/^\d+$/.test(values[name] ?? "1")) refuse(`--${name} must be a non-negative integer, got ${values[name]}`);
+  if (!/^\d+$/.test(values[name] ?? "1"))
+    exitWithUsageError(`--${name} must be a non-negative integer, got ${values[name]}`);
 const changes = uncommitted();
-if (changes !== "") refuse(`could not write the reports: the working tree has uncommitted changes\n${changes}`);
+if (changes !== "")
+  exitWithUsageError(`could not write the reports: the working tree has uncommitted changes\n${changes}`);
 
 /** The soak runs last, because it saves failing runs in the working tree. */
 const RUNS = [

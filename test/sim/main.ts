@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { replay as replayRecorded } from "./replay/replay.js";
-import { type Many, runMany, shrinkAndKeep } from "./running/run_many.js";
+import { type RunOptions, runMany, shrinkAndSave } from "./running/run_many.js";
 import { runSeed } from "./running/run_seed.js";
 import { drawConfig } from "./schedule/config.js";
 import { SCRIPTS } from "./schedule/kept.js";
@@ -61,7 +61,7 @@ function out(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-function whole(name: string, text: string | undefined, fallback: number): number {
+function parseInteger(name: string, text: string | undefined, fallback: number): number {
   if (text === undefined) return fallback;
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < 0)
@@ -78,24 +78,24 @@ function replay(seed: number, shrinking: boolean): number {
     out(`seed ${seed}: ${events} events, hash ${hash}, ${violation === null ? "no violation" : violation.invariant}`);
     return violation === null ? 0 : 1;
   }
-  const { path, before, after } = shrinkAndKeep(seed, violation.invariant, SHRINK_TRIES, SCRIPTS);
+  const { path, before, after } = shrinkAndSave(seed, violation.invariant, SHRINK_TRIES, SCRIPTS);
   out(readFileSync(path, "utf8"));
   out(`${before} actions shrunk to ${after}: ${path}`);
   out("After fixing the bug, describe it in the script's first line and run `npx vitest run traces.long -u`.");
   return 1;
 }
 
-function manyOf(values: Record<string, string | boolean | undefined>): Many {
+function parseRunOptions(values: Record<string, string | boolean | undefined>): RunOptions {
   const text = (name: string) => values[name] as string | undefined;
-  const soaks = text("minutes") !== undefined;
+  const isSoak = text("minutes") !== undefined;
   const minutes = Number(text("minutes"));
-  if (soaks && !(minutes > 0)) throw new Error(`--minutes must be a positive number, got ${text("minutes")}`);
-  const isRandom = text("from") === "random" || (soaks && text("from") === undefined);
+  if (isSoak && !(minutes > 0)) throw new Error(`--minutes must be a positive number, got ${text("minutes")}`);
+  const isRandom = text("from") === "random" || (isSoak && text("from") === undefined);
   return {
-    from: isRandom ? null : whole("from", text("from"), 1),
-    seeds: whole("seeds", text("seeds"), values.hashes === true ? DETERMINISM_SEEDS : 2_000),
-    minutes: soaks ? minutes : null,
-    workers: Math.max(1, whole("workers", text("workers"), availableParallelism())),
+    from: isRandom ? null : parseInteger("from", text("from"), 1),
+    seeds: parseInteger("seeds", text("seeds"), values.hashes === true ? DETERMINISM_SEEDS : 2_000),
+    minutes: isSoak ? minutes : null,
+    workers: Math.max(1, parseInteger("workers", text("workers"), availableParallelism())),
     json: values.output === "json",
     report: text("report") ?? null,
     hashes: values.hashes === true,
@@ -123,8 +123,9 @@ async function main(): Promise<number> {
       out(HELP);
       return 0;
     }
-    if (values.seed !== undefined) return replay(whole("seed", values.seed as string, 1), values.shrink === true);
-    return await runMany(manyOf(values));
+    if (values.seed !== undefined)
+      return replay(parseInteger("seed", values.seed as string, 1), values.shrink === true);
+    return await runMany(parseRunOptions(values));
   } catch (error) {
     if (!(error instanceof Error) || !/^(--|-o |Unknown option|Option |Unexpected argument)/.test(error.message))
       throw error;

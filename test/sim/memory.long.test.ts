@@ -2,52 +2,52 @@ import { isDeepStrictEqual } from "node:util";
 import { afterEach, expect, test, vi } from "vitest";
 import { followersToServe } from "../../src/core/leader/followers.js";
 import { decide } from "../../src/core/proposal/decide.js";
-import { anyNode, decideAgain } from "../../src/core/proposal/decide_again.js";
-import { answersFromStatuses, byRank } from "../../src/core/proposal/from_statuses.js";
+import { anyNode, decideCached } from "../../src/core/proposal/decide_again.js";
+import { byRank, predictReplies } from "../../src/core/proposal/from_statuses.js";
 import { enforcementFor } from "../../src/core/quorum/enforcement.js";
 import { compact } from "../../src/core/ruleset/in_force.js";
 import type { State } from "../../src/core/state/state.js";
 import { StepContext } from "../../src/core/state/step_context.js";
 import { currentStatus } from "../../src/core/status/publish.js";
 import { statusOf } from "../../src/core/status/status.js";
-import { mustFenceAtMs, rulesOf } from "../../src/core/term/lease_held.js";
-import { membersHeard, rulesKnown } from "../../src/core/view/membership.js";
+import { leaseRulesets, mustFenceAtMs } from "../../src/core/term/lease_held.js";
+import { membersWithStatus, newestTrustedRulesets } from "../../src/core/view/membership.js";
 import { runSeed } from "./running/run_seed.js";
 import { drawConfig } from "./schedule/config.js";
 import { Machine } from "./world/machine.js";
 
 /** Pairs each memoized result of the core with the result recomputed from an equal state. */
-function remembered(state: State): Record<string, readonly [unknown, unknown]> {
+function memoizedPairs(state: State): Record<string, readonly [unknown, unknown]> {
   const { leading, lease, suspicion, postgres } = state.volatile;
   const { self, initial } = state.config;
   // Copying the configuration bypasses the caches that are keyed by it.
-  const anew = { ...state, config: { ...state.config } };
+  const uncached = { ...state, config: { ...state.config } };
   const pairs: Record<string, readonly [unknown, unknown]> = {
-    status: [currentStatus(state).status, statusOf(anew)],
-    members: [membersHeard(state), membersHeard(anew)],
-    rules: [rulesKnown(state), rulesKnown(anew)],
+    status: [currentStatus(state).status, statusOf(uncached)],
+    members: [membersWithStatus(state), membersWithStatus(uncached)],
+    rules: [newestTrustedRulesets(state), newestTrustedRulesets(uncached)],
     compact: [compact(postgres.rulesets), compact([...postgres.rulesets])],
   };
   if (suspicion !== null) {
-    const answers = answersFromStatuses(state, suspicion);
+    const answers = predictReplies(state, suspicion);
     const rule = { mayBeCandidate: anyNode, prefer: byRank(state), givingUp: null };
-    pairs.decision = [decideAgain(state.config, answers, rule), decide(answers, initial, byRank(state))];
+    pairs.decision = [decideCached(state.config, answers, rule), decide(answers, initial, byRank(state))];
   }
   if (leading === null) return pairs;
   // The caches are keyed by object identity, so copies bypass them.
-  const heldAnew = { ...state.volatile, lease: { ...lease, received: { ...lease.received } } };
-  const readAnew = { ...leading, rulesInForce: leading.rulesInForce.map((ruleset) => ({ ...ruleset })) };
+  const copiedVolatile = { ...state.volatile, lease: { ...lease, received: { ...lease.received } } };
+  const copiedLeading = { ...leading, effectiveRulesets: leading.effectiveRulesets.map((ruleset) => ({ ...ruleset })) };
   pairs.fence = [
-    mustFenceAtMs(state, rulesOf(leading)),
-    mustFenceAtMs({ ...state, volatile: heldAnew }, rulesOf(leading)),
+    mustFenceAtMs(state, leaseRulesets(leading)),
+    mustFenceAtMs({ ...state, volatile: copiedVolatile }, leaseRulesets(leading)),
   ];
   pairs.audience = [
     followersToServe(new StepContext(state), leading),
-    followersToServe(new StepContext(state), readAnew),
+    followersToServe(new StepContext(state), copiedLeading),
   ];
   pairs.names = [
-    enforcementFor(leading.rulesInForce, self, leading.liveIncarnations),
-    enforcementFor(readAnew.rulesInForce, self, { ...leading.liveIncarnations }),
+    enforcementFor(leading.effectiveRulesets, self, leading.liveIncarnations),
+    enforcementFor(copiedLeading.effectiveRulesets, self, { ...leading.liveIncarnations }),
   ];
   return pairs;
 }
@@ -62,9 +62,9 @@ test("memoized results equal recomputed results after every event", () => {
   vi.spyOn(Machine.prototype, "afterEvent").mockImplementation(function (this: Machine) {
     afterEvent.call(this);
     if (this.loop === null) return;
-    for (const [name, [before, anew]] of Object.entries(remembered(this.loop.state))) {
+    for (const [name, [before, uncached]] of Object.entries(memoizedPairs(this.loop.state))) {
       checked.set(name, (checked.get(name) ?? 0) + 1);
-      if (!isDeepStrictEqual(before, anew)) expect(before, `${name} of ${this.id}`).toEqual(anew);
+      if (!isDeepStrictEqual(before, uncached)) expect(before, `${name} of ${this.id}`).toEqual(uncached);
     }
   });
   // Half of the selected seeds use leases.

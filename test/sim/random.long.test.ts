@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { byDepth } from "../depth.js";
-import { LISTED, unhit } from "./checks/sometimes.js";
+import { REQUIRED_STATES, unreachedStates } from "./checks/sometimes.js";
 import { runBatch } from "./running/batch.js";
 
 const SEEDS = byDepth(200, 9_000);
@@ -12,7 +12,7 @@ const RARE = [
   "operation_failed_after drain",
 ];
 /** How many of the other required states may remain unreached. */
-const MISSED_MAX = byDepth(Math.floor(LISTED.length / 10), 0);
+const MISSED_MAX = byDepth(Math.floor(REQUIRED_STATES.length / 10), 0);
 
 test(`${SEEDS} random runs violate no invariant, are deterministic, and reach the required states`, () => {
   const { violations, marks, twice } = runBatch({ from: 1, count: SEEDS });
@@ -20,6 +20,6 @@ test(`${SEEDS} random runs violate no invariant, are deterministic, and reach th
   expect(twice).toBeGreaterThan(0);
   expect(marks.established).toBeGreaterThan(SEEDS / 2);
   expect(marks.write_acknowledged).toBeGreaterThan(SEEDS * 5);
-  const missed = unhit(marks).filter((state) => !RARE.includes(state));
+  const missed = unreachedStates(marks).filter((state) => !RARE.includes(state));
   expect(missed.length, `not reached: ${missed.join(", ")}`).toBeLessThanOrEqual(MISSED_MAX);
 }, 3_600_000);

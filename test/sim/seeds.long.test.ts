@@ -7,8 +7,8 @@ import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
 import type { SimConfig } from "./schedule/config.js";
 import { drawConfig } from "./schedule/config.js";
-import type { Kept } from "./schedule/kept.js";
-import { keptIn, keptRuns, SCRIPTS, scriptText } from "./schedule/kept.js";
+import type { SavedRun } from "./schedule/kept.js";
+import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/kept.js";
 import { parseScenario, scenarioLines } from "./schedule/scenario_text.js";
 import { drawSchedule } from "./schedule/schedule.js";
 
@@ -19,7 +19,7 @@ const DEADLINE_MS = 120_000;
  * Runs the same schedule under other seeds, because one new random draw in the model shifts every latency of a saved
  * run.
  */
-function variants(kept: Kept, count: number): SeedOutcome[] {
+function variants(kept: SavedRun, count: number): SeedOutcome[] {
   return Array.from({ length: count }, (_, i) => {
     const config = { ...kept.config, seed: kept.config.seed + i * 1_000_003 };
     return runSeed(kept.seed, { config, schedule: kept.schedule, tracing: true });
@@ -31,13 +31,13 @@ describe("runs that once violated an invariant", () => {
     const scripts = readdirSync(SCRIPTS).filter((name) => name.startsWith("sim_"));
     expect(scripts.length).toBeGreaterThanOrEqual(3);
     for (const name of scripts) {
-      const kept = keptIn(join(SCRIPTS, name));
+      const kept = readSavedRun(join(SCRIPTS, name));
       const text = readFileSync(join(SCRIPTS, name), "utf8");
       expect(text.startsWith(scriptText(kept)), name).toBe(true);
     }
   });
 
-  for (const { name, kept } of keptRuns()) {
+  for (const { name, kept } of savedRuns()) {
     test(
       `${name}: ${kept.note}`,
       () => {
@@ -69,7 +69,7 @@ describe("the text format of a run", () => {
   });
 });
 
-const open = keptRuns("open");
+const open = savedRuns("open");
 describe.runIf(open.length > 0)("runs of known unfixed bugs still fail (move them to the scripts once fixed)", () => {
   for (const { name, kept } of open) {
     test(

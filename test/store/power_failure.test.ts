@@ -9,7 +9,7 @@ import { describe, expect, test, vi } from "vitest";
 import { writeHosts } from "../../src/pooler/hosts_file.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
 import { isRewindIncomplete, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
-import { previousFuse } from "../../src/postgres/fuse/fuse.js";
+import { watchPreviousWatchdog } from "../../src/postgres/fuse/fuse.js";
 import { takeRestartRecord } from "../../src/postgres/fuse/restart_record.js";
 import { locateNpmBinaries } from "../../src/postgres/programs/npm_binaries.js";
 import { markDone } from "../../src/postgres/server/archive_status.js";
@@ -22,7 +22,7 @@ import { CredentialFile } from "../../src/store/credential_file.js";
 import { durableCodec } from "../../src/store/durable_codec.js";
 import { lockDirectory } from "../../src/store/lock.js";
 import { StateFile } from "../../src/store/state_file.js";
-import { writeFolder } from "../../src/tls/folder.js";
+import { writeCertificateDir } from "../../src/tls/folder.js";
 import { tempDir } from "../temp_dir.js";
 
 /** The synced inodes. Tracking inodes makes later renames irrelevant. */
@@ -95,7 +95,14 @@ const SYNCED: readonly (readonly [readonly string[], (dir: string) => Promise<un
     ["tls/ca.key", "tls/nodes/n1/tls.key", "tls/nodes/n1/tls.crt", "tls/nodes/n1", "tls/nodes", "tls", "."],
     (dir) => {
       const members = [{ identity: { kind: "node", node: "n1" } as const, hosts: ["n1"] }];
-      return writeFolder({ dir: join(dir, "tls"), cluster: "shop", members, renew: false, days: 1, nowMs: Date.now() });
+      return writeCertificateDir({
+        dir: join(dir, "tls"),
+        cluster: "shop",
+        members,
+        renew: false,
+        days: 1,
+        nowMs: Date.now(),
+      });
     },
   ],
   [["postgres-18.4.0/native/bin/postgres", "postgres-18.4.0/native/bin", "postgres-18.4.0"], cacheBinaries],
@@ -113,7 +120,7 @@ test.each(SYNCED)("synced: %j", async (paths, write) => {
 /** The file, a prefix of its content, and a check that returns true if the next startup tolerates the damage. */
 const TOLERATED: readonly (readonly [string, string, (dir: string, path: string) => Promise<boolean>])[] = [
   ["quorate.lock", '{"pid":12', async (dir) => (await lockDirectory(dir)).kind === "locked"],
-  ["fuse.json", '[{"pid":12', async (dir) => !(await previousFuse(dir))()],
+  ["fuse.json", '[{"pid":12', async (dir) => !(await watchPreviousWatchdog(dir))()],
   ["postgres/departure.json", '{"boot_id":"1', async (dir) => (await takeRestartRecord(dir, () => false)) === null],
   [
     "postgres/postmaster.json",
@@ -125,7 +132,7 @@ const TOLERATED: readonly (readonly [string, string, (dir: string, path: string)
     "postgres/postgresql.conf",
     "# Written by",
     async (dir, path) => {
-      await writeSettingsFile({ stateDir: dir, dataDir: dir, user, ownLines: [], userSettings: {} });
+      await writeSettingsFile({ stateDir: dir, dataDir: dir, user, dataDirConfLines: [], userSettings: {} });
       return (await readFile(path, "utf8")) === settingsText([], {});
     },
   ],
@@ -135,15 +142,15 @@ const TOLERATED: readonly (readonly [string, string, (dir: string, path: string)
   ["pgdata.rewind", "n", (dir) => isRewindIncomplete(join(dir, "pgdata"))],
 ];
 
-describe.each(TOLERATED)("tolerated: %s", (name, beginning, copes) => {
+describe.each(TOLERATED)("tolerated: %s", (name, prefix, tolerates) => {
   test.each([
     ["empty", ""],
     ["zero-filled", "\0".repeat(200)],
-    ["truncated", beginning],
-    ["truncated and zero-filled", beginning.padEnd(200, "\0")],
+    ["truncated", prefix],
+    ["truncated and zero-filled", prefix.padEnd(200, "\0")],
   ])("%s", async (_, content) => {
     const dir = await tempDir();
     await put(join(dir, name), content);
-    expect(await copes(dir, join(dir, name))).toBe(true);
+    expect(await tolerates(dir, join(dir, name))).toBe(true);
   });
 });

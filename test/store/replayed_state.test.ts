@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
-import { freshDurable } from "../../src/core/state/durable.js";
+import { initialDurable } from "../../src/core/state/durable.js";
 import { durableCodec } from "../../src/store/durable_codec.js";
 import { STATE_FORMAT } from "../../src/store/state_format.js";
-import { goesOn } from "../sim/replay/steps.js";
+import { checkContinuity } from "../sim/replay/steps.js";
 
 it("a replayed run must continue from the state that the previous run persisted", () => {
-  const onDisk = freshDurable("shop", "n1", "8fc5602aab9823e1");
+  const onDisk = initialDurable("shop", "n1", "8fc5602aab9823e1");
   const before = { steps: 1, problem: null, onDisk, inFlight: null };
   const read = durableCodec.decode(durableCodec.encode(onDisk), STATE_FORMAT);
-  expect(goesOn(before, false, read)).toBeNull();
-  expect(goesOn(before, false, { ...read, hadData: true })).toContain('"hadData":true');
+  expect(checkContinuity(before, false, read)).toBeNull();
+  expect(checkContinuity(before, false, { ...read, hadData: true })).toContain('"hadData":true');
 });

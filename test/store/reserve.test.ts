@@ -15,9 +15,9 @@ async function heldReserve() {
 
 /** Returns a write that fails `tries` times and then succeeds. */
 function fullFor(tries: number, code = "ENOSPC") {
-  let left = tries;
+  let remaining = tries;
   return async () => {
-    if (left-- > 0) throw new Error("cannot write it", { cause: Object.assign(new Error("no"), { code }) });
+    if (remaining-- > 0) throw new Error("cannot write it", { cause: Object.assign(new Error("no"), { code }) });
     return "written";
   };
 }
@@ -33,19 +33,19 @@ test("allocates real blocks, and allocates them again after they were freed", as
 
 test("frees one slice per retry of a write on a full disk, and fails when exhausted", async () => {
   const { reserve, size } = await heldReserve();
-  expect(await reserve.whileFull(fullFor(3))).toBe("written");
+  expect(await reserve.retryOnDiskFull(fullFor(3))).toBe("written");
   expect(await size()).toBe(2 * MB - 3 * SLICE_BYTES);
-  await expect(reserve.whileFull(fullFor(100))).rejects.toThrow("cannot write it");
+  await expect(reserve.retryOnDiskFull(fullFor(100))).rejects.toThrow("cannot write it");
   expect(await size()).toBe(0);
 });
 
 test("frees nothing on other errors", async () => {
   const { reserve, size } = await heldReserve();
-  await expect(reserve.whileFull(fullFor(1, "EIO"))).rejects.toThrow("cannot write it");
+  await expect(reserve.retryOnDiskFull(fullFor(1, "EIO"))).rejects.toThrow("cannot write it");
   expect(await size()).toBe(2 * MB);
 });
 
 test("passes ENOSPC on if no reserve is allocated", async () => {
   const reserve = new Reserve(join(await tempDir(), "reserve"), MB);
-  await expect(reserve.whileFull(fullFor(1))).rejects.toThrow("cannot write it");
+  await expect(reserve.retryOnDiskFull(fullFor(1))).rejects.toThrow("cannot write it");
 });

@@ -32,8 +32,8 @@ describe("log", () => {
       logger.info("e");
     }, true);
     // A line that is already being written asynchronously may appear after the flushed ones.
-    const said = lines.map((line) => `${JSON.parse(line.slice(3)).msg} ${line.slice(0, 3)}`);
-    expect(said.sort()).toEqual(["a <6>", "b <4>", "c <3>", "d <4>", "e <6>"]);
+    const messages = lines.map((line) => `${JSON.parse(line.slice(3)).msg} ${line.slice(0, 3)}`);
+    expect(messages.sort()).toEqual(["a <6>", "b <4>", "c <3>", "d <4>", "e <6>"]);
   });
 
   test("writes one JSON line per entry, with the node, the level name and bigints as strings", async () => {

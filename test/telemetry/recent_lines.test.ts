@@ -20,7 +20,7 @@ test("keeps the lines of the last hour, and reports whether any were dropped", (
 
 test("receives the lines that the logger writes", () => {
   const lines = new RecentLines();
-  const { logger } = createLog({ level: "info", base: {}, fd: 1, heard: lines.add, prefixed: true });
+  const { logger } = createLog({ level: "info", base: {}, fd: 1, onLine: lines.add, prefixed: true });
   logger.debug("not written");
   logger.warn({ mark: "m" }, "a test writes this line");
   expect(lines.read().lines).toMatchObject([{ level: "warn", mark: "m", text: "a test writes this line" }]);

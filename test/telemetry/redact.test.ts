@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { blotted, blotter, redactText } from "../../src/telemetry/redact.js";
+import { createMasker, maskDeep, redactText } from "../../src/telemetry/redact.js";
 
 describe("redaction of passwords in text", () => {
   test.each([
@@ -10,8 +10,8 @@ describe("redaction of passwords in text", () => {
     ["host=h password = 'ge heim' user=u", "host=h password = [hidden] user=u"],
     ["sslpassword=geheim user=u", "sslpassword=[hidden] user=u"],
     ["alter role u password 'ge''heim'", "alter role u password [hidden]"],
-  ])("%s", (text, shown) => {
-    expect(redactText(text)).toBe(shown);
+  ])("%s", (text, expected) => {
+    expect(redactText(text)).toBe(expected);
   });
 
   /** A quadratic search that restarts at each repetition would take minutes and time out. */
@@ -24,14 +24,14 @@ describe("redaction of passwords in text", () => {
 });
 
 test("redacts passwords and the words of withheld values, and keeps words that are not secret", () => {
-  const blot = blotter({
+  const redactSecrets = createMasker({
     passwords: ["abc", "postgres", "a+b(c"],
     withheld: ["aws s3 cp --key=K3Y.K3Y %p s3://bucket/%f /var/archive"],
-    open: ["postgres", "shop of bucket"],
+    publicWords: ["postgres", "shop of bucket"],
   });
-  expect(blot("abc abcd postgres a+b(c /var/archive K3Y.K3Y")).toBe(
+  expect(redactSecrets("abc abcd postgres a+b(c /var/archive K3Y.K3Y")).toBe(
     "[hidden] abcd postgres [hidden] /var/archive [hidden]",
   );
-  expect(blotted({ abc: ["abc", 1, null] }, blot)).toEqual({ "[hidden]": ["[hidden]", 1, null] });
-  expect(blotter({ passwords: [], withheld: [], open: [] })("password=x")).toBe("password=[hidden]");
+  expect(maskDeep({ abc: ["abc", 1, null] }, redactSecrets)).toEqual({ "[hidden]": ["[hidden]", 1, null] });
+  expect(createMasker({ passwords: [], withheld: [], publicWords: [] })("password=x")).toBe("password=[hidden]");
 });

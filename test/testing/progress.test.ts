@@ -1,17 +1,20 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { tellWhileItStarts } from "../../src/testing/index.js";
+import { reportStartupProgress } from "../../src/testing/index.js";
 
 afterEach(() => vi.useRealTimers());
 
 test("startup prints nothing for two seconds, then reports progress until it completes", () => {
   vi.useFakeTimers();
-  const told: string[] = [];
-  const { end } = tellWhileItStarts(3, "/tmp/home", (sentence) => told.push(sentence));
+  const messages: string[] = [];
+  const { end } = reportStartupProgress(3, "/tmp/home", (sentence) => messages.push(sentence));
   vi.advanceTimersByTime(1_900);
-  expect(told).toEqual([]);
+  expect(messages).toEqual([]);
   vi.advanceTimersByTime(10_200);
-  expect(told).toEqual([expect.stringMatching(/\b2 s\b.*\/tmp\/home/), expect.stringMatching(/\b12 s\b.*\/tmp\/home/)]);
+  expect(messages).toEqual([
+    expect.stringMatching(/\b2 s\b.*\/tmp\/home/),
+    expect.stringMatching(/\b12 s\b.*\/tmp\/home/),
+  ]);
   end();
   vi.advanceTimersByTime(60_000);
-  expect(told).toHaveLength(2);
+  expect(messages).toHaveLength(2);
 });

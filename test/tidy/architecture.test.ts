@@ -6,29 +6,29 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PAGE = readFileSync(`${ROOT}docs/development/code-layout.md`, "utf8");
 
 /** Names that follow a path, separated only by a comma or "and", must be defined in that file. */
-const BESIDE = /^(,? |, and | and )$/;
+const SEPARATOR = /^(,? |, and | and )$/;
 const FILE = /^[\w./-]+\.(ts|cjs|proto|txt)$/;
 const NAME = /^[A-Za-z_]\w*$/;
 
-interface Named {
+interface Reference {
   readonly file: string;
   /** Null for the file itself. */
   readonly name: string | null;
 }
 
 /** Returns the files that a page mentions in code spans, and the definitions that follow each. */
-function namedIn(page: string): readonly Named[] {
-  const found: Named[] = [];
+function referencesIn(page: string): readonly Reference[] {
+  const found: Reference[] = [];
   for (const line of page.replaceAll(/^```[\s\S]*?^```/gm, "").split("\n")) {
     let file: string | null = null;
     let end = 0;
     for (const { index, 0: span, 1: code = "" } of line.matchAll(/`([^`]+)`/g)) {
-      const beside = BESIDE.test(line.slice(end, index));
+      const adjacent = SEPARATOR.test(line.slice(end, index));
       end = index + span.length;
       if (FILE.test(code)) {
         file = existsSync(`${ROOT}${code}`) ? code : `src/${code}`;
         found.push({ file, name: null });
-      } else if (file !== null && beside && NAME.test(code)) found.push({ file, name: code });
+      } else if (file !== null && adjacent && NAME.test(code)) found.push({ file, name: code });
       else file = null;
     }
   }
@@ -36,7 +36,7 @@ function namedIn(page: string): readonly Named[] {
 }
 
 /** Whether the file defines a function, type, constant or method of this name. An import does not count. */
-function defines({ file, name }: Named): boolean {
+function defines({ file, name }: Reference): boolean {
   if (!existsSync(`${ROOT}${file}`)) return false;
   if (name === null) return true;
   const declared = `\\b(function|const|class|interface|type) ${name}\\b`;
@@ -45,12 +45,12 @@ function defines({ file, name }: Named): boolean {
 }
 
 test("every file and definition mentioned in the code layout page exists", () => {
-  expect(namedIn(PAGE).filter((one) => !defines(one))).toEqual([]);
+  expect(referencesIn(PAGE).filter((reference) => !defines(reference))).toEqual([]);
 });
 
 test("reports missing files and definitions", () => {
   const planted = "`core/step.ts` `step`, `nowhere` and `step`; `core/gone.ts` | `core/step.ts` `keep`";
-  expect(namedIn(planted).filter((one) => !defines(one))).toEqual([
+  expect(referencesIn(planted).filter((reference) => !defines(reference))).toEqual([
     { file: "src/core/step.ts", name: "nowhere" },
     { file: "src/core/gone.ts", name: null },
     { file: "src/core/step.ts", name: "keep" },

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { readsByName } from "./names_as_keys.js";
+import { findDynamicKeyReads } from "./names_as_keys.js";
 
 /**
  * `npm run check:keys`: lists the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if there are any.
@@ -10,10 +10,10 @@ const host = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined }
 const config = ts.getParsedCommandLineOfConfigFile(`${root}tsconfig.json`, {}, host);
 if (config === undefined) throw new Error("could not read tsconfig.json");
 const files = config.fileNames.filter((name) => name.startsWith(`${root}src/`));
-const found = readsByName(ts.createProgram(files, config.options), root);
+const found = findDynamicKeyReads(ts.createProgram(files, config.options), root);
 if (found.length === 0) process.stdout.write(`no unchecked dynamic key lookups in ${files.length} files\n`);
 else {
-  const why = "An external key may be `constructor`. Use lookUp(record, name) from src/core/look_up.ts.";
-  process.stderr.write(`${found.join("\n")}\n${why}\n`);
+  const hint = "An external key may be `constructor`. Use lookUp(record, name) from src/core/look_up.ts.";
+  process.stderr.write(`${found.join("\n")}\n${hint}\n`);
   process.exitCode = 1;
 }

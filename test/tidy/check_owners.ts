@@ -1,16 +1,16 @@
-import { ownersByPath } from "./owners_by_path.js";
+import { findChownByPath } from "./owners_by_path.js";
 import { sourcesBelow } from "./sources.js";
 
 /**
  * `npm run check:owners`: lists the calls in src that change a file's owner by path, and exits with 1 if there are any.
  */
 const sources = sourcesBelow("src");
-const found = ownersByPath(sources);
+const found = findChownByPath(sources);
 if (found.length === 0) process.stdout.write(`no chown by path in ${sources.length} files\n`);
 else {
-  const why =
+  const hint =
     "As root, chown by path can follow a symlink to any file. Open the file without following links, and use " +
     "fchown.";
-  process.stderr.write(`${found.join("\n")}\n${why}\n`);
+  process.stderr.write(`${found.join("\n")}\n${hint}\n`);
   process.exitCode = 1;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { anchorsOf, deadCitations } from "./citations.js";
+import { anchorsOf, brokenCitations } from "./citations.js";
 
 test("reports a reference to a missing page, heading or document, with its line", () => {
   const text = [
@@ -8,7 +8,7 @@ test("reports a reference to a missing page, heading or document, with its line"
     `// docs/development/protocol.md#no-such-heading`,
     `// DESIGN 5.3`,
   ].join("\n");
-  expect(deadCitations([{ path: "src/core/planted.ts", text }])).toEqual([
+  expect(brokenCitations([{ path: "src/core/planted.ts", text }])).toEqual([
     "src/core/planted.ts:2: docs/nowhere.md does not exist",
     "src/core/planted.ts:3: docs/development/protocol.md has no heading or anchor #no-such-heading",
     "src/core/planted.ts:4: DESIGN 5: this document is not in the repository",
@@ -18,7 +18,7 @@ test("reports a reference to a missing page, heading or document, with its line"
 test("resolves links relative to their page", () => {
   const text =
     "[a](development/protocol.md#leases) [b](../README.md) [c](#here) [d](gone.md) [e](https://example.org/x.md)\n# Here";
-  expect(deadCitations([{ path: "docs/planted.md", text }])).toEqual([
+  expect(brokenCitations([{ path: "docs/planted.md", text }])).toEqual([
     "docs/planted.md:1: docs/planted.md does not exist",
     "docs/planted.md:1: docs/gone.md does not exist",
   ]);

@@ -7,7 +7,7 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** The directories and files that may refer to a page. */
 const CITING = ["src", "test", "bench", "proto", "deploy", "docs", ".ci", "README.md"];
-const CITING_ENDINGS = /\.(ts|md|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\/run$/;
+const CITING_EXTENSIONS = /\.(ts|md|proto|txt|yml|yaml|service|cjs|sh)$|^\.ci\/run$/;
 
 /** This test contains broken references on purpose. */
 const OWN_TEST = "test/tidy/citations.test.ts";
@@ -17,35 +17,35 @@ const CITATION = /\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g;
 /** `[text](../docs/protocol.md#leases)` in a page: relative to it. */
 const LINK = /\]\((?!\w+:)([^)\s#]*)(#[^)\s]+)?\)/g;
 /** Documents that are not in the repository. */
-const OUTSIDE =
+const EXTERNAL_DOCUMENTS =
   /\b(DESIGN(\.md)? ?\d|DESIGN\.md|POSTGRES\.md|TESTING\.md|STYLE\.md|CONTRACT\.md|PAINS\.md|HOUSE\.md|(TESTING|CONTRACT) \d)/g;
 
 /** Returns every file that may refer to a page. */
 export function citingTexts(): readonly Source[] {
-  return CITING.flatMap((place) => {
-    if (place.endsWith(".md")) return [place];
-    const names = readdirSync(`${ROOT}${place}`, { recursive: true, encoding: "utf8" });
-    return names.map((name) => `${place}/${name.replaceAll("\\", "/")}`);
+  return CITING.flatMap((location) => {
+    if (location.endsWith(".md")) return [location];
+    const names = readdirSync(`${ROOT}${location}`, { recursive: true, encoding: "utf8" });
+    return names.map((name) => `${location}/${name.replaceAll("\\", "/")}`);
   })
-    .filter((path) => CITING_ENDINGS.test(path) && path !== OWN_TEST)
+    .filter((path) => CITING_EXTENSIONS.test(path) && path !== OWN_TEST)
     .map((path) => ({ path, text: readFileSync(`${ROOT}${path}`, "utf8") }));
 }
 
 /** Returns one line for each reference to a page, heading or document that is not in the repository. */
-export function deadCitations(sources: readonly Source[]): readonly string[] {
+export function brokenCitations(sources: readonly Source[]): readonly string[] {
   const anchors = new Map<string, ReadonlySet<string>>();
-  const dead: string[] = [];
+  const broken: string[] = [];
   for (const { path, text } of sources) {
-    const say = (index: number, what: string) =>
-      dead.push(`${path}:${text.slice(0, index).split("\n").length}: ${what}`);
+    const report = (index: number, what: string) =>
+      broken.push(`${path}:${text.slice(0, index).split("\n").length}: ${what}`);
     const check = (index: number, page: string, anchor: string | undefined): void => {
       if (!existsSync(join(ROOT, page))) {
-        say(index, `${page} does not exist`);
+        report(index, `${page} does not exist`);
         return;
       }
       if (anchor === undefined || !page.endsWith(".md")) return;
       if (!anchors.has(page)) anchors.set(page, anchorsOf(readFileSync(join(ROOT, page), "utf8")));
-      if (anchors.get(page)?.has(anchor) !== true) say(index, `${page} has no heading or anchor #${anchor}`);
+      if (anchors.get(page)?.has(anchor) !== true) report(index, `${page} has no heading or anchor #${anchor}`);
     };
     for (const found of text.matchAll(CITATION)) {
       const [page = "", anchor] = found[0].split("#");
@@ -56,10 +56,10 @@ export function deadCitations(sources: readonly Source[]): readonly string[] {
     if (path.endsWith(".md"))
       for (const { index, 1: target = "", 2: anchor } of text.matchAll(LINK))
         check(index, target === "" ? path : normalize(join(dirname(path), target)), anchor?.slice(1));
-    for (const { index, 0: name } of text.matchAll(OUTSIDE))
-      say(index, `${name}: this document is not in the repository`);
+    for (const { index, 0: name } of text.matchAll(EXTERNAL_DOCUMENTS))
+      report(index, `${name}: this document is not in the repository`);
   }
-  return dead;
+  return broken;
 }
 
 /** Returns a page's explicit anchors, and those that GitHub derives from its headings. */

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { worthTelling } from "./import_rules.js";
+import { rootViolations } from "./import_rules.js";
 
 const CYCLES = ["no-cycles: src/core/step.ts -> src/core/log/lsn.ts", "no-cycles: src/http/a.ts -> src/http/b.ts"];
 
 test("reports cycles only when no forbidden import explains them", () => {
   const upward = "core-log: src/core/log/lsn.ts -> src/core/step.ts";
-  expect(worthTelling([...CYCLES, upward])).toEqual([upward]);
-  expect(worthTelling(CYCLES)).toEqual(CYCLES);
+  expect(rootViolations([...CYCLES, upward])).toEqual([upward]);
+  expect(rootViolations(CYCLES)).toEqual(CYCLES);
 });

@@ -25,23 +25,23 @@ const PLANTED_RULES = ["core-imports", "core-is-pure", "core-log", "no-cycles"];
  * The checker throws on an empty or missing directory, so those are skipped. The module count detects if all are
  * skipped.
  */
-function hasSources(folder: string): boolean {
-  return sourcesBelow(folder).length > 0;
+function hasSources(dir: string): boolean {
+  return sourcesBelow(dir).length > 0;
 }
 
 /** Checks the directories under `baseDir` against the rules in .dependency-cruiser.cjs. */
-export async function checkImports(baseDir: string, folders: readonly string[]): Promise<ImportReport> {
+export async function checkImports(baseDir: string, dirs: readonly string[]): Promise<ImportReport> {
   const rules = createRequire(import.meta.url)("../../.dependency-cruiser.cjs") as RuleFile;
   const { enhancedResolveOptions, tsConfig, ...options } = rules.options;
   const result = await cruise(
-    [...folders],
+    [...dirs],
     { ...options, baseDir, validate: true, ruleSet: { forbidden: rules.forbidden } },
     enhancedResolveOptions as never,
     { tsConfig: extractTSConfig(`${ROOT}${tsConfig?.fileName ?? "tsconfig.json"}`) },
   );
   const { modules, summary } = result.output as ICruiseResult;
   // Packages and Node.js modules do not prove that our own files were read.
-  const ours = modules.filter((module) => folders.some((folder) => module.source.startsWith(`${folder}/`)));
+  const ours = modules.filter((module) => dirs.some((dir) => module.source.startsWith(`${dir}/`)));
   return {
     modules: ours.length,
     violations: summary.violations.map(({ rule, from, to }) => `${rule.name}: ${from} -> ${to}`),
@@ -49,7 +49,7 @@ export async function checkImports(baseDir: string, folders: readonly string[]):
 }
 
 /** A forbidden import often creates cycles through hundreds of modules. In that case, reports only the import. */
-export function worthTelling(violations: readonly string[]): readonly string[] {
+export function rootViolations(violations: readonly string[]): readonly string[] {
   const causes = violations.filter((line) => !line.startsWith("no-cycles:"));
   return causes.length > 0 ? causes : violations;
 }
@@ -68,6 +68,6 @@ export async function assertImportRules(): Promise<number> {
   const real = await checkImports(ROOT, ["src", "test", "bench"].filter(hasSources));
   if (real.modules === 0) throw new Error("the import checker read no modules; check its TypeScript support");
   const broken = real.violations.filter((line) => !line.includes("test/tidy/planted/"));
-  if (broken.length > 0) throw new Error(`import rule violations:\n  ${worthTelling(broken).join("\n  ")}`);
+  if (broken.length > 0) throw new Error(`import rule violations:\n  ${rootViolations(broken).join("\n  ")}`);
   return real.modules;
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import ts from "typescript";
 import { expect, test } from "vitest";
 import { tempDir } from "../temp_dir.js";
-import { readsByName } from "./names_as_keys.js";
+import { findDynamicKeyReads } from "./names_as_keys.js";
 
 const PLANTED = `
 declare const peers: Record<string, number>, name: string, index: number, list: readonly string[], known: "a" | "b", some: { a: 1; b: 2 };
@@ -18,7 +18,7 @@ test("finds exactly the reads by dynamic key", async () => {
   const file = join(root, "src/planted.ts");
   await writeFile(file, PLANTED);
   const program = ts.createProgram([file], { strict: true, noLib: true, types: [] });
-  expect(readsByName(program, root)).toEqual([
+  expect(findDynamicKeyReads(program, root)).toEqual([
     "src/planted.ts:3: peers[name]",
     "src/planted.ts:3: name in peers",
     "src/planted.ts:3: { peers }.peers[name.trim()]",

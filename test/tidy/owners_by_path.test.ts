@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ownersByPath } from "./owners_by_path.js";
+import { findChownByPath } from "./owners_by_path.js";
 
 const PLANTED = `
 import { chown, lchownSync as give, fchownSync, type FileHandle } from "node:fs";
@@ -13,7 +13,7 @@ export const advice = "run sudo chown nobody /a";
 `;
 
 test("finds exactly the calls that change an owner by path", () => {
-  expect(ownersByPath([{ path: "src/planted.ts", text: PLANTED }])).toEqual([
+  expect(findChownByPath([{ path: "src/planted.ts", text: PLANTED }])).toEqual([
     "src/planted.ts:2: chown",
     "src/planted.ts:2: lchownSync as give",
     'src/planted.ts:5: fs.lchown("/a", 1, 1)',

@@ -4,21 +4,21 @@ import type { Source } from "./sources.js";
 /** The Node.js functions and the command that change an owner by path. */
 const BY_PATH: ReadonlySet<string> = new Set(["chown", "chownSync", "lchown", "lchownSync"]);
 /** `FileHandle.chown` takes only a user and a group. */
-const OF_AN_OPEN_FILE = 2;
+const FILE_HANDLE_ARGUMENT_COUNT = 2;
 
 /** Finds the calls that change an owner by path. Another user could have replaced the path with a symlink. */
-export function ownersByPath(sources: readonly Source[]): readonly string[] {
+export function findChownByPath(sources: readonly Source[]): readonly string[] {
   return sources.flatMap(({ path, text }) => {
     const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
     const found: string[] = [];
-    const look = (node: ts.Node): void => {
+    const visit = (node: ts.Node): void => {
       if (isByPath(node))
         found.push(
           `${path}:${file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1}: ${node.getText(file)}`,
         );
-      ts.forEachChild(node, look);
+      ts.forEachChild(node, visit);
     };
-    look(file);
+    visit(file);
     return found;
   });
 }
@@ -26,9 +26,9 @@ export function ownersByPath(sources: readonly Source[]): readonly string[] {
 function isByPath(node: ts.Node): boolean {
   if (ts.isImportSpecifier(node)) return BY_PATH.has((node.propertyName ?? node.name).text);
   if (!ts.isCallExpression(node)) return false;
-  const { expression, arguments: given } = node;
+  const { expression, arguments: args } = node;
   if (ts.isPropertyAccessExpression(expression) && BY_PATH.has(expression.name.text))
-    return given.length !== OF_AN_OPEN_FILE;
-  const [program] = given;
+    return args.length !== FILE_HANDLE_ARGUMENT_COUNT;
+  const [program] = args;
   return program !== undefined && ts.isStringLiteralLike(program) && BY_PATH.has(program.text);
 }

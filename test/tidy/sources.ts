@@ -10,10 +10,10 @@ export interface Source {
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** Returns the TypeScript files under `folder`, excluding generated code. A missing directory has none. */
-export function sourcesBelow(folder: string): readonly Source[] {
-  if (!existsSync(`${ROOT}${folder}`)) return [];
-  return readdirSync(`${ROOT}${folder}`, { recursive: true, encoding: "utf8" })
-    .map((name) => `${folder}/${name.replaceAll("\\", "/")}`)
+export function sourcesBelow(dir: string): readonly Source[] {
+  if (!existsSync(`${ROOT}${dir}`)) return [];
+  return readdirSync(`${ROOT}${dir}`, { recursive: true, encoding: "utf8" })
+    .map((name) => `${dir}/${name.replaceAll("\\", "/")}`)
     .filter((path) => path.endsWith(".ts") && !path.startsWith("src/transport/gen/"))
     .map((path) => ({ path, text: readFileSync(`${ROOT}${path}`, "utf8") }));
 }

@@ -86,11 +86,11 @@ const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
 
 test("each state field is written only by its owner and the listed exceptions", () => {
   const listed: Record<string, readonly string[]> = {};
-  for (const [room, fields] of Object.entries(OWNERS))
+  for (const [module, fields] of Object.entries(OWNERS))
     for (const field of fields.split(/\s+/))
-      listed[field] = [room, ...(ALSO_WRITTEN_BY[field]?.split(" ") ?? [])].sort();
+      listed[field] = [module, ...(ALSO_WRITTEN_BY[field]?.split(" ") ?? [])].sort();
   const found = Object.fromEntries(
-    [...stateWrites(sourcesBelow("src/core"))].map(([k, rooms]) => [k, [...rooms].sort()]),
+    [...stateWrites(sourcesBelow("src/core"))].map(([k, modules]) => [k, [...modules].sort()]),
   );
   expect(found).toEqual(listed);
 });

@@ -10,7 +10,7 @@ const WRITERS: readonly { readonly call: RegExp; readonly part: string; readonly
 ];
 
 /** The core module that a file belongs to: its directory, or the file itself at the top level. */
-function roomOf(path: string): string {
+function moduleOf(path: string): string {
   return path.replace("src/core/", "").replace(/[/.].*$/, "");
 }
 
@@ -23,7 +23,7 @@ export function stateWrites(sources: readonly Source[]): ReadonlyMap<string, Rea
         const writer = WRITERS.find(({ call }) => call.test(node.expression.getText()));
         for (const field of writer === undefined ? [] : fieldsOf(node.arguments[writer.argument])) {
           const key = `${writer?.part}.${field}`;
-          writes.set(key, (writes.get(key) ?? new Set()).add(roomOf(path)));
+          writes.set(key, (writes.get(key) ?? new Set()).add(moduleOf(path)));
         }
       }
       ts.forEachChild(node, visit);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { identityOf, notNode, urisOf } from "../../src/tls/identity.js";
-import { expirySoon } from "../../src/tls/material.js";
+import { describeNodeMismatch, identityOf, urisOf } from "../../src/tls/identity.js";
+import { describeUpcomingExpiry } from "../../src/tls/material.js";
 
 const DAY_MS = 86_400_000;
 
@@ -35,23 +35,30 @@ describe("certificate identity", () => {
   });
 
   test("accepts only the node's own certificate for a node", () => {
-    expect(notNode("URI:quorate://shop/node/n1", "shop", "n1")).toBeUndefined();
+    expect(describeNodeMismatch("URI:quorate://shop/node/n1", "shop", "n1")).toBeUndefined();
     for (const names of ["URI:quorate://shop/node/n2", "URI:quorate://shop/admin", "DNS:db1", undefined])
-      expect(notNode(names, "shop", "n1"), names).toBeDefined();
+      expect(describeNodeMismatch(names, "shop", "n1"), names).toBeDefined();
   });
 
   test("the reason names the actual and the expected identity", { tags: ["wording"] }, () => {
-    expect(notNode("URI:quorate://shop/node/n2", "shop", "n1")).toBe("is that of n2, not of n1");
-    expect(notNode("URI:quorate://shop/admin", "shop", "n1")).toBe("is an administrator's, not that of n1");
-    expect(notNode("DNS:db1", "shop", "n1")).toMatch(
+    expect(describeNodeMismatch("URI:quorate://shop/node/n2", "shop", "n1")).toBe("is that of n2, not of n1");
+    expect(describeNodeMismatch("URI:quorate://shop/admin", "shop", "n1")).toBe(
+      "is an administrator's, not that of n1",
+    );
+    expect(describeNodeMismatch("DNS:db1", "shop", "n1")).toMatch(
       /^names DNS:db1, and no member of cluster shop \(it needs one URI like quorate:\/\/shop\/node\/NODE/,
     );
-    expect(notNode(undefined, "shop", "n1")).toMatch(/^names nothing, and no member of cluster shop/);
+    expect(describeNodeMismatch(undefined, "shop", "n1")).toMatch(/^names nothing, and no member of cluster shop/);
   });
 });
 
 test("reports an expiry that is less than 30 days away", () => {
-  expect([31, 30, 29.5, -1].map((days) => expirySoon(days * DAY_MS, 0) !== null)).toEqual([false, false, true, true]);
+  expect([31, 30, 29.5, -1].map((days) => describeUpcomingExpiry(days * DAY_MS, 0) !== null)).toEqual([
+    false,
+    false,
+    true,
+    true,
+  ]);
 });
 
 test.each([
@@ -59,7 +66,7 @@ test.each([
   [1.5, "expires in 1 day (2027-01-02)"],
   [0.5, "expires within a day (2027-01-01)"],
   [-1, "expired on 2026-12-31"],
-])("describes an expiry in %d days", { tags: ["wording"] }, (days, said) => {
+])("describes an expiry in %d days", { tags: ["wording"] }, (days, expected) => {
   const nowMs = Date.UTC(2027, 0, 1);
-  expect(expirySoon(nowMs + days * DAY_MS, nowMs)).toBe(said);
+  expect(describeUpcomingExpiry(nowMs + days * DAY_MS, nowMs)).toBe(expected);
 });

@@ -2,22 +2,22 @@ import { chmod, mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Pair } from "../../src/tls/authority.js";
-import { expirySoon, readMaterial, type TlsMaterial, type TlsPaths } from "../../src/tls/material.js";
-import { ReloadedMaterial } from "../../src/tls/reloaded.js";
+import type { CertificatePair } from "../../src/tls/authority.js";
+import { describeUpcomingExpiry, readMaterial, type TlsMaterial, type TlsPaths } from "../../src/tls/material.js";
+import { CertificateReloader } from "../../src/tls/reloaded.js";
 import { tempDir } from "../temp_dir.js";
 import { ADMIN, authority, DAY_MS, material, node } from "../transport/certificates.js";
 import { until } from "../transport/cluster_of_transports.js";
 
-let ca: Pair;
+let ca: CertificatePair;
 beforeAll(async () => {
   ca = await authority();
 });
 
-async function written({ ca: trusted, cert, key }: TlsMaterial, into?: string): Promise<TlsPaths> {
-  const folder = into ?? (await tempDir());
-  await mkdir(folder, { recursive: true });
-  const paths = { ca: join(folder, "ca.crt"), cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
+async function writeMaterial({ ca: trusted, cert, key }: TlsMaterial, into?: string): Promise<TlsPaths> {
+  const dir = into ?? (await tempDir());
+  await mkdir(dir, { recursive: true });
+  const paths = { ca: join(dir, "ca.crt"), cert: join(dir, "tls.crt"), key: join(dir, "tls.key") };
   await writeFile(paths.ca, trusted);
   await writeFile(paths.cert, cert);
   await writeFile(paths.key, key, { mode: 0o600 });
@@ -36,14 +36,14 @@ async function problems(paths: TlsPaths, who: { cluster: string; node: string | 
 
 describe("certificate validation", () => {
   test("reads valid files, and hides the key from logs and JSON", async () => {
-    const read = await readMaterial(await written(await good()), { ...expected, nowMs: Date.now() });
+    const read = await readMaterial(await writeMaterial(await good()), { ...expected, nowMs: Date.now() });
     if (read.kind !== "read") throw new Error(JSON.stringify(read));
     expect(read.material.key).toMatch(/^-----BEGIN PRIVATE KEY-----/);
     expect(inspect(read) + JSON.stringify(read) + inspect({ ...read.material })).not.toMatch(/PRIVATE/);
   });
 
   test("accepts an administrator certificate for the CLI but not for a node", async () => {
-    const paths = await written(await material({ by: ca, identity: ADMIN }));
+    const paths = await writeMaterial(await material({ by: ca, identity: ADMIN }));
     expect(await problems(paths, { cluster: "shop", node: null })).toEqual([]);
     expect(await problems(paths)).toEqual(["cert: wrong_identity", "cert: wrong_key_usage"]);
   });
@@ -54,18 +54,18 @@ describe("certificate validation", () => {
     ["expired", { identity: node("n1"), nowMs: Date.now() - 9 * DAY_MS, days: 5 }, "expired"],
     ["not yet valid", { identity: node("n1"), nowMs: Date.now() + DAY_MS }, "not_yet_valid"],
   ])("%s", async (_, change, code) => {
-    expect(await problems(await written(await material({ by: ca, ...change })))).toEqual([`cert: ${code}`]);
+    expect(await problems(await writeMaterial(await material({ by: ca, ...change })))).toEqual([`cert: ${code}`]);
   });
 
   test("signed by another CA", async () => {
     const trusts = (await authority()).cert;
-    expect(await problems(await written(await material({ by: ca, identity: node("n1"), trusts })))).toEqual([
+    expect(await problems(await writeMaterial(await material({ by: ca, identity: node("n1"), trusts })))).toEqual([
       "cert: unknown_issuer",
     ]);
   });
 
   test("names a file that is missing, malformed, mismatched or readable by others", async () => {
-    const paths = await written(await good());
+    const paths = await writeMaterial(await good());
     await writeFile(paths.key, (await good()).key);
     expect(await problems(paths)).toEqual(["key: key_mismatch"]);
     await writeFile(paths.key, "junk");
@@ -83,10 +83,10 @@ describe("certificate validation", () => {
   });
 
   test("rejects a node certificate as the CA", async () => {
-    const shown = await good();
-    expect(await problems(await written({ ...shown, key: shown.key, ca: shown.cert }))).toContainEqual(
-      "ca: no_authority",
-    );
+    const nodeMaterial = await good();
+    expect(
+      await problems(await writeMaterial({ ...nodeMaterial, key: nodeMaterial.key, ca: nodeMaterial.cert })),
+    ).toContainEqual("ca: no_authority");
   });
 });
 
@@ -97,54 +97,54 @@ async function replace(path: string, text: string): Promise<void> {
 }
 
 describe("certificate reloading", () => {
-  interface Said {
+  interface LogLine {
     readonly level: string;
     readonly mark: string;
     readonly text: string;
   }
 
-  async function opened(paths: TlsPaths, nowMs: () => number = Date.now) {
-    const said: Said[] = [];
+  async function openReloader(paths: TlsPaths, nowMs: () => number = Date.now) {
+    const logged: LogLine[] = [];
     const at = (level: string) => (fields: object, text: string) =>
-      void said.push({ level, mark: (fields as { mark: string }).mark, text });
+      void logged.push({ level, mark: (fields as { mark: string }).mark, text });
     const log = { info: at("info"), warn: at("warn"), error: at("error") };
-    const result = await ReloadedMaterial.open({ paths, expected, nowMs, log, everyMs: 5 });
+    const result = await CertificateReloader.open({ paths, expected, nowMs, log, everyMs: 5 });
     if (result.kind === "refused") throw new Error(JSON.stringify(result.problems));
-    return { source: result.source, said };
+    return { source: result.source, logged };
   }
 
   test("uses the new certificate, notifies listeners once and logs the reload", async () => {
-    const paths = await written(await good());
-    const { source, said } = await opened(paths);
-    let heard = 0;
+    const paths = await writeMaterial(await good());
+    const { source, logged } = await openReloader(paths);
+    let notifications = 0;
     source.changed(() => {
-      heard += 1;
+      notifications += 1;
     });
     const next = await good();
-    await written(next, join(paths.ca, ".."));
+    await writeMaterial(next, join(paths.ca, ".."));
     await until("the reload", () => source.current().cert === next.cert);
     expect(source.current().key).toBe(next.key);
-    await until("the notification", () => heard === 1);
-    expect(said.filter(({ mark }) => mark === "tls_reloaded").length).toBe(1);
+    await until("the notification", () => notifications === 1);
+    expect(logged.filter(({ mark }) => mark === "tls_reloaded").length).toBe(1);
     source.close();
   });
 
   test("keeps the old pair and warns once until the new key's certificate arrives", async () => {
     const first = await good();
-    const paths = await written(first);
-    let looks = 0;
-    const { source, said } = await opened(paths, () => {
+    const paths = await writeMaterial(first);
+    let polls = 0;
+    const { source, logged } = await openReloader(paths, () => {
       // The clock is read on every poll.
-      looks += 1;
+      polls += 1;
       return Date.now();
     });
     const next = await good();
     await replace(paths.key, next.key);
-    await until("the warning", () => said.some(({ mark }) => mark === "tls_not_reloaded"));
-    const told = looks;
-    await until("more polls", () => looks > told + 5);
+    await until("the warning", () => logged.some(({ mark }) => mark === "tls_not_reloaded"));
+    const pollsAtWarning = polls;
+    await until("more polls", () => polls > pollsAtWarning + 5);
     expect(await problems(paths)).toEqual(["key: key_mismatch"]);
-    expect(said).toEqual([{ level: "warn", mark: "tls_not_reloaded", text: expect.stringContaining(paths.key) }]);
+    expect(logged).toEqual([{ level: "warn", mark: "tls_not_reloaded", text: expect.stringContaining(paths.key) }]);
     expect(source.current().cert).toBe(first.cert);
     await replace(paths.cert, next.cert);
     await until("the reload", () => source.current().cert === next.cert);
@@ -153,10 +153,10 @@ describe("certificate reloading", () => {
 
   test("logs an upcoming expiry at once and daily, and as an error once expired", async () => {
     let nowMs = Date.now();
-    const paths = await written(await material({ by: ca, identity: node("n1"), days: 12 }));
-    const { source, said } = await opened(paths, () => nowMs);
-    const expires = () => said.filter(({ mark }) => mark === "tls_expires");
-    const expiry = () => expect.stringContaining(`${expirySoon(source.current().notAfterMs, nowMs)}`);
+    const paths = await writeMaterial(await material({ by: ca, identity: node("n1"), days: 12 }));
+    const { source, logged } = await openReloader(paths, () => nowMs);
+    const expires = () => logged.filter(({ mark }) => mark === "tls_expires");
+    const expiry = () => expect.stringContaining(`${describeUpcomingExpiry(source.current().notAfterMs, nowMs)}`);
     expect(expires()).toMatchObject([{ level: "warn", text: expiry() }]);
     nowMs += DAY_MS;
     await until("the second warning", () => expires().length === 2);

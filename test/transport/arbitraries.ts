@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import type { History } from "../../src/core/log/history.js";
 import { POSITION_EMPTY, TERM_MAX } from "../../src/core/log/position.js";
-import { type Findings, NOTHING_FOUND } from "../../src/core/messages/informational.js";
+import { type Findings, NO_FINDINGS } from "../../src/core/messages/informational.js";
 import type {
   Attempt,
   CatchUpRequest,
@@ -11,26 +11,26 @@ import type {
   Pause,
   PromoteRequest,
   PromoteResult,
-  RecruitAnswer,
+  RecruitReply,
   RecruitRequest,
   RecruitResult,
   Refusal,
   Sender,
 } from "../../src/core/messages/nodes.js";
 import type {
+  AdminRefusal,
   AdoptResult,
   CancelResult,
   ChangeResult,
-  CohortOrder,
   HandoverRequest,
   HandoverResult,
-  OrderRefusal,
+  MembershipRequest,
   ReloadResult,
   RestartRequest,
   RestartResult,
-  RulesOrder,
+  RulesetChangeRequest,
 } from "../../src/core/messages/operators.js";
-import type { Unadopted } from "../../src/core/messages/unadopted.js";
+import type { UnmanagedPostgres } from "../../src/core/messages/unadopted.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import type { Member, Ruleset, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import type { Credentials } from "../../src/runtime/ports.js";
@@ -39,24 +39,24 @@ import type { WatchingNode } from "../../src/transport/wire/nodes.js";
 
 /** Arbitrary text. The rest of this file generates well-formed values of every message that nodes send. */
 
-export const words = (maxLength: number) => fc.string({ unit: "grapheme", maxLength });
+export const text = (maxLength: number) => fc.string({ unit: "grapheme", maxLength });
 export const id = fc.stringMatching(/^[a-z][a-z0-9-]{0,39}$/);
 /** A node name that older versions reject. */
 const newerId = fc.stringMatching(/^[A-Z][A-Za-z0-9_.-]{0,39}$/);
-const drawn = fc.stringMatching(/^[\x21-\x7e]{1,64}$/);
+const token = fc.stringMatching(/^[\x21-\x7e]{1,64}$/);
 const lsn = fc.bigInt({ min: 0n, max: (1n << 64n) - 1n });
 const anyTerm = fc.bigInt({ min: 0n, max: TERM_MAX });
-const leadable = fc.bigInt({ min: 2n, max: TERM_MAX });
+const leaderTerm = fc.bigInt({ min: 2n, max: TERM_MAX });
 const ms = fc.double({ min: 0, max: 1e15, noNaN: true }).map((n) => n + 0);
 const system = fc.stringMatching(/^[0-9]{1,20}$/);
-const labels = fc.dictionary(words(20), words(20), { maxKeys: 5, noNullPrototype: true });
+const labels = fc.dictionary(text(20), text(20), { maxKeys: 5, noNullPrototype: true });
 const orNull = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: null });
 
 const position = fc.oneof(
   fc.constant(POSITION_EMPTY),
   fc.record({ timeline: fc.bigInt({ min: 1n, max: TERM_MAX }), lsn }),
 );
-const attempt: fc.Arbitrary<Attempt> = fc.record({ node: id, nonce: drawn });
+const attempt: fc.Arbitrary<Attempt> = fc.record({ node: id, nonce: token });
 const policy: fc.Arbitrary<Policy> = fc.oneof(
   fc.constant("majority" as const),
   fc.record({ at_least: fc.integer({ min: 1, max: 9 }) }),
@@ -70,7 +70,7 @@ const policy: fc.Arbitrary<Policy> = fc.oneof(
 const member: fc.Arbitrary<Member> = fc.record(
   {
     id,
-    incarnation: drawn,
+    incarnation: token,
     labels,
     eligible: fc.boolean(),
     priority: fc.nat(1000),
@@ -87,7 +87,7 @@ export const ruleset: fc.Arbitrary<Ruleset> = fc.record({
 });
 
 const number = fc.record({ term: anyTerm, subterm: fc.integer({ min: 0, max: 2 ** 31 }) });
-const givenUp = fc.array(fc.record({ id, incarnation: drawn }), { minLength: 1, maxLength: 3 });
+const givenUp = fc.array(fc.record({ id, incarnation: token }), { minLength: 1, maxLength: 3 });
 const record: fc.Arbitrary<RulesetRecord> = fc.oneof(
   fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id, givenUp }),
   fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id }),
@@ -96,7 +96,11 @@ const record: fc.Arbitrary<RulesetRecord> = fc.oneof(
 const records = fc.array(record, { maxLength: 4 });
 
 export const history: fc.Arbitrary<History> = fc
-  .uniqueArray(fc.record({ timeline: leadable, end: lsn }), { minLength: 1, maxLength: 6, selector: (a) => a.timeline })
+  .uniqueArray(fc.record({ timeline: leaderTerm, end: lsn }), {
+    minLength: 1,
+    maxLength: 6,
+    selector: (a) => a.timeline,
+  })
   .map((entries) => {
     const timelines = entries.map((e) => e.timeline).sort((a, b) => (a < b ? -1 : 1));
     const ends = entries.map((e) => e.end).sort((a, b) => (a < b ? -1 : 1));
@@ -120,12 +124,12 @@ const refusal: fc.Arbitrary<Refusal> = fc.record({
     "cannot_lead",
     "stopping",
   ),
-  reason: words(80),
+  reason: text(80),
   promise: anyTerm,
 });
 const refused = fc.record({ ok: fc.constant(false as const), refusal });
 
-const sender: fc.Arbitrary<Sender> = fc.record({ node: id, incarnation: drawn, systemIdentifier: orNull(system) });
+const sender: fc.Arbitrary<Sender> = fc.record({ node: id, incarnation: token, systemIdentifier: orNull(system) });
 
 export const envelope: fc.Arbitrary<Envelope> = fc.record({
   cluster: fc.string({ unit: "grapheme", minLength: 1, maxLength: 40 }),
@@ -134,12 +138,12 @@ export const envelope: fc.Arbitrary<Envelope> = fc.record({
   to: orNull(id),
 });
 
-const made = { term: anyTerm, sidecarStart: drawn };
-const promises = fc.array(fc.record(made), { maxLength: 8 });
-const moved = fc.record({ number: fc.integer({ min: 1, max: 9 }), place: drawn, ...made });
-const seenOf = (node: fc.Arbitrary<string>) =>
+const promiseFields = { term: anyTerm, sidecarStart: token };
+const promises = fc.array(fc.record(promiseFields), { maxLength: 8 });
+const moved = fc.record({ number: fc.integer({ min: 1, max: 9 }), place: token, ...promiseFields });
+const observationOf = (node: fc.Arbitrary<string>) =>
   fc.record(
-    { node, incarnation: drawn, ...made, end: orNull(fc.record({ sidecarStart: drawn, lsn })), moved },
+    { node, incarnation: token, ...promiseFields, end: orNull(fc.record({ sidecarStart: token, lsn })), moved },
     { requiredKeys: ["node", "incarnation", "term", "sidecarStart", "end"] },
   );
 /** Entries with newer node names come last, as they do after decoding. */
@@ -149,21 +153,21 @@ const listWith = <T>(of: (node: fc.Arbitrary<string>) => fc.Arbitrary<T>) =>
     .map(([plain, newer]) => [...plain, ...newer]);
 
 export const recruit: fc.Arbitrary<RecruitRequest> = fc.record(
-  { term: leadable, attempt, seen: orNull(seenOf(id)), adopts: system, acceptsUnreplayed: fc.boolean() },
+  { term: leaderTerm, attempt, seen: orNull(observationOf(id)), adopts: system, acceptsUnreplayed: fc.boolean() },
   { requiredKeys: ["term", "attempt", "seen"] },
 );
 
 const leases = fc.array(fc.record({ leader: orNull(id), term: anyTerm, ms }), { maxLength: 4 });
-const answer: fc.Arbitrary<RecruitAnswer> = fc.record({
+const answer: fc.Arbitrary<RecruitReply> = fc.record({
   position,
   rulesets: records,
   voter: fc.boolean(),
-  incarnation: drawn,
+  incarnation: token,
   systemIdentifier: orNull(system),
-  initial: words(200),
+  initial: text(200),
   leases,
   promises,
-  seen: listWith(seenOf),
+  seen: listWith(observationOf),
 });
 export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.record({ ok: fc.constant(true as const), answer }),
@@ -174,8 +178,8 @@ export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   refused,
 );
 
-const promoteAlone = {
-  term: leadable,
+const promoteFields = {
+  term: leaderTerm,
   attempt,
   position,
   rulesInForce: fc.array(ruleset, { maxLength: 3 }),
@@ -183,23 +187,23 @@ const promoteAlone = {
   voids: orNull(number),
   founding: fc.boolean(),
   recruited: fc.array(id, { maxLength: 7 }),
-  cause: words(100),
+  cause: text(100),
   leases,
 };
 export const promote: fc.Arbitrary<PromoteRequest> = fc.oneof(
-  fc.record(promoteAlone),
-  fc.record({ ...promoteAlone, givenUp, chosen: words(80), partialRecord: fc.constant(true) }),
+  fc.record(promoteFields),
+  fc.record({ ...promoteFields, givenUp, chosen: text(80), partialRecord: fc.constant(true) }),
 );
 export const promoted: fc.Arbitrary<PromoteResult> = fc.oneof(fc.constant({ ok: true as const }), refused);
 
-export const catchUp: fc.Arbitrary<CatchUpRequest> = fc.record({ term: leadable, attempt, source: id, position });
+export const catchUp: fc.Arbitrary<CatchUpRequest> = fc.record({ term: leaderTerm, attempt, source: id, position });
 
 export const follow: fc.Arbitrary<FollowRequest> = fc.record({
-  term: leadable,
+  term: leaderTerm,
   attempt,
   leader: id,
-  leaderIncarnation: drawn,
-  memberIncarnation: drawn,
+  leaderIncarnation: token,
+  memberIncarnation: token,
   ready: orNull(fc.record({ history, systemIdentifier: system })),
   beginsAt: orNull(position),
 });
@@ -216,14 +220,14 @@ export const followed: fc.Arbitrary<FollowResult> = fc.oneof(
 
 const port = fc.integer({ min: 0, max: 65_535 });
 const pid = fc.integer({ min: 0, max: 2 ** 31 });
-const everyFact = {
-  postgresVersion: orNull(words(20)),
-  host: words(40),
+const requiredFacts = {
+  postgresVersion: orNull(text(20)),
+  host: text(40),
   postgresPort: port,
   labels,
   sidecarPid: pid,
   postmasterPid: orNull(pid),
-  dataDir: words(80),
+  dataDir: text(80),
   phases: orNull(
     fc.record({ term: anyTerm, startedUnixMs: ms, detectMs: ms, recruitMs: ms, promoteMs: ms, establishMs: ms }),
   ),
@@ -237,7 +241,7 @@ const everyFact = {
         fc.record({
           source: id,
           attempt: fc.nat(99),
-          reason: words(80),
+          reason: text(80),
           phase: fc.constantFrom(
             "waiting",
             "waiting_for_turn",
@@ -256,13 +260,13 @@ const everyFact = {
   ),
 };
 const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
-  fc.record(everyFact),
+  fc.record(requiredFacts),
   fc.record({
-    ...everyFact,
+    ...requiredFacts,
     lead: fc.constant(false as const),
     priority: fc.nat(1000),
-    locale: words(20),
-    quorateVersion: words(20),
+    locale: text(20),
+    quorateVersion: text(20),
   }),
 );
 
@@ -273,15 +277,15 @@ export const pause: fc.Arbitrary<Pause> = fc.record({
 });
 
 export const handover: fc.Arbitrary<HandoverRequest> = fc.record(
-  { to: orNull(id), deadlineMs: fc.nat(1e6), cause: words(80), force: fc.constant(true) },
+  { to: orNull(id), deadlineMs: fc.nat(1e6), cause: text(80), force: fc.constant(true) },
   { requiredKeys: ["to", "deadlineMs", "cause"] },
 );
-export const pooler = { id: drawn, name: words(50) };
-export const poolerAnswer = fc.record({ askedMs: fc.nat(1e9), held: fc.boolean(), running: words(80) });
+export const pooler = { id: token, name: text(50) };
+export const poolerResponse = fc.record({ askedMs: fc.nat(1e9), held: fc.boolean(), running: text(80) });
 export const route = fc.record(
   {
     state: fc.constantFrom("closed", "serves", "leaves", "reads"),
-    term: leadable,
+    term: leaderTerm,
     askedMs: orNull(fc.nat(1e9)),
     port: fc.nat(65_535),
     part: fc.record({ serves: fc.boolean(), turn: fc.nat(100) }),
@@ -291,30 +295,30 @@ export const route = fc.record(
 export const giveUp = fc.record({
   to: fc.constant(null),
   deadlineMs: fc.nat(1e6),
-  cause: words(80),
+  cause: text(80),
   giveUp: fc.record({ nodes: fc.array(id, { minLength: 1, maxLength: 4 }), policy: orNull(policy) }),
 });
 export const handedOver: fc.Arbitrary<HandoverResult> = fc.oneof(
-  fc.record({ kind: fc.constant("done" as const), leader: id, term: leadable }),
+  fc.record({ kind: fc.constant("done" as const), leader: id, term: leaderTerm }),
   fc.record({
     kind: fc.constant("refused" as const),
     refusal: fc.record({
       code: fc.constantFrom("not_leader", "target_lags", "not_possible"),
-      reason: words(80),
+      reason: text(80),
       missing: fc.array(id, { maxLength: 5 }),
-      nextStep: words(80),
+      nextStep: text(80),
     }),
   }),
-  fc.record({ kind: fc.constant("failed" as const), leader: id, term: leadable, reason: words(80) }),
-  fc.record({ kind: fc.constant("unknown" as const), reason: words(80), nextStep: words(80) }),
+  fc.record({ kind: fc.constant("failed" as const), leader: id, term: leaderTerm, reason: text(80) }),
+  fc.record({ kind: fc.constant("unknown" as const), reason: text(80), nextStep: text(80) }),
 );
 const plan = {
   leader: id,
   systemIdentifier: system,
-  term: leadable,
+  term: leaderTerm,
   nodes: fc.array(fc.record({ id, does: fc.constantFrom("leads", "follows", "clones") }), { maxLength: 3 }),
 };
-const toDo = fc.array(fc.record({ reason: words(80), nextStep: words(80) }), { minLength: 1, maxLength: 2 });
+const toDo = fc.array(fc.record({ reason: text(80), nextStep: text(80) }), { minLength: 1, maxLength: 2 });
 export const adopted: fc.Arbitrary<AdoptResult> = fc.oneof(
   handedOver,
   fc.record({ kind: fc.constant("planned" as const), plan: fc.record(plan) }),
@@ -322,9 +326,9 @@ export const adopted: fc.Arbitrary<AdoptResult> = fc.oneof(
     kind: fc.constant("refused" as const),
     refusal: fc.record({
       code: fc.constant("not_adoptable" as const),
-      reason: words(80),
+      reason: text(80),
       missing: fc.array(id, { maxLength: 5 }),
-      nextStep: words(80),
+      nextStep: text(80),
     }),
     plan: fc.record({ ...plan, toDo }),
   }),
@@ -334,7 +338,7 @@ export const restart: fc.Arbitrary<RestartRequest> = fc.record({
   force: fc.boolean(),
   pendingOnly: fc.boolean(),
   deadlineMs: fc.nat(1e6),
-  cause: words(80),
+  cause: text(80),
 });
 export const reloaded: fc.Arbitrary<ReloadResult> = fc.oneof(
   fc.record({ kind: fc.constant("begun" as const) }),
@@ -348,52 +352,52 @@ export const reloaded: fc.Arbitrary<ReloadResult> = fc.oneof(
         "reload_under_way",
         "needs_its_host",
       ),
-      reason: words(80),
+      reason: text(80),
       missing: fc.array(id, { maxLength: 5 }),
-      nextStep: words(80),
+      nextStep: text(80),
     }),
   }),
 );
 export const cancelled: fc.Arbitrary<CancelResult> = fc.record({
-  orders: fc.array(fc.record({ order: words(80), takenBack: fc.boolean(), reason: words(80) }), { maxLength: 3 }),
+  orders: fc.array(fc.record({ order: text(80), takenBack: fc.boolean(), reason: text(80) }), { maxLength: 3 }),
 });
 export const restarted: fc.Arbitrary<RestartResult> = fc.oneof(
-  fc.record({ kind: fc.constant("done" as const), leader: id, term: leadable, handedOver: fc.boolean() }),
+  fc.record({ kind: fc.constant("done" as const), leader: id, term: leaderTerm, handedOver: fc.boolean() }),
   fc.record({ kind: fc.constant("not_needed" as const) }),
   fc.record({
     kind: fc.constant("refused" as const),
     refusal: fc.record({
       code: fc.constantFrom("commits_would_wait", "setting_refused", "would_not_start", "nobody_to_lead"),
-      reason: words(80),
+      reason: text(80),
       missing: fc.array(id, { maxLength: 5 }),
-      nextStep: words(80),
+      nextStep: text(80),
     }),
   }),
-  fc.record({ kind: fc.constant("unknown" as const), reason: words(80), nextStep: words(80) }),
+  fc.record({ kind: fc.constant("unknown" as const), reason: text(80), nextStep: text(80) }),
 );
 
 const settings = fc.record({
-  pending: fc.array(fc.record({ name: words(40), from: words(40), to: words(40) }), { minLength: 1, maxLength: 3 }),
-  held: fc.array(fc.record({ name: words(40), wanted: words(40), runs: words(40), why: words(80) }), { maxLength: 3 }),
+  pending: fc.array(fc.record({ name: text(40), from: text(40), to: text(40) }), { minLength: 1, maxLength: 3 }),
+  held: fc.array(fc.record({ name: text(40), wanted: text(40), runs: text(40), why: text(80) }), { maxLength: 3 }),
 });
 
 const room = fc.record({ freeBytes: fc.nat(2 ** 30), lacking: fc.boolean() });
-export const troubles = fc.array(fc.record({ code: words(20), text: words(80), next: words(80) }), {
+export const troubles = fc.array(fc.record({ code: text(20), text: text(80), next: text(80) }), {
   minLength: 1,
   maxLength: 3,
 });
 
-const findings = Object.fromEntries(Object.keys(NOTHING_FOUND).map((key) => [key, fc.nat(9)])) as {
+const findings = Object.fromEntries(Object.keys(NO_FINDINGS).map((key) => [key, fc.nat(9)])) as {
   readonly [K in keyof Findings]: fc.Arbitrary<number>;
 };
 
 const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
   ...findings,
   node: id,
-  incarnation: drawn,
-  sidecarStart: drawn,
+  incarnation: token,
+  sidecarStart: token,
   systemIdentifier: orNull(system),
-  initial: words(200),
+  initial: text(200),
   promise: anyTerm,
   promises,
   role: fc.constantFrom("leader", "follower", "none"),
@@ -405,7 +409,7 @@ const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
   position,
   rulesets: records,
   voter: fc.boolean(),
-  whyNot: orNull(words(80)),
+  whyNot: orNull(text(80)),
   postgres: fc.constantFrom("running", "starting", "stopped", "cloning", "rewinding", "failed"),
   ledUntil: anyTerm,
   suspects: anyTerm,
@@ -416,26 +420,26 @@ const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
   replayLsn: orNull(lsn),
   quorumLsn: orNull(lsn),
   blocked: orNull(
-    fc.record({ code: words(20), reason: words(80), missing: listWith((node) => node), nextStep: words(80) }),
+    fc.record({ code: text(20), reason: text(80), missing: listWith((node) => node), nextStep: text(80) }),
   ),
   fencedUntil: anyTerm,
   leaseAsk: orNull(fc.record({ stampMs: ms, leaseMs: ms })),
-  leaseGrant: orNull(fc.record({ leader: id, term: leadable, stampMs: ms, leaseMs: ms })),
-  seen: listWith(seenOf),
+  leaseGrant: orNull(fc.record({ leader: id, term: leaderTerm, stampMs: ms, leaseMs: ms })),
+  seen: listWith(observationOf),
   pause,
   change: orNull(
     fc.record({
-      stage: words(20),
+      stage: text(20),
       number: orNull(number),
-      cause: words(80),
+      cause: text(80),
       cohort: fc.array(id, { maxLength: 5 }),
-      waitsFor: words(80),
+      waitsFor: text(80),
     }),
   ),
-  enforced: orNull(fc.record({ names: words(80), exact: fc.boolean() })),
+  enforced: orNull(fc.record({ names: text(80), exact: fc.boolean() })),
   facts,
 });
-const unadopted: fc.Arbitrary<Unadopted> = fc.record({
+const unadopted: fc.Arbitrary<UnmanagedPostgres> = fc.record({
   systemIdentifier: system,
   running: fc.boolean(),
   primary: fc.boolean(),
@@ -446,26 +450,26 @@ const unadopted: fc.Arbitrary<Unadopted> = fc.record({
       timeline: anyTerm,
       from: lsn,
       to: lsn,
-      digest: drawn,
-      parts: fc.option(fc.array(drawn, { minLength: 1, maxLength: 3 }), { nil: undefined }),
+      digest: token,
+      parts: fc.option(fc.array(token, { minLength: 1, maxLength: 3 }), { nil: undefined }),
     }),
   ),
   compared: fc.array(
     fc.record({
       node: id,
-      digest: drawn,
+      digest: token,
       result: fc.constantFrom("same" as const, "differs" as const, "gone" as const),
     }),
     { maxLength: 3 },
   ),
-  objections: fc.array(fc.record({ code: words(20), reason: words(80), nextStep: words(80) }), { maxLength: 3 }),
+  objections: fc.array(fc.record({ code: text(20), reason: text(80), nextStep: text(80) }), { maxLength: 3 }),
 });
 
 export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings,
-  fc.tuple(withoutSettings, unadopted).map(([status, theirs]) => ({ ...status, unadopted: theirs })),
+  fc.tuple(withoutSettings, unadopted).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
   fc.tuple(withoutSettings, settings).map(([status, waiting]) => ({ ...status, settings: waiting })),
-  fc.tuple(withoutSettings, troubles).map(([status, told]) => ({ ...status, troubles: told })),
+  fc.tuple(withoutSettings, troubles).map(([status, problems]) => ({ ...status, troubles: problems })),
   fc.tuple(withoutSettings, room).map(([status, left]) => ({ ...status, room: left })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
@@ -474,20 +478,20 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   fc
     .tuple(withoutSettings, orNull(lsn))
     .map(([status, from]) => ({ ...status, knowsWitnesses: true, witness: { from } })),
-  fc.tuple(withoutSettings, words(80)).map(([status, leftWhy]) => ({ ...status, leftWhy })),
+  fc.tuple(withoutSettings, text(80)).map(([status, leftWhy]) => ({ ...status, leftWhy })),
   fc.tuple(withoutSettings, moved).map(([status, last]) => ({ ...status, moved: last })),
 );
 
 const ids = fc.uniqueArray(id, { minLength: 2, maxLength: 6 });
-export const cohortOrder: fc.Arbitrary<CohortOrder> = fc
+export const membershipRequest: fc.Arbitrary<MembershipRequest> = fc
   .record({
     named: ids,
     waitMs: fc.integer({ min: 0, max: 86_400_000 }),
-    cause: words(80),
+    cause: text(80),
   })
   .map(({ named, waitMs, cause }) => ({ join: named.slice(1), remove: named.slice(0, 1), waitMs, cause }));
 
-export const rulesOrder: fc.Arbitrary<RulesOrder> = fc.record({
+export const rulesetRequest: fc.Arbitrary<RulesetChangeRequest> = fc.record({
   join: fc.uniqueArray(
     id.map((name) => `j${name}`),
     { maxLength: 3 },
@@ -503,16 +507,16 @@ export const rulesOrder: fc.Arbitrary<RulesOrder> = fc.record({
   ),
   dryRun: fc.boolean(),
   waitMs: fc.integer({ min: 0, max: 86_400_000 }),
-  cause: words(80),
+  cause: text(80),
 });
 
-const changeRefusal: fc.Arbitrary<OrderRefusal> = fc.record({
+const changeRefusal: fc.Arbitrary<AdminRefusal> = fc.record({
   code: fc.constantFrom("not_leader", "change_under_way", "not_connected", "lease_not_held"),
-  reason: words(80),
+  reason: text(80),
   missing: fc.array(id, { maxLength: 5 }),
-  nextStep: words(80),
+  nextStep: text(80),
 });
-const enforced = orNull(fc.record({ names: words(80), exact: fc.boolean() }));
+const enforced = orNull(fc.record({ names: text(80), exact: fc.boolean() }));
 export const changeResult: fc.Arbitrary<ChangeResult> = fc.oneof(
   fc.record({
     kind: fc.constant("planned" as const),
@@ -525,8 +529,8 @@ export const changeResult: fc.Arbitrary<ChangeResult> = fc.oneof(
   }),
   fc.record({ kind: fc.constant("done" as const), number }),
   fc.record({ kind: fc.constantFrom("refused" as const, "voided" as const), refusal: changeRefusal }),
-  fc.record({ kind: fc.constant("unknown" as const), reason: words(80), nextStep: words(80) }),
+  fc.record({ kind: fc.constant("unknown" as const), reason: text(80), nextStep: text(80) }),
 );
 
 export const watching = (address: fc.Arbitrary<WatchingNode["address"]>): fc.Arbitrary<WatchingNode> =>
-  fc.record({ address: orNull(address), sidecarStart: orNull(drawn) });
+  fc.record({ address: orNull(address), sidecarStart: orNull(token) });

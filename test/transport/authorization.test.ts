@@ -1,21 +1,21 @@
 import { afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Pooler } from "../../src/core/messages/poolers.js";
-import type { Pair } from "../../src/tls/authority.js";
+import type { CertificatePair } from "../../src/tls/authority.js";
 import type { Identity } from "../../src/tls/identity.js";
 import type { TlsMaterial } from "../../src/tls/material.js";
 import { fetchReport, fetchStatus } from "../../src/transport/admin_client.js";
 import type { Membership } from "../../src/transport/callers.js";
-import { giveOrder, ORDERS } from "../../src/transport/order_client.js";
-import { RouteClient, type RouteFrom } from "../../src/transport/route_client.js";
-import { EDGE_LIMITS } from "../../src/transport/wire/edge_limits.js";
-import { sidecar as deskOnly } from "../pooler/sidecar.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/order_client.js";
+import { RouteClient, type RouteClientOptions } from "../../src/transport/route_client.js";
+import { WIRE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import { fakeSidecar as deskOnly } from "../pooler/sidecar.js";
 import { ADMIN, authority, material, node, source } from "./certificates.js";
-import { address, closeAll, freePort, HOST, party, sampleStatus, until } from "./cluster_of_transports.js";
+import { address, closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./cluster_of_transports.js";
 
 const POOLER: Identity = { kind: "pooler" };
 const SERVES = { state: "serves", term: 1n, askedMs: null, port: 5432 } as const;
 
-let ca: Pair;
+let ca: CertificatePair;
 beforeAll(async () => {
   ca = await authority();
 });
@@ -25,7 +25,7 @@ const certificate = (identity: Identity) => material({ by: ca, identity });
 
 /** Resolves once the sidecar has sent a route or rejected the pooler. */
 async function register(
-  place: Pick<RouteFrom, "node" | "host" | "port" | "cluster">,
+  endpoint: Pick<RouteClientOptions, "node" | "host" | "port" | "cluster">,
   tls: TlsMaterial | null,
   name: string,
 ) {
@@ -35,7 +35,7 @@ async function register(
     settle = resolve;
   });
   const [heard, lost] = [() => settle(true), () => settle(false)];
-  const client = new RouteClient({ ...place, tls: () => tls, pooler, heard, lost });
+  const client = new RouteClient({ ...endpoint, tls: () => tls, pooler, onRoute: heard, lost });
   onTestFinished(() => client.close());
   return { client, admitted: await admitted };
 }
@@ -43,8 +43,8 @@ async function register(
 async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] = []) {
   const port = await freePort();
   const roles: Record<string, Membership> = { n1: "member", n2: "member", w: "witness" };
-  const seen = { poolers: [] as readonly Pooler[] };
-  const made = party({
+  const observed = { poolers: [] as readonly Pooler[] };
+  const peer = createPeer({
     id,
     port,
     peers,
@@ -52,12 +52,12 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     membership: (each) => roles[each] ?? "none",
     report: async () => "{}",
     poolers: (poolers) => {
-      seen.poolers = poolers;
+      observed.poolers = poolers;
     },
   });
-  made.transport.publish(sampleStatus(id));
-  await made.transport.start();
-  made.transport.route(SERVES);
+  peer.transport.publish(sampleStatus(id));
+  await peer.transport.start();
+  peer.transport.route(SERVES);
   const target = async (identity: Identity) => ({
     id,
     node: id,
@@ -69,7 +69,7 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
   });
   const registerAs = async (identity: Identity, name: string) =>
     register(await target(identity), await certificate(identity), name);
-  return { party: made, port, roles, seen, target, register: registerAs };
+  return { party: peer, port, roles, observed, target, register: registerAs };
 }
 
 test("a witness acts as a member and reads the status, but cannot run administrative commands", async () => {
@@ -78,7 +78,9 @@ test("a witness acts as a member and reads the status, but cannot run administra
   await until("the witness to receive a status", () => witness.party.of("peer_status").length > 0);
   expect(await fetchStatus(await n1.target(node("w")))).toMatchObject({ ok: true });
   for (const each of [n1, witness]) {
-    expect(await giveOrder(await each.target(node("w")), ORDERS.setPause, true)).toMatchObject({ ok: false });
+    expect(await sendAdminRequest(await each.target(node("w")), ADMIN_CALLS.setPause, true)).toMatchObject({
+      ok: false,
+    });
     expect(each.party.of("set_pause")).toEqual([]);
   }
   expect(await fetchReport(await n1.target(node("w")))).toMatchObject({ ok: false });
@@ -90,25 +92,25 @@ test("only poolers, members and administrators can register as a pooler", async 
   const callers = { pooler: POOLER, admin: ADMIN, member: node("n2"), observer: node("n3") };
   for (const [name, identity] of Object.entries(callers))
     expect((await n1.register(identity, name)).admitted, name).toBe(name !== "observer");
-  expect(n1.seen.poolers.map(({ name }) => name)).toEqual(["pooler", "admin", "member"]);
+  expect(n1.observed.poolers.map(({ name }) => name)).toEqual(["pooler", "admin", "member"]);
   n1.roles.n2 = "none";
   n1.party.transport.route({ ...SERVES, state: "leaves", askedMs: 1 });
-  expect(n1.seen.poolers.map(({ name }) => name)).toEqual(["pooler", "admin"]);
+  expect(n1.observed.poolers.map(({ name }) => name)).toEqual(["pooler", "admin"]);
 });
 
 test("control characters are removed from a pooler's strings", async () => {
   const n1 = await sidecar("n1");
   const { client } = await n1.register(POOLER, "app\nn2\u001b[8m");
-  client.say({ askedMs: 1, held: false, running: "1\r2" });
-  await until("the response", () => n1.seen.poolers[0]?.answer != null);
-  expect(n1.seen.poolers).toMatchObject([{ name: "app n2 [8m", answer: { running: "1 2" } }]);
+  client.respond({ askedMs: 1, held: false, running: "1\r2" });
+  await until("the response", () => n1.observed.poolers[0]?.answer != null);
+  expect(n1.observed.poolers).toMatchObject([{ name: "app n2 [8m", answer: { running: "1 2" } }]);
 });
 
 test("the number of poolers per address is limited", async () => {
-  const { desk, port, told } = await deskOnly();
+  const { desk, port, reports } = await deskOnly();
   desk.publish(SERVES);
-  const place = { node: "n1", host: HOST, port, cluster: "shop" };
-  for (let n = 0; n < EDGE_LIMITS.poolersPerAddress; n++) await register(place, null, `pooler ${n}`);
-  expect((await register(place, null, "one more")).admitted).toBe(false);
-  expect(told.at(-1)).toHaveLength(EDGE_LIMITS.poolersPerAddress);
+  const endpoint = { node: "n1", host: HOST, port, cluster: "shop" };
+  for (let n = 0; n < WIRE_LIMITS.poolersPerAddress; n++) await register(endpoint, null, `pooler ${n}`);
+  expect((await register(endpoint, null, "one more")).admitted).toBe(false);
+  expect(reports.at(-1)).toHaveLength(WIRE_LIMITS.poolersPerAddress);
 });

@@ -6,7 +6,7 @@ import { HOST } from "./cluster_of_transports.js";
 export interface BlackHole {
   readonly port: number;
   /** Drops all traffic on existing and new connections. */
-  swallow(): void;
+  dropTraffic(): void;
   /** Forwards new connections again. Existing ones stay dead. */
   heal(): void;
   /** Stops reading from the sockets, so that the target's writes back up. */
@@ -18,47 +18,47 @@ export interface BlackHole {
 
 export async function blackHole(targetPort: number): Promise<BlackHole> {
   const sockets = new Set<Socket>();
-  const passing = new Set<Socket>();
-  let swallowing = false;
+  const forwarding = new Set<Socket>();
+  let dropping = false;
   let accepted = 0;
-  const keep = (socket: Socket): void => {
+  const track = (socket: Socket): void => {
     sockets.add(socket);
-    passing.add(socket);
+    forwarding.add(socket);
     socket.on("error", () => {});
     socket.on("close", () => sockets.delete(socket));
   };
-  const server: Server = createServer((near) => {
+  const server: Server = createServer((client) => {
     accepted += 1;
-    keep(near);
-    if (swallowing) {
-      passing.delete(near);
-      near.resume();
+    track(client);
+    if (dropping) {
+      forwarding.delete(client);
+      client.resume();
       return;
     }
-    const far = connect(targetPort, HOST);
-    keep(far);
-    const pass = (from: Socket, to: Socket): void => {
+    const upstream = connect(targetPort, HOST);
+    track(upstream);
+    const forward = (from: Socket, to: Socket): void => {
       from.on("data", (bytes) => {
-        if (passing.has(from)) to.write(bytes);
+        if (forwarding.has(from)) to.write(bytes);
       });
       from.on("close", () => {
-        if (passing.has(from)) to.destroy();
+        if (forwarding.has(from)) to.destroy();
       });
     };
-    pass(near, far);
-    pass(far, near);
+    forward(client, upstream);
+    forward(upstream, client);
   });
   await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
   const bound = server.address();
   if (bound === null || typeof bound === "string") throw new Error("could not determine the listening port");
   return {
     port: bound.port,
-    swallow() {
-      swallowing = true;
-      passing.clear();
+    dropTraffic() {
+      dropping = true;
+      forwarding.clear();
     },
     heal() {
-      swallowing = false;
+      dropping = false;
     },
     stall() {
       for (const socket of sockets) socket.pause();

@@ -1,4 +1,4 @@
-import { issue, newAuthority, type Pair } from "../../src/tls/authority.js";
+import { type CertificatePair, issue, newAuthority } from "../../src/tls/authority.js";
 import type { Identity } from "../../src/tls/identity.js";
 import type { TlsMaterial } from "../../src/tls/material.js";
 import type { TlsSource } from "../../src/tls/reloaded.js";
@@ -8,12 +8,12 @@ export const DAY_MS = 86_400_000;
 export const node = (id: string): Identity => ({ kind: "node", node: id });
 export const ADMIN: Identity = { kind: "admin" };
 
-export function authority(cluster = "shop"): Promise<Pair> {
+export function authority(cluster = "shop"): Promise<CertificatePair> {
   return newAuthority(cluster, Date.now());
 }
 
-export interface Issued {
-  readonly by: Pair;
+export interface IssueOptions {
+  readonly by: CertificatePair;
   readonly identity: Identity;
   readonly cluster?: string;
   /** Valid from `nowMs` for `days`. The default is one year from now. */
@@ -24,7 +24,7 @@ export interface Issued {
 }
 
 /** Issues a certificate and key, including ones that `readMaterial` would reject. */
-export async function material({ by, identity, trusts, ...rest }: Issued): Promise<TlsMaterial> {
+export async function material({ by, identity, trusts, ...rest }: IssueOptions): Promise<TlsMaterial> {
   const { cluster = "shop", nowMs = Date.now(), days = 365 } = rest;
   const { cert, key } = await issue(by, { cluster, identity, hosts: ["127.0.0.1"], days, nowMs });
   return { ca: trusts ?? by.cert, cert, key, identity, notAfterMs: nowMs + days * DAY_MS };

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 
-const PROGRAM = fileURLToPath(new URL("./open_and_close.ts", import.meta.url));
+const SCRIPT = fileURLToPath(new URL("./open_and_close.ts", import.meta.url));
 
 it("nothing keeps the process alive after close", async () => {
-  const child = spawn(process.execPath, ["--import", "tsx", PROGRAM], { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(process.execPath, ["--import", "tsx", SCRIPT], { stdio: ["ignore", "pipe", "inherit"] });
   let output = "";
   let wroteMs = 0;
   child.stdout.on("data", (bytes: Buffer) => {

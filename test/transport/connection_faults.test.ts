@@ -1,9 +1,9 @@
 import { createServer } from "node:net";
 import { describe, expect, test } from "vitest";
 import { fetchStatus } from "../../src/transport/admin_client.js";
-import { connectionFault } from "../../src/transport/channel.js";
+import { describeConnectionError } from "../../src/transport/channel.js";
 
-const wrapped = (word: string) => `No connection established. Last error: ${word}. Resolution note: `;
+const wrapped = (lastError: string) => `No connection established. Last error: ${lastError}. Resolution note: `;
 
 describe("connection error messages", () => {
   test.each([
@@ -29,8 +29,8 @@ describe("connection error messages", () => {
     ],
     [wrapped("Error: something new"), "no connection: something new"],
     ["this sidecar is stopping", "no connection: this sidecar is stopping"],
-  ])("%s", { tags: ["wording"] }, (details, sentence) => {
-    expect(connectionFault(details)).toBe(sentence);
+  ])("%s", { tags: ["wording"] }, (details, message) => {
+    expect(describeConnectionError(details)).toBe(message);
   });
 
   test("describes the real gRPC error for a port without a listener", async () => {
@@ -44,7 +44,7 @@ describe("connection error messages", () => {
     ).toEqual({
       ok: false,
       refused: false,
-      reason: connectionFault(`connect ECONNREFUSED 127.0.0.1:${port}`),
+      reason: describeConnectionError(`connect ECONNREFUSED 127.0.0.1:${port}`),
     });
   });
 });

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
-import { ipIn } from "../../src/transport/channel.js";
-import { closeAll, freePort, HOST, party, sampleStatus, until } from "./cluster_of_transports.js";
+import { parsePeerIp } from "../../src/transport/channel.js";
+import { closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./cluster_of_transports.js";
 
 afterEach(closeAll);
 
@@ -12,15 +12,15 @@ test.each([
   ["db1:7432", null],
   ["unknown", null],
 ])("extracts the IP address from the peer string %s", (peer, ip) => {
-  expect(ipIn(peer)).toBe(ip);
+  expect(parsePeerIp(peer)).toBe(ip);
 });
 
 test("learns a peer's IP address from its connection and keeps it after a disconnect", async () => {
   const port = await freePort();
-  const n2 = party({ id: "n2", port, peers: [] });
+  const n2 = createPeer({ id: "n2", port, peers: [] });
   await n2.transport.start();
   n2.transport.publish(sampleStatus("n2"));
-  const n1 = party({ id: "n1", port: await freePort(), peers: [{ id: "n2", host: "localhost", port }] });
+  const n1 = createPeer({ id: "n1", port: await freePort(), peers: [{ id: "n2", host: "localhost", port }] });
   expect(n1.transport.addressOf("n2", "localhost")).toBeNull();
   await n1.transport.start();
   await until("a status from n2", () => n1.of("peer_status").length > 0);

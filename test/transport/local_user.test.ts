@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer, Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { distrustOf, GONE } from "../../src/transport/local_user.js";
+import { checkPeerUser, GONE } from "../../src/transport/local_user.js";
 import { NEEDS_LINUX, NEEDS_ROOT } from "../setup/skip.js";
 
 /** The usual uid of `nobody`. */
@@ -10,9 +10,9 @@ const OTHER = 65_534;
 const HOST = "127.0.0.1";
 
 /** Runs a Node.js script, as `uid` if given, and resolves with its first line of output. */
-async function run(program: string, uid?: number): Promise<string> {
+async function run(script: string, uid?: number): Promise<string> {
   const options = uid === undefined ? {} : { uid, gid: uid };
-  const child = spawn(process.execPath, ["-e", program], { ...options, cwd: "/", stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn(process.execPath, ["-e", script], { ...options, cwd: "/", stdio: ["pipe", "pipe", "inherit"] });
   onTestFinished(() => void child.kill("SIGKILL"));
   const [line] = await once(child.stdout, "data");
   return String(line).trim();
@@ -23,9 +23,9 @@ async function clientOf(host: string, uid?: number): Promise<Socket> {
   const server = createServer().listen(0, host);
   await once(server, "listening");
   const { port } = server.address() as { port: number };
-  const taken = once(server, "connection");
+  const accepted = once(server, "connection");
   await run(`const s = require("node:net").connect(${port}, "${host}", () => console.log("done"))`, uid);
-  const [socket] = await taken;
+  const [socket] = await accepted;
   onTestFinished(() => {
     socket.destroy();
     server.close();
@@ -35,8 +35,8 @@ async function clientOf(host: string, uid?: number): Promise<Socket> {
 
 /** Connects to another process and waits until it has accepted the connection. */
 async function serverOf(uid?: number): Promise<Socket> {
-  const program = `const s = require("node:net").createServer((c) => c.write("a")).listen(0, "${HOST}", () => console.log(s.address().port))`;
-  const socket = connect(Number(await run(program, uid)), HOST);
+  const script = `const s = require("node:net").createServer((c) => c.write("a")).listen(0, "${HOST}", () => console.log(s.address().port))`;
+  const socket = connect(Number(await run(script, uid)), HOST);
   onTestFinished(() => void socket.destroy());
   await once(socket, "readable");
   return socket;
@@ -44,19 +44,19 @@ async function serverOf(uid?: number): Promise<Socket> {
 
 describe("peer user of a loopback connection", NEEDS_LINUX, () => {
   test("is trusted if it is the same user", async () => {
-    for (const host of [HOST, "127.0.0.2", "::1"]) expect(distrustOf(await clientOf(host))).toBeUndefined();
-    expect(distrustOf(await serverOf())).toBeUndefined();
+    for (const host of [HOST, "127.0.0.2", "::1"]) expect(checkPeerUser(await clientOf(host))).toBeUndefined();
+    expect(checkPeerUser(await serverOf())).toBeUndefined();
   });
 
   test("is not trusted without an open connection", async () => {
-    expect(distrustOf(new Socket())).toBe(GONE);
+    expect(checkPeerUser(new Socket())).toBe(GONE);
     const client = await clientOf(HOST);
     client.destroy();
-    expect(distrustOf(client)).toBe(GONE);
+    expect(checkPeerUser(client)).toBe(GONE);
   });
 
   test("is not trusted if it is another user", NEEDS_ROOT, async () => {
-    expect(distrustOf(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
-    expect(distrustOf(await serverOf(OTHER))).toContain(`${OTHER}`);
+    expect(checkPeerUser(await clientOf(HOST, OTHER))).toContain(`${OTHER}`);
+    expect(checkPeerUser(await serverOf(OTHER))).toContain(`${OTHER}`);
   });
 });

@@ -4,7 +4,7 @@ import { type FollowRequest, NEVER_PAUSED, type NodeStatus } from "../../src/cor
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
-import { EDGE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import { WIRE_LIMITS } from "../../src/transport/wire/edge_limits.js";
 import type { MalformedCode } from "../../src/transport/wire/malformed.js";
 import * as codecs from "../../src/transport/wire/nodes.js";
 import * as orders from "../../src/transport/wire/orders.js";
@@ -24,7 +24,7 @@ const ATTEMPT = { node: "n1", nonce: "x1" };
 const MEMBER = { id: "n1", incarnation: "i1", labels: {}, eligible: true };
 const RULESET: Ruleset = { policy: "majority", cohort: [MEMBER] };
 
-const told = (status: NodeStatus): codecs.Told => ({ status, others: [] });
+const updateOf = (status: NodeStatus): codecs.StatusUpdate => ({ status, others: [] });
 
 function roundTrips<T>(name: string, codec: Codec<T>, body: fc.Arbitrary<T>): void {
   it(`${name} survives a round trip`, () => {
@@ -60,7 +60,7 @@ describe("a node name that older versions reject", () => {
       pause: { paused: true, number: 1, by: "DB4" },
       blocked: { code: "missing", reason: "DB4 and n3 are missing", missing: ["DB4", "n3"], nextStep: "start them" },
     };
-    const bytes = codecs.watchUpdate.encode(ENVELOPE, told(status));
+    const bytes = codecs.watchUpdate.encode(ENVELOPE, updateOf(status));
     expect(readByProto("WatchUpdate", bytes).status).toMatchObject({
       seen: [{ node: "n3" }],
       moreSeen: [{ node: "DB4" }],
@@ -80,9 +80,9 @@ describe("a node name that older versions reject", () => {
 describe("a message consisting of many empty submessages", () => {
   it("is rejected before all of them are decoded", () => {
     // Field 5 of Promote with length 0, repeated.
-    const bytes = Buffer.alloc(EDGE_LIMITS.messageBytes - 2, Buffer.from([(5 << 3) | 2, 0]));
+    const bytes = Buffer.alloc(WIRE_LIMITS.messageBytes - 2, Buffer.from([(5 << 3) | 2, 0]));
     const decoded = codecs.promoteRequest.decode(bytes);
-    expect(decoded).toEqual(refusal("too_large", "", `${EDGE_LIMITS.wireNumbers}`));
+    expect(decoded).toEqual(refusal("too_large", "", `${WIRE_LIMITS.wireNumbers}`));
   });
 });
 
@@ -98,8 +98,8 @@ describe("round trips", () => {
   const port = fc.integer({ min: 1, max: 65_535 });
   const host = fc.constantFrom("10.0.0.4", "::1", "fe80::1%eth0", "db-4.example");
   roundTrips("Watch", codecs.watchRequest, any.watching(fc.record({ host, port })));
-  roundTrips("ChangeCohort", orders.changeCohortRequest, any.cohortOrder);
-  roundTrips("ChangeRules", orders.changeRulesRequest, any.rulesOrder);
+  roundTrips("ChangeCohort", orders.changeCohortRequest, any.membershipRequest);
+  roundTrips("ChangeRules", orders.changeRulesRequest, any.rulesetRequest);
   roundTrips("ChangeCohort response", orders.changeCohortResponse, any.changeResult);
   const others = fc.array(fc.record({ id: any.id, host, port }), { maxLength: 9 });
   roundTrips("status", codecs.watchUpdate, fc.record({ status: any.nodeStatus, others }));
@@ -109,14 +109,14 @@ describe("round trips", () => {
   it("a label may be named like a property of Object.prototype", () => {
     const labels = JSON.parse('{"__proto__":"a","constructor":"b"}') as Record<string, string>;
     const status: NodeStatus = { ...sampleStatus("n1"), facts: { ...sampleStatus("n1").facts, labels } };
-    const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, told(status)));
+    const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, updateOf(status)));
     expect(decoded.ok && Object.entries(decoded.value.body.status.facts.labels)).toEqual(Object.entries(labels));
   });
 });
 
 describe("malformed messages are rejected with a reason", () => {
   const everyCodec = Object.entries({ ...codecs, ...orders, ...poolers }).filter(
-    ([, one]) => typeof one === "object" && "encode" in one,
+    ([, item]) => typeof item === "object" && "encode" in item,
   ) as [string, AnyCodec][];
 
   it("for arbitrary bytes", () => {
@@ -133,7 +133,7 @@ describe("malformed messages are rejected with a reason", () => {
     const change = fc.record({ at: fc.nat(), to: fc.integer({ min: 0, max: 255 }), keep: fc.nat() });
     fc.assert(
       fc.property(any.nodeStatus, change, (status, { at, to, keep }) => {
-        const bytes = codecs.watchUpdate.encode(ENVELOPE, told(status));
+        const bytes = codecs.watchUpdate.encode(ENVELOPE, updateOf(status));
         bytes[at % bytes.length] = to;
         expectNoInternalError(codecs.watchUpdate, bytes);
         expectNoInternalError(codecs.watchUpdate, bytes.subarray(0, keep % bytes.length));
@@ -194,7 +194,7 @@ describe("malformed messages are rejected with a reason", () => {
   it.each([
     [
       "too many members",
-      Array.from({ length: EDGE_LIMITS.members + 1 }, (_, i) => ({ ...MEMBER, id: `n${i}` })),
+      Array.from({ length: WIRE_LIMITS.members + 1 }, (_, i) => ({ ...MEMBER, id: `n${i}` })),
       refusal("too_large", "ruleset.cohort"),
     ],
     ["no members", [], refusal("invalid", "ruleset", "cohort")],
@@ -216,17 +216,17 @@ describe("malformed messages are rejected with a reason", () => {
   it("a proposal without its ruleset", () => {
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: null, writtenBy: "n1" };
     const status = { ...sampleStatus("n1"), rulesets: [record] };
-    expect(refusalOf(codecs.watchUpdate, told(status))).toEqual(refusal("invalid", "status.rulesets[0]"));
+    expect(refusalOf(codecs.watchUpdate, updateOf(status))).toEqual(refusal("invalid", "status.rulesets[0]"));
   });
 
   it("an invalid address, or too many addresses", () => {
     const status = sampleStatus("n1");
-    const said = (...others: codecs.Told["others"]) => refusalOf(codecs.watchUpdate, { status, others });
-    expect(said({ id: "n4", host: "10.0.0.4", port: 0 })).toEqual(refusal("invalid", "others[0].address.port"));
-    expect(said({ id: "n4", host: "-o evil", port: 1 })).toEqual(refusal("invalid", "others[0].address.host"));
-    expect(said({ id: "N 4", host: "10.0.0.4", port: 1 })).toEqual(refusal("invalid", "others[0].node"));
-    const many = Array.from({ length: EDGE_LIMITS.members + 1 }, () => ({ id: "n4", host: "10.0.0.4", port: 1 }));
-    expect(said(...many)).toEqual(refusal("too_large", "others"));
+    const rejectionOf = (...others: codecs.StatusUpdate["others"]) => refusalOf(codecs.watchUpdate, { status, others });
+    expect(rejectionOf({ id: "n4", host: "10.0.0.4", port: 0 })).toEqual(refusal("invalid", "others[0].address.port"));
+    expect(rejectionOf({ id: "n4", host: "-o evil", port: 1 })).toEqual(refusal("invalid", "others[0].address.host"));
+    expect(rejectionOf({ id: "N 4", host: "10.0.0.4", port: 1 })).toEqual(refusal("invalid", "others[0].node"));
+    const many = Array.from({ length: WIRE_LIMITS.members + 1 }, () => ({ id: "n4", host: "10.0.0.4", port: 1 }));
+    expect(rejectionOf(...many)).toEqual(refusal("too_large", "others"));
   });
 
   it("an impossible timeline history", () => {
@@ -245,7 +245,7 @@ describe("malformed messages are rejected with a reason", () => {
   });
 
   function decodedWith(change: object) {
-    const update = readByProto("WatchUpdate", codecs.watchUpdate.encode(ENVELOPE, told(sampleStatus("n1"))));
+    const update = readByProto("WatchUpdate", codecs.watchUpdate.encode(ENVELOPE, updateOf(sampleStatus("n1"))));
     const status = { ...(update.status as object), ...change };
     return codecs.watchUpdate.decode(writeByProto("WatchUpdate", { ...update, status }));
   }
@@ -279,15 +279,15 @@ describe("malformed messages are rejected with a reason", () => {
   });
 
   it("the sender truncates long text at a character boundary", () => {
-    const whyNot = `${"x".repeat(EDGE_LIMITS.textChars - 1)}😀`;
+    const whyNot = `${"x".repeat(WIRE_LIMITS.textChars - 1)}😀`;
     const status = { ...sampleStatus("n1"), whyNot };
-    const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, told(status)));
-    expect(decoded.ok && decoded.value.body.status.whyNot).toBe("x".repeat(EDGE_LIMITS.textChars - 1));
+    const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, updateOf(status)));
+    expect(decoded.ok && decoded.value.body.status.whyNot).toBe("x".repeat(WIRE_LIMITS.textChars - 1));
   });
 
   it("the sender truncates informational fields, but oversize election data is rejected", () => {
-    const objection = { code: "c".repeat(EDGE_LIMITS.nameChars + 9), reason: "r", nextStep: "n" };
-    const many = Array.from({ length: EDGE_LIMITS.troubles + 1 }, () => objection);
+    const blocker = { code: "c".repeat(WIRE_LIMITS.nameChars + 9), reason: "r", nextStep: "n" };
+    const many = Array.from({ length: WIRE_LIMITS.troubles + 1 }, () => blocker);
     const unadopted = {
       systemIdentifier: "1",
       running: true,
@@ -299,14 +299,14 @@ describe("malformed messages are rejected with a reason", () => {
       objections: many,
     };
     const status = { ...sampleStatus("n1"), unadopted };
-    const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, told(status)));
+    const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, updateOf(status)));
     expect(decoded.ok && decoded.value.body.status.unadopted?.objections).toEqual(
-      many.slice(1).map((one) => ({ ...one, code: "c".repeat(EDGE_LIMITS.nameChars) })),
+      many.slice(1).map((item) => ({ ...item, code: "c".repeat(WIRE_LIMITS.nameChars) })),
     );
-    const givenUp = Array.from({ length: EDGE_LIMITS.givenUp + 1 }, (_, i) => ({ id: `n${i}`, incarnation: "a" }));
+    const givenUp = Array.from({ length: WIRE_LIMITS.givenUp + 1 }, (_, i) => ({ id: `n${i}`, incarnation: "a" }));
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: RULESET, writtenBy: "n1" };
-    const elects = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp }] };
-    expect(refusalOf(codecs.watchUpdate, told(elects))).toEqual(
+    const withElectionData = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp }] };
+    expect(refusalOf(codecs.watchUpdate, updateOf(withElectionData))).toEqual(
       refusal("too_large", "status.rulesets[0].given_up", "1025"),
     );
   });

@@ -1,13 +1,13 @@
 import { fetchStatus } from "../../src/transport/admin_client.js";
-import { address, freePort, HOST, party, recruit, sampleStatus, until } from "./cluster_of_transports.js";
+import { address, createPeer, freePort, HOST, recruit, sampleStatus, until } from "./cluster_of_transports.js";
 
 /**
  * Run by close.test.ts as a separate process. Opens two transports, configured with each other and with an absent third
  * node, closes them, and must then exit by itself.
  */
-const [a, b, nobody] = [await freePort(), await freePort(), await freePort()];
-const n1 = party({ id: "n1", port: a, peers: [address("n2", b), address("n3", nobody)] });
-const n2 = party({ id: "n2", port: b, peers: [address("n1", a), address("n3", nobody)] });
+const [a, b, unusedPort] = [await freePort(), await freePort(), await freePort()];
+const n1 = createPeer({ id: "n1", port: a, peers: [address("n2", b), address("n3", unusedPort)] });
+const n2 = createPeer({ id: "n2", port: b, peers: [address("n1", a), address("n3", unusedPort)] });
 for (const { id, transport } of [n1, n2]) {
   transport.publish(sampleStatus(id));
   await transport.start();
@@ -15,7 +15,7 @@ for (const { id, transport } of [n1, n2]) {
 await until("both nodes to connect", () => n1.of("peer_status").length > 0 && n2.of("peer_status").length > 0);
 recruit(n1, "n2");
 await until("an open call", () => n2.of("recruit").length > 0);
-const asked = await fetchStatus({ node: "n1", host: HOST, port: a, cluster: "shop", deadlineMs: 1_000, tls: null });
+const response = await fetchStatus({ node: "n1", host: HOST, port: a, cluster: "shop", deadlineMs: 1_000, tls: null });
 const startedMs = performance.now();
 await Promise.all([n1.transport.close(), n2.transport.close()]);
-process.stdout.write(JSON.stringify({ asked: asked.ok, closedMs: performance.now() - startedMs }));
+process.stdout.write(JSON.stringify({ asked: response.ok, closedMs: performance.now() - startedMs }));

@@ -3,20 +3,20 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { createServer } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
-import { ORDERS } from "../../src/transport/calls.js";
+import { ADMIN_CALLS } from "../../src/transport/calls.js";
 import { PROTOCOL } from "../../src/transport/envelope.js";
 import { ANOTHER_USER, listenAsAnotherUser } from "../another_user.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
-import { address, closeAll, freePort, HOST, party, recruit } from "./cluster_of_transports.js";
+import { address, closeAll, createPeer, freePort, HOST, recruit } from "./cluster_of_transports.js";
 
 /** Sends its standard input and resets the connection at once. The kernel keeps the data already received. */
-const HANGS_UP = `
+const SEND_AND_RESET = `
 const { readFileSync } = require("node:fs");
 const socket = require("node:net").connect(Number(process.argv[1]), "${HOST}", () =>
   socket.write(readFileSync(0), () => socket.resetAndDestroy()));`;
 
 /** Captures all bytes that a client sends for this request. */
-async function bytesOf({ method, request }: typeof ORDERS.setPause): Promise<Buffer> {
+async function bytesOf({ method, request }: typeof ADMIN_CALLS.setPause): Promise<Buffer> {
   const message = request.encode({ cluster: "shop", protocol: PROTOCOL, sender: null, to: "n1" }, true);
   const length = Buffer.alloc(5);
   length.writeUInt32BE(message.length, 1);
@@ -45,7 +45,7 @@ async function bytesOf({ method, request }: typeof ORDERS.setPause): Promise<Buf
  * Accepts one connection in place of a sidecar and stops listening. Responds like a gRPC server and prints the number
  * of bytes received.
  */
-const SQUATS = `
+const FAKE_SIDECAR = `
 const server = require("node:net").createServer((socket) => {
   server.close();
   socket.on("error", () => undefined).on("close", () => console.log("closed"));
@@ -59,13 +59,13 @@ describe("another local user on loopback without TLS", NEEDS_ROOT, () => {
 
   test("receives nothing on a sidecar's port, even after it stops listening", async () => {
     const port = await freePort();
-    const said = await listenAsAnotherUser(SQUATS, port);
+    const output = await listenAsAnotherUser(FAKE_SIDECAR, port);
     const warned: object[] = [];
     const log = { info: () => undefined, warn: (fields: object) => void warned.push(fields) };
-    const n1 = party({ id: "n1", port: 0, peers: [address("n2", port)], log });
+    const n1 = createPeer({ id: "n1", port: 0, peers: [address("n2", port)], log });
     await n1.transport.start();
     recruit(n1, "n2");
-    await expect.poll(said).toBe("listens\nclosed\n");
+    await expect.poll(output).toBe("listens\nclosed\n");
     const reason = expect.stringContaining(`${ANOTHER_USER}`);
     await expect.poll(() => warned).toEqual([{ mark: "untrusted", peer: "n2", reason }]);
   });
@@ -74,11 +74,11 @@ describe("another local user on loopback without TLS", NEEDS_ROOT, () => {
     const port = await freePort();
     const refused: object[] = [];
     const log = { info: () => undefined, warn: (fields: object) => void refused.push(fields) };
-    const n1 = party({ id: "n1", port, peers: [], log });
+    const n1 = createPeer({ id: "n1", port, peers: [], log });
     await n1.transport.start();
-    const input = await bytesOf(ORDERS.setPause);
+    const input = await bytesOf(ADMIN_CALLS.setPause);
     // This process accepts the connection only after the other one has exited.
-    const args = ["-e", HANGS_UP, String(port)];
+    const args = ["-e", SEND_AND_RESET, String(port)];
     expect(spawnSync(process.execPath, args, { input, uid: ANOTHER_USER, gid: ANOTHER_USER, cwd: "/" }).status).toBe(0);
     await expect.poll(() => refused.length + n1.recorded.length).toBe(1);
     expect(n1.recorded).toEqual([]);

@@ -8,14 +8,14 @@ const HOST = "127.0.0.1";
 const FLOOD = 300;
 
 test("a client that exhausts the connection limit loses only its own connections", async () => {
-  let taken = 0;
-  const injector = { injectConnection: () => void taken++ } as unknown as ConnectionInjector;
+  let accepted = 0;
+  const injector = { injectConnection: () => void accepted++ } as unknown as ConnectionInjector;
   const listener = new PlainListener(injector, false);
   const port = await listener.listen({ host: HOST, port: 0 });
   const open = new Set<Socket>();
   onTestFinished(() => {
     for (const socket of open) socket.destroy();
-    listener.cut();
+    listener.destroyConnections();
     listener.close();
   });
   const client = async (localAddress: string) => {
@@ -26,9 +26,9 @@ test("a client that exhausts the connection limit loses only its own connections
     return socket;
   };
   const node = await client(HOST);
-  await expect.poll(() => taken).toBe(1);
+  await expect.poll(() => accepted).toBe(1);
   for (let i = 0; i < FLOOD; i++) await client("127.0.0.2");
   await expect.poll(() => open.size).toBe(256);
-  expect(taken).toBe(FLOOD + 1);
+  expect(accepted).toBe(FLOOD + 1);
   expect(open.has(node)).toBe(true);
 });

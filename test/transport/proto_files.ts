@@ -6,17 +6,17 @@ const root = new protobuf.Root();
 root.resolvePath = (_, target) => fileURLToPath(new URL(`../../proto/${target}`, import.meta.url));
 root.loadSync(["quorate/v1/consensus.proto", "quorate/v1/admin.proto"]);
 
-export type Plain = Readonly<Record<string, unknown>>;
+export type PlainMessage = Readonly<Record<string, unknown>>;
 
 const typeOf = (name: string): protobuf.Type => root.lookupType(`quorate.v1.${name}`);
 
 /** Decodes 64-bit integers as decimal strings and enums as numbers. */
-export function readByProto(name: string, bytes: Uint8Array): Plain {
+export function readByProto(name: string, bytes: Uint8Array): PlainMessage {
   const type = typeOf(name);
   return type.toObject(type.decode(bytes), { longs: String });
 }
 
-export function writeByProto(name: string, message: Plain): Buffer {
+export function writeByProto(name: string, message: PlainMessage): Buffer {
   const type = typeOf(name);
   return Buffer.from(type.encode(type.fromObject(message)).finish());
 }
@@ -30,17 +30,17 @@ export const declaredPaths = (): string[] =>
 /** All fields, such as `NodeStatus.flushLsn`. */
 export function declaredFields(): string[] {
   const { nested = {} } = root.lookup("quorate.v1") as protobuf.Namespace;
-  return Object.values(nested).flatMap((one) =>
-    one instanceof protobuf.Type ? one.fieldsArray.map(({ name }) => `${one.name}.${name}`) : [],
+  return Object.values(nested).flatMap((definition) =>
+    definition instanceof protobuf.Type ? definition.fieldsArray.map(({ name }) => `${definition.name}.${name}`) : [],
   );
 }
 
 /** Returns the fields present in a message, each qualified with its message type. */
-export function fieldsIn(name: string, message: Plain): string[] {
+export function fieldsIn(name: string, message: PlainMessage): string[] {
   const type = typeOf(name);
   return Object.entries(message).flatMap(([key, value]) => {
     const inner = type.fields[key]?.resolve().resolvedType;
-    const parts = (Array.isArray(value) ? value : [value]) as Plain[];
+    const parts = (Array.isArray(value) ? value : [value]) as PlainMessage[];
     const within = inner instanceof protobuf.Type ? parts.flatMap((part) => fieldsIn(inner.name, part)) : [];
     return [`${type.name}.${key}`, ...within];
   });

@@ -1,8 +1,8 @@
 /** @module-tag wording */
 import { expect, test } from "vitest";
-import { misdelivery, PROTOCOL, strangeness } from "../../src/transport/envelope.js";
+import { checkCompatibility, checkRecipient, PROTOCOL } from "../../src/transport/envelope.js";
 import { listenError } from "../../src/transport/listening.js";
-import { dialFault } from "../../src/transport/tls.js";
+import { describeUntrustedPeer } from "../../src/transport/tls.js";
 import { senderOf } from "./cluster_of_transports.js";
 
 test.each([
@@ -12,19 +12,19 @@ test.each([
   ["unsuitable certificate purpose", /is not meant for this end/],
   ["wrong version number", /^not trusted: it speaks no TLS/],
 ])("the OpenSSL error `%s`", (details, text) => {
-  expect(dialFault(details)).toMatch(text);
+  expect(describeUntrustedPeer(details)).toMatch(text);
 });
 
 test("a message for another cluster, protocol or node", () => {
   const sent = { cluster: "shop", protocol: PROTOCOL, sender: senderOf("n1"), to: "n2" };
-  expect(strangeness(sent, { ...sent, cluster: "bank" })).toMatch(
+  expect(checkCompatibility(sent, { ...sent, cluster: "bank" })).toMatch(
     /this is cluster bank, the message is of cluster shop/,
   );
-  expect(strangeness(sent, { ...sent, protocol: { min: 2, max: 3 } })).toMatch(
+  expect(checkCompatibility(sent, { ...sent, protocol: { min: 2, max: 3 } })).toMatch(
     /protocol 2 to 3 is spoken here and 1 there/,
   );
-  expect(misdelivery(sent, "n3")).toMatch(/this is node n3, the message is for n2/);
-  expect(misdelivery({ ...sent, to: "n1" }, "n1")).toMatch(/the sender calls itself n1/);
+  expect(checkRecipient(sent, "n3")).toMatch(/this is node n3, the message is for n2/);
+  expect(checkRecipient({ ...sent, to: "n1" }, "n1")).toMatch(/the sender calls itself n1/);
 });
 
 test("a port in use", () => {

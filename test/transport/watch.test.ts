@@ -2,13 +2,13 @@ import { afterEach, describe, expect, it } from "vitest";
 import { LSN_ZERO } from "../../src/core/log/lsn.js";
 import type { BlackHole } from "./black_hole.js";
 import { blackHole } from "./black_hole.js";
-import type { Party } from "./cluster_of_transports.js";
+import type { TestPeer } from "./cluster_of_transports.js";
 import {
   address,
   closeAll,
+  createPeer,
   freePort,
-  PATIENT,
-  party,
+  LONG_TIMEOUTS,
   recruit,
   sampleStatus,
   TIMINGS,
@@ -24,11 +24,13 @@ afterEach(async () => {
 });
 
 /** n1 watches n2 through the proxy. n2 has no configured peers. */
-async function watching(timings = PATIENT): Promise<{ n1: Party; n2: Party; hole: BlackHole; port: number }> {
+async function watching(
+  timings = LONG_TIMEOUTS,
+): Promise<{ n1: TestPeer; n2: TestPeer; hole: BlackHole; port: number }> {
   const port = await freePort();
   hole = await blackHole(port);
-  const n1 = party({ id: "n1", port: await freePort(), peers: [address("n2", hole.port)], timings });
-  const n2 = party({ id: "n2", port, peers: [] });
+  const n1 = createPeer({ id: "n1", port: await freePort(), peers: [address("n2", hole.port)], timings });
+  const n2 = createPeer({ id: "n2", port, peers: [] });
   await n2.transport.start();
   n2.transport.publish(sampleStatus("n2"));
   await n1.transport.start();
@@ -36,13 +38,13 @@ async function watching(timings = PATIENT): Promise<{ n1: Party; n2: Party; hole
   return { n1, n2, hole, port };
 }
 
-const newest = (watcher: Party) => watcher.of("peer_status").at(-1)?.arrival.status;
+const newest = (watcher: TestPeer) => watcher.of("peer_status").at(-1)?.arrival.status;
 
 describe("a node that announces its address", () => {
   it("is reached by a node whose configuration does not list it", async () => {
-    const n1 = party({ id: "n1", port: await freePort(), peers: [] });
+    const n1 = createPeer({ id: "n1", port: await freePort(), peers: [] });
     await n1.transport.start();
-    const n4 = party({ id: "n4", port: await freePort(), peers: [address("n1", n1.transport.port())] });
+    const n4 = createPeer({ id: "n4", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n4.transport.publish(sampleStatus("n4"));
     await n4.transport.start();
     await until("a status from n4", () => n1.of("peer_status").length > 0);
@@ -50,10 +52,10 @@ describe("a node that announces its address", () => {
   });
 
   it("is reached at that address once the old one stops responding", async () => {
-    const n1 = party({ id: "n1", port: await freePort(), peers: [address("n2", await freePort())] });
+    const n1 = createPeer({ id: "n1", port: await freePort(), peers: [address("n2", await freePort())] });
     await n1.transport.start();
     await until("n2 to be reported lost", () => n1.of("peer_lost").length > 0);
-    const n2 = party({ id: "n2", port: await freePort(), peers: [address("n1", n1.transport.port())] });
+    const n2 = createPeer({ id: "n2", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n2.transport.publish(sampleStatus("n2"));
     await n2.transport.start();
     await until("a status from n2", () => n1.of("peer_status").length > 0, 10_000);
@@ -62,7 +64,7 @@ describe("a node that announces its address", () => {
 
 describe("a node whose address is forwarded by another node", () => {
   const cohort = ["n1", "n4", "n5"].map((id) => ({ id, incarnation: `inc-${id}`, labels: {}, eligible: true }));
-  const naming = (...ids: string[]) => ({
+  const rulesetWith = (...ids: string[]) => ({
     rulesets: [
       {
         number: { term: 2n, subterm: 1 },
@@ -72,19 +74,19 @@ describe("a node whose address is forwarded by another node", () => {
       },
     ],
   });
-  const heard = (by: Party, id: string) =>
+  const lastStatusFrom = (by: TestPeer, id: string) =>
     by.of("peer_status").findLast(({ arrival }) => arrival.peer === id)?.arrival.status;
 
   /** n1 has no configured peers. The others have only n1, and announce their addresses to it. */
-  async function joined(...ids: string[]): Promise<{ n1: Party; others: Party[] }> {
-    const n1 = party({ id: "n1", port: await freePort(), peers: [] });
+  async function joined(...ids: string[]): Promise<{ n1: TestPeer; others: TestPeer[] }> {
+    const n1 = createPeer({ id: "n1", port: await freePort(), peers: [] });
     await n1.transport.start();
-    const others: Party[] = [];
+    const others: TestPeer[] = [];
     for (const id of ids) {
-      const other = party({ id, port: await freePort(), peers: [address("n1", n1.transport.port())] });
+      const other = createPeer({ id, port: await freePort(), peers: [address("n1", n1.transport.port())] });
       other.transport.publish(sampleStatus(id));
       await other.transport.start();
-      await until(`a status from ${id}`, () => heard(n1, id) !== undefined);
+      await until(`a status from ${id}`, () => lastStatusFrom(n1, id) !== undefined);
       others.push(other);
     }
     return { n1, others };
@@ -92,49 +94,58 @@ describe("a node whose address is forwarded by another node", () => {
 
   it("is contacted there only if a ruleset in that status lists it", async () => {
     const { n1, others } = await joined("n4", "n5");
-    const [n4, n5] = others as [Party, Party];
-    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...naming("n1", "n4") }));
-    await until("the first status", () => [n4, n5].every((other) => heard(other, "n1") !== undefined));
+    const [n4, n5] = others as [TestPeer, TestPeer];
+    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...rulesetWith("n1", "n4") }));
+    await until("the first status", () => [n4, n5].every((other) => lastStatusFrom(other, "n1") !== undefined));
     // n1 sends n5 the address of n4, which is in the ruleset. n4 learns of n5 when n5 connects.
-    await until("n4 and n5 to connect", () => heard(n4, "n5") !== undefined && heard(n5, "n4") !== undefined);
-    const n6 = party({ id: "n6", port: await freePort(), peers: [address("n1", n1.transport.port())] });
+    await until(
+      "n4 and n5 to connect",
+      () => lastStatusFrom(n4, "n5") !== undefined && lastStatusFrom(n5, "n4") !== undefined,
+    );
+    const n6 = createPeer({ id: "n6", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n6.transport.publish(sampleStatus("n6"));
     await n6.transport.start();
-    await until("a status from n6", () => heard(n1, "n6") !== undefined);
-    n1.transport.publish(sampleStatus("n1", { promise: 2n, ...naming("n1", "n4", "n5") }));
-    await until("n6 to connect to the members", () => heard(n6, "n4") !== undefined && heard(n6, "n5") !== undefined);
+    await until("a status from n6", () => lastStatusFrom(n1, "n6") !== undefined);
+    n1.transport.publish(sampleStatus("n1", { promise: 2n, ...rulesetWith("n1", "n4", "n5") }));
+    await until(
+      "n6 to connect to the members",
+      () => lastStatusFrom(n6, "n4") !== undefined && lastStatusFrom(n6, "n5") !== undefined,
+    );
   });
 
   it("is reached at its configured address, even if others forward a different one", async () => {
     const { n1, others } = await joined("n5");
-    const n5 = party({ id: "n5", port: await freePort(), peers: [] });
+    const n5 = createPeer({ id: "n5", port: await freePort(), peers: [] });
     n5.transport.publish(sampleStatus("n5", { sidecarStart: "configured" }));
     await n5.transport.start();
     const configured = [address("n1", n1.transport.port()), address("n5", n5.transport.port())];
-    const n4 = party({ id: "n4", port: await freePort(), peers: configured });
+    const n4 = createPeer({ id: "n4", port: await freePort(), peers: configured });
     n4.transport.publish(sampleStatus("n4"));
     await n4.transport.start();
-    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...naming("n1", "n4", "n5") }));
-    await until("a status from n1 and n5", () => heard(n4, "n1") !== undefined && heard(n4, "n5") !== undefined);
-    expect(heard(n4, "n5")?.sidecarStart).toBe("configured");
+    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...rulesetWith("n1", "n4", "n5") }));
+    await until(
+      "a status from n1 and n5",
+      () => lastStatusFrom(n4, "n1") !== undefined && lastStatusFrom(n4, "n5") !== undefined,
+    );
+    expect(lastStatusFrom(n4, "n5")?.sidecarStart).toBe("configured");
     // Nothing connected to the forwarded address. Otherwise the node there would have a status from n4.
-    expect(others.flatMap((other) => heard(other, "n4") ?? [])).toEqual([]);
+    expect(others.flatMap((other) => lastStatusFrom(other, "n4") ?? [])).toEqual([]);
   });
 
   it("is reached at its own address once it announces it", async () => {
     const { n1, others } = await joined("n5");
     await others[0]?.transport.close();
-    const n4 = party({ id: "n4", port: await freePort(), peers: [address("n1", n1.transport.port())] });
+    const n4 = createPeer({ id: "n4", port: await freePort(), peers: [address("n1", n1.transport.port())] });
     n4.transport.publish(sampleStatus("n4"));
     await n4.transport.start();
-    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...naming("n1", "n4", "n5") }));
+    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...rulesetWith("n1", "n4", "n5") }));
     await until("n5 to be reported lost at its old address", () =>
       n4.of("peer_lost").some(({ arrival }) => arrival.peer === "n5"),
     );
-    const n5 = party({ id: "n5", port: await freePort(), peers: [address("n4", n4.transport.port())] });
+    const n5 = createPeer({ id: "n5", port: await freePort(), peers: [address("n4", n4.transport.port())] });
     n5.transport.publish(sampleStatus("n5", { sidecarStart: "moved" }));
     await n5.transport.start();
-    await until("a status from n5", () => heard(n4, "n5")?.sidecarStart === "moved", 1_000);
+    await until("a status from n5", () => lastStatusFrom(n4, "n5")?.sidecarStart === "moved", 1_000);
   });
 });
 
@@ -176,7 +187,7 @@ describe("status stream", () => {
     const { n1, n2, port } = await watching();
     await n2.transport.close();
     await until("the peer to be reported lost", () => n1.of("peer_lost").length === 1, 1_000);
-    const again = party({ id: "n2", port, peers: [] });
+    const again = createPeer({ id: "n2", port, peers: [] });
     again.transport.publish(sampleStatus("n2", { sidecarStart: "b2" }));
     await again.transport.start();
     const ms = await until("the reconnect", () => newest(n1)?.sidecarStart === "b2");
@@ -187,11 +198,11 @@ describe("status stream", () => {
 
   it("reconnects at once to a peer that returns and connects", async () => {
     const [a, b] = [await freePort(), await freePort()];
-    const n1 = party({ id: "n1", port: a, peers: [address("n2", b)] });
+    const n1 = createPeer({ id: "n1", port: a, peers: [address("n2", b)] });
     await n1.transport.start();
     n1.transport.publish(sampleStatus("n1"));
     await until("the peer to be reported lost", () => n1.of("peer_lost").length === 1);
-    const n2 = party({ id: "n2", port: b, peers: [address("n1", a)] });
+    const n2 = createPeer({ id: "n2", port: b, peers: [address("n1", a)] });
     n2.transport.publish(sampleStatus("n2"));
     await n2.transport.start();
     await until(
@@ -205,7 +216,7 @@ describe("status stream", () => {
   it("detects a half-open connection by missing heartbeats and replaces it after the partition", async () => {
     const { n1, hole: proxy } = await watching(TIMINGS);
     recruit(n1, "n2");
-    proxy.swallow();
+    proxy.dropTraffic();
     const ms = await until(
       "the peer to be reported lost",
       () => n1.of("peer_lost").length === 1,
@@ -231,7 +242,7 @@ describe("status stream", () => {
 
   it("emits no event after close, and closes quickly even with a half-open connection", async () => {
     const { n1, n2, hole: proxy } = await watching(TIMINGS);
-    proxy.swallow();
+    proxy.dropTraffic();
     const startedMs = performance.now();
     await Promise.all([n1.transport.close(), n2.transport.close()]);
     expect(performance.now() - startedMs).toBeLessThan(1_000);

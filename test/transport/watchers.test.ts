@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { Watchers } from "../../src/transport/watchers.js";
-import { EDGE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import { WIRE_LIMITS } from "../../src/transport/wire/edge_limits.js";
 
 let watchers: Watchers;
 afterEach(() => watchers.close());
@@ -17,7 +17,7 @@ describe("watcher limit", () => {
   test("a node that keeps changing its incarnation replaces only its own streams", () => {
     watchers = new Watchers(60_000);
     const other = watch("n2", "a");
-    const greedy = Array.from({ length: 2 * EDGE_LIMITS.watchers }, (_, i) => watch("n3", `i${i}`));
+    const greedy = Array.from({ length: 2 * WIRE_LIMITS.watchers }, (_, i) => watch("n3", `i${i}`));
     expect(greedy.filter(({ open }) => open())).toEqual(greedy.slice(-2));
     expect([other.taken, other.open(), watch("n4", "a").taken]).toEqual([true, true, true]);
     expect(watchers.size).toBe(4);
@@ -27,7 +27,7 @@ describe("watcher limit", () => {
     watchers = new Watchers(60_000);
     const [old, renewed] = [watch("n0", "a"), watch("n0", "a")];
     expect([old.open(), renewed.open()]).toEqual([false, true]);
-    for (let i = 1; i < EDGE_LIMITS.watchers; i++) expect(watch(`n${i}`, "a").taken).toBe(true);
+    for (let i = 1; i < WIRE_LIMITS.watchers; i++) expect(watch(`n${i}`, "a").taken).toBe(true);
     expect(watch("late", "a").taken).toBe(false);
     expect(watch("n1", "a").taken).toBe(true);
   });
@@ -38,23 +38,23 @@ describe("a status update for one node", () => {
     vi.useFakeTimers();
     try {
       watchers = new Watchers(500);
-      const heard: Record<string, string[]> = { n1: [], n3: [] };
-      for (const [node, words] of Object.entries(heard)) {
+      const received: Record<string, string[]> = { n1: [], n3: [] };
+      for (const [node, messages] of Object.entries(received)) {
         const write = (bytes: Buffer, written: () => void) => {
-          words.push(bytes.toString());
+          messages.push(bytes.toString());
           written();
         };
         const stream = { on: () => undefined, end: () => undefined, write };
         watchers.add({ node, incarnation: "a" }, stream as unknown as Parameters<Watchers["add"]>[1]);
       }
       watchers.publish(Buffer.from("all"));
-      for (const word of ["a", "b", "c"]) {
+      for (const message of ["a", "b", "c"]) {
         vi.advanceTimersByTime(300);
-        watchers.publish(Buffer.from(word), "n1");
+        watchers.publish(Buffer.from(message), "n1");
       }
       vi.advanceTimersByTime(500);
-      expect(heard.n1).toEqual(["all", "a", "b", "c", "c"]);
-      expect(heard.n3).toEqual(["all", "all", "all"]);
+      expect(received.n1).toEqual(["all", "a", "b", "c", "c"]);
+      expect(received.n3).toEqual(["all", "all", "all"]);
     } finally {
       vi.useRealTimers();
     }
@@ -65,19 +65,19 @@ describe("a node whose data_dir was copied", () => {
   test("is reported after both sidecars have watched for a while, and both streams stay open", () => {
     vi.useFakeTimers();
     try {
-      const told: unknown[] = [];
-      watchers = new Watchers(500, { doubled: (nodes) => told.push(nodes) });
-      const from = (place: string) => {
+      const reported: unknown[] = [];
+      watchers = new Watchers(500, { onDuplicates: (nodes) => reported.push(nodes) });
+      const from = (address: string) => {
         const stream = new PassThrough();
-        watchers.add({ node: "n2", incarnation: "a" }, stream as unknown as Parameters<Watchers["add"]>[1], place);
+        watchers.add({ node: "n2", incarnation: "a" }, stream as unknown as Parameters<Watchers["add"]>[1], address);
         return stream;
       };
       const [old, now] = [from("old:7432"), from("new:7432")];
       vi.advanceTimersByTime(19_000);
-      expect([told, old.writableEnded, now.writableEnded]).toEqual([[], false, false]);
+      expect([reported, old.writableEnded, now.writableEnded]).toEqual([[], false, false]);
       vi.advanceTimersByTime(10_000);
       old.emit("cancelled");
-      expect(told).toEqual([[{ node: "n2", places: ["new:7432", "old:7432"] }], []]);
+      expect(reported).toEqual([[{ node: "n2", places: ["new:7432", "old:7432"] }], []]);
     } finally {
       vi.useRealTimers();
     }

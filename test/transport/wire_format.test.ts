@@ -2,7 +2,15 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeBigintJson } from "../../src/core/bigint_json.js";
-import { HELD, NODE_CALLS, ORDERS, QUESTIONS, ROUTE, SIDECAR_ORDERS, WATCH } from "../../src/transport/calls.js";
+import {
+  ADMIN_CALLS,
+  ADMIN_QUERIES,
+  HELD,
+  NODE_CALLS,
+  ROUTE,
+  SIDECAR_CALLS,
+  WATCH,
+} from "../../src/transport/calls.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import * as nodes from "../../src/transport/wire/nodes.js";
@@ -28,7 +36,7 @@ const adopt = fc.record({
   emptyUnlogged: fc.boolean(),
   waitForClones: fc.boolean(),
   deadlineMs: ms,
-  cause: any.words(50),
+  cause: any.text(50),
 });
 
 /** Every message, by its name in the `.proto` files. */
@@ -44,44 +52,44 @@ const KINDS: Readonly<Record<string, Kind<unknown>>> = {
   WatchRequest: kind(nodes.watchRequest, any.watching(fc.record({ host, port }))),
   WatchUpdate: kind(nodes.watchUpdate, fc.record({ status: any.nodeStatus, others })),
   StatusRequest: kind(nodes.statusRequest, fc.constant(null)),
-  StatusResponse: kind(nodes.statusResponse, any.words(50)),
+  StatusResponse: kind(nodes.statusResponse, any.text(50)),
   HistoryRequest: kind(nodes.historyRequest, fc.constant(null)),
-  HistoryResponse: kind(nodes.historyResponse, any.words(50)),
+  HistoryResponse: kind(nodes.historyResponse, any.text(50)),
   ConfigurationRequest: kind(nodes.configurationRequest, fc.constant(null)),
-  ConfigurationResponse: kind(nodes.configurationResponse, any.words(50)),
+  ConfigurationResponse: kind(nodes.configurationResponse, any.text(50)),
   ReportRequest: kind(nodes.reportRequest, fc.constant(null)),
-  ReportResponse: kind(nodes.reportResponse, any.words(50)),
+  ReportResponse: kind(nodes.reportResponse, any.text(50)),
   HandoverRequest: kind(orders.handoverRequest, any.handover),
-  GiveUpRequest: kind(orders.giveUpRequest, any.giveUp),
+  GiveUpRequest: kind(orders.forceRemoveRequest, any.giveUp),
   AdoptRequest: kind(orders.adoptRequest, adopt),
   HandoverResponse: kind(orders.adoptResponse, any.adopted),
   RestartRequest: kind(orders.restartRequest, any.restart),
   RestartResponse: kind(orders.restartResponse, any.restarted),
-  ReloadRequest: kind(orders.reloadRequest, fc.record({ force: fc.boolean(), cause: any.words(50) })),
+  ReloadRequest: kind(orders.reloadRequest, fc.record({ force: fc.boolean(), cause: any.text(50) })),
   ReloadResponse: kind(orders.reloadResponse, any.reloaded),
-  ChangeCohortRequest: kind(orders.changeCohortRequest, any.cohortOrder),
-  ChangeRulesRequest: kind(orders.changeRulesRequest, any.rulesOrder),
+  ChangeCohortRequest: kind(orders.changeCohortRequest, any.membershipRequest),
+  ChangeRulesRequest: kind(orders.changeRulesRequest, any.rulesetRequest),
   ChangeCohortResponse: kind(orders.changeCohortResponse, any.changeResult),
   SetPauseRequest: kind(orders.setPauseRequest, fc.boolean()),
   SetPauseResponse: kind(orders.setPauseResponse, fc.record({ pause: any.pause })),
   RouteRequest: kind(poolers.routeRequest, fc.record(any.pooler)),
-  RouteNews: kind(poolers.routeNews, any.route),
+  RouteNews: kind(poolers.routeUpdate, any.route),
   HeldRequest: kind(
     poolers.heldRequest,
     fc.record(
-      { ...any.pooler, answer: any.poolerAnswer, problems: any.troubles },
+      { ...any.pooler, answer: any.poolerResponse, problems: any.troubles },
       { requiredKeys: ["id", "name", "answer"] },
     ),
   ),
   HeldResponse: kind(poolers.heldResponse, fc.constant(null)),
-  CancelOrderRequest: kind(orders.cancelOrderRequest, fc.record({ cause: fc.option(any.words(50), { nil: null }) })),
+  CancelOrderRequest: kind(orders.cancelOrderRequest, fc.record({ cause: fc.option(any.text(50), { nil: null }) })),
   CancelOrderResponse: kind(orders.cancelOrderResponse, any.cancelled),
 };
 
 const codecOf = (name: string): Codec<unknown> => {
-  const found = KINDS[name];
-  if (found === undefined) throw new Error(`unknown message type ${name}`);
-  return found.codec;
+  const entry = KINDS[name];
+  if (entry === undefined) throw new Error(`unknown message type ${name}`);
+  return entry.codec;
 };
 
 describe("messages recorded from released versions", () => {
@@ -92,25 +100,31 @@ describe("messages recorded from released versions", () => {
     .filter((line) => line !== "")
     .map((line) => {
       const [first, last] = [line.indexOf(" "), line.lastIndexOf(" ")];
-      const said = decodeBigintJson(line.slice(first, last)) as { readonly envelope: Envelope; readonly body: unknown };
-      return { name: line.slice(0, first), said, hex: line.slice(last + 1) };
+      const decoded = decodeBigintJson(line.slice(first, last)) as {
+        readonly envelope: Envelope;
+        readonly body: unknown;
+      };
+      return { name: line.slice(0, first), decoded, hex: line.slice(last + 1) };
     });
 
   it("cover every message type", () => {
     expect(new Set(recorded.map(({ name }) => name))).toEqual(new Set(Object.keys(KINDS)));
   });
 
-  it.each(recorded.map((one, i) => [`${one.name}, line ${i + 2}`, one] as const))("%s", (_, { name, said, hex }) => {
-    expect(codecOf(name).encode(said.envelope, said.body).toString("hex")).toBe(hex);
-    expect(codecOf(name).decode(Buffer.from(hex, "hex"))).toEqual({ ok: true, value: said });
-  });
+  it.each(recorded.map((entry, i) => [`${entry.name}, line ${i + 2}`, entry] as const))(
+    "%s",
+    (_, { name, decoded, hex }) => {
+      expect(codecOf(name).encode(decoded.envelope, decoded.body).toString("hex")).toBe(hex);
+      expect(codecOf(name).decode(Buffer.from(hex, "hex"))).toEqual({ ok: true, value: decoded });
+    },
+  );
 });
 
 describe("the .proto files describe the wire format", () => {
-  const seen = new Set<string>();
+  const coveredFields = new Set<string>();
 
   /** Asserts that fields with the same name have the same value. */
-  function agrees(core: unknown, wire: unknown, at: string): void {
+  function expectSameFields(core: unknown, wire: unknown, at: string): void {
     if (typeof core !== "object" || core === null || typeof wire !== "object" || wire === null) {
       const isEnum = typeof core === "string" && typeof wire === "number";
       if (!isEnum && typeof core !== "object" && typeof wire !== "object")
@@ -118,15 +132,15 @@ describe("the .proto files describe the wire format", () => {
       return;
     }
     for (const [key, value] of Object.entries(wire))
-      if (Object.hasOwn(core, key)) agrees((core as never)[key], value, `${at}.${key}`);
+      if (Object.hasOwn(core, key)) expectSameFields((core as never)[key], value, `${at}.${key}`);
   }
 
   it.each(Object.entries(KINDS))("%s", (name, { codec, body }) => {
     fc.assert(
       fc.property(any.envelope, body, (envelope, value) => {
         const read = readByProto(name, codec.encode(envelope, value));
-        for (const field of fieldsIn(name, read)) seen.add(field);
-        agrees({ envelope, ...(value as object) }, read, name);
+        for (const field of fieldsIn(name, read)) coveredFields.add(field);
+        expectSameFields({ envelope, ...(value as object) }, read, name);
         expect(codec.decode(writeByProto(name, read))).toEqual({ ok: true, value: { envelope, body: value } });
       }),
       { numRuns: 150 },
@@ -134,11 +148,11 @@ describe("the .proto files describe the wire format", () => {
   });
 
   it("every declared method has a call", () => {
-    const calls = Object.values({ ...NODE_CALLS, ...ORDERS, ...QUESTIONS, ...SIDECAR_ORDERS, ROUTE, HELD });
+    const calls = Object.values({ ...NODE_CALLS, ...ADMIN_CALLS, ...ADMIN_QUERIES, ...SIDECAR_CALLS, ROUTE, HELD });
     expect([WATCH.path, ...calls.map(({ method }) => method.path)].sort()).toEqual(declaredPaths().sort());
   });
 
   it("every declared field occurred in these messages", () => {
-    expect(declaredFields().filter((field) => !seen.has(field))).toEqual([]);
+    expect(declaredFields().filter((field) => !coveredFields.has(field))).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { QuickWrites } from "../../src/witness/segment_files.js";
+import { AdaptiveWriter } from "../../src/witness/segment_files.js";
 import { tempDir } from "../temp_dir.js";
 
 test("a write is synchronous only if that is allowed, it is small, and the previous write was fast", async () => {
@@ -15,7 +15,7 @@ test("a write is synchronous only if that is allowed, it is small, and the previ
   });
   onTestFinished(() => clock.mockRestore());
   const inThread = vi.spyOn(file, "writev");
-  const writes = new QuickWrites();
+  const writes = new AdaptiveWriter();
   let all = Buffer.alloc(0);
   const blocks = async (bytes: number, takesMs: number) => {
     const chunk = Buffer.alloc(bytes, all.length % 251);

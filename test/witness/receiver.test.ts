@@ -3,28 +3,28 @@ import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { OsUser } from "../../src/platform/os_user.js";
-import { Frames, failure, frame, table } from "../../src/witness/frames.js";
+import { errorResponse, FrameReader, frame, singleRowResult } from "../../src/witness/frames.js";
 import { Receiver } from "../../src/witness/receiver.js";
-import { WalLog } from "../../src/witness/wal_log.js";
+import { WalStore } from "../../src/witness/wal_log.js";
 import { tempDir } from "../temp_dir.js";
 
-const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
+const CURRENT_USER: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
 /** A fake leader that accepts any login and responds only to the commands in `answers`, keyed by first word. */
-async function leader(answers: Readonly<Record<string, Buffer>>) {
-  const asked: string[] = [];
+async function fakeLeader(responses: Readonly<Record<string, Buffer>>) {
+  const commands: string[] = [];
   const server = createServer((socket: Socket) => {
-    const frames = new Frames(socket, (letter, body) => {
-      if (letter === "") {
-        frames.letters();
+    const frames = new FrameReader(socket, (messageType, body) => {
+      if (messageType === "") {
+        frames.endStartup();
         socket.write(Buffer.concat([frame("R", Buffer.alloc(4)), frame("Z", Buffer.from("I"))]));
-      } else if (letter === "Q") {
+      } else if (messageType === "Q") {
         const [word = ""] = body.toString().split(/[ \0]/);
-        asked.push(word);
+        commands.push(word);
         server.emit("asked");
-        const answer = answers[word];
-        if (answer !== undefined) socket.write(answer);
-      } else if (letter === "d") server.emit("reported");
+        const response = responses[word];
+        if (response !== undefined) socket.write(response);
+      } else if (messageType === "d") server.emit("reported");
     });
     socket.on("error", () => undefined);
   });
@@ -33,11 +33,11 @@ async function leader(answers: Readonly<Record<string, Buffer>>) {
   onTestFinished(() => void server.close());
   const address = server.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
-  return { asked, port, server };
+  return { commands, port, server };
 }
 
 async function receiverOf(port: number): Promise<Receiver> {
-  const log = await WalLog.begin(join(await tempDir(), "wal"), AS_OURSELVES, {
+  const log = await WalStore.begin(join(await tempDir(), "wal"), CURRENT_USER, {
     systemIdentifier: "1",
     segmentBytes: 2 ** 20,
     serverVersion: "15",
@@ -48,11 +48,11 @@ async function receiverOf(port: number): Promise<Receiver> {
     self: "n3",
     incarnation: "i-n3",
     dir: log.dir,
-    user: AS_OURSELVES,
+    user: CURRENT_USER,
     listen: { host: "127.0.0.1", port: 0 },
     replicationUser: "quorate_replication",
     password: () => "secret",
-    placeOf: () => ({ host: "127.0.0.1", port, known: null }),
+    addressOf: () => ({ host: "127.0.0.1", port, known: null }),
     lowestCopy: () => null,
     streamingCopies: () => [],
     keepBytes: 0,
@@ -65,15 +65,15 @@ async function receiverOf(port: number): Promise<Receiver> {
 }
 
 it("is not streaming if the leader has removed the WAL, although each stream starts", async () => {
-  const answers: Record<string, Buffer> = {
-    IDENTIFY_SYSTEM: table(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
-    START_REPLICATION: Buffer.concat([frame("W", Buffer.alloc(3)), failure("58P01", "removed")]),
+  const responses: Record<string, Buffer> = {
+    IDENTIFY_SYSTEM: singleRowResult(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
+    START_REPLICATION: Buffer.concat([frame("W", Buffer.alloc(3)), errorResponse("58P01", "removed")]),
   };
-  const { port, server, asked } = await leader(answers);
+  const { port, server, commands } = await fakeLeader(responses);
   const receiver = await receiverOf(port);
-  while (asked.length < 3) await once(server, "asked");
-  answers.START_REPLICATION = frame("W", Buffer.alloc(3));
-  while (asked.length < 4) await once(server, "asked");
+  while (commands.length < 3) await once(server, "asked");
+  responses.START_REPLICATION = frame("W", Buffer.alloc(3));
+  while (commands.length < 4) await once(server, "asked");
   await once(server, "reported");
   expect(receiver.streaming).toBe(false);
   await receiver.end();
@@ -81,21 +81,21 @@ it("is not streaming if the leader has removed the WAL, although each stream sta
 
 describe("a witness whose leader is unresponsive", () => {
   it("stops replication for an election without a response from the leader", async () => {
-    const { port, server, asked } = await leader({});
+    const { port, server, commands } = await fakeLeader({});
     const receiver = await receiverOf(port);
     await once(server, "asked");
     await receiver.end();
-    expect(asked).toEqual(["IDENTIFY_SYSTEM"]);
+    expect(commands).toEqual(["IDENTIFY_SYSTEM"]);
   });
 
   it("reconnects when no more data arrives", async () => {
-    const { port, server, asked } = await leader({
-      IDENTIFY_SYSTEM: table(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
+    const { port, server, commands } = await fakeLeader({
+      IDENTIFY_SYSTEM: singleRowResult(["systemid"], ["1"], "IDENTIFY_SYSTEM"),
       START_REPLICATION: frame("W", Buffer.alloc(3)),
     });
     const receiver = await receiverOf(port);
-    while (asked.length < 4) await once(server, "asked");
-    expect(asked.slice(2)).toEqual(["IDENTIFY_SYSTEM", "START_REPLICATION"]);
+    while (commands.length < 4) await once(server, "asked");
+    expect(commands.slice(2)).toEqual(["IDENTIFY_SYSTEM", "START_REPLICATION"]);
     await receiver.end();
   }, 30_000);
 });

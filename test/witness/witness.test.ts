@@ -6,16 +6,16 @@ import { expect, it } from "vitest";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import type { OsUser } from "../../src/platform/os_user.js";
-import { WalLog } from "../../src/witness/wal_log.js";
+import { WalStore } from "../../src/witness/wal_log.js";
 import { Witness } from "../../src/witness/witness.js";
 import { tempDir } from "../temp_dir.js";
 import { NoopRecords } from "./noop_records.js";
 
-const AS_OURSELVES: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
+const CURRENT_USER: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
 it("keeps running but does not vote if a newer version wrote the stored rulesets", async () => {
   const dir = join(await tempDir(), "wal");
-  const log = await WalLog.begin(dir, AS_OURSELVES, {
+  const log = await WalStore.begin(dir, CURRENT_USER, {
     systemIdentifier: "1",
     segmentBytes: 2 ** 20,
     serverVersion: "15",
@@ -26,36 +26,36 @@ it("keeps running but does not vote if a newer version wrote the stored rulesets
   await log.close();
   // A partial WAL clone left by a crash.
   await mkdir(`${dir}.new`);
-  const kept = JSON.parse(await readFile(join(dir, "log.json"), "utf8"));
-  kept.rules.text = JSON.stringify([{ term: "2", unheard_of: true }]);
-  await writeFile(join(dir, "log.json"), JSON.stringify(kept));
+  const metadata = JSON.parse(await readFile(join(dir, "log.json"), "utf8"));
+  metadata.rules.text = JSON.stringify([{ term: "2", unheard_of: true }]);
+  await writeFile(join(dir, "log.json"), JSON.stringify(metadata));
   const [port = 0] = await freePorts(1);
   const reports: PostgresReport[] = [];
   const warnings: string[] = [];
-  const heard = new EventEmitter();
+  const events = new EventEmitter();
   const witness = new Witness({
     self: "n3",
     incarnation: "i-n3",
     dir,
-    user: AS_OURSELVES,
+    user: CURRENT_USER,
     listen: { host: "127.0.0.1", port },
     replicationUser: "quorate_replication",
     password: () => "secret",
-    placeOf: () => null,
+    addressOf: () => null,
     lowestCopy: () => null,
     streamingCopies: () => [],
     keepBytes: 2 ** 32,
     holdRoom: () => Promise.resolve(),
     report: (report) => {
       if (report.kind !== "room_seen") reports.push(report);
-      heard.emit(report.kind);
+      events.emit(report.kind);
     },
     troubles: () => undefined,
     warn: (text) => warnings.push(text),
   });
   await witness.inspect();
   expect(existsSync(`${dir}.new`)).toBe(false);
-  const failed = once(heard, "failed");
+  const failed = once(events, "failed");
   witness.perform(1, { kind: "observe", everyMs: 60_000, as: "follower", closely: false });
   witness.perform(2, { kind: "revoke", syncStandbyNames: null, followers: [] });
   await failed;

@@ -1,15 +1,15 @@
-import { connect, hangUp, type Place } from "../../src/local_cluster/client.js";
-import { refuseSetting } from "../../src/postgres/managed_settings.js";
+import { type ConnectTarget, connect, disconnect } from "../../src/local_cluster/client.js";
+import { checkSetting } from "../../src/postgres/managed_settings.js";
 import { isRaised } from "../../src/postgres/server/settings.js";
 import type { Part } from "./part.js";
 
 const CONNECT_MS = 20_000;
 
 /** The server behavior that the application observes: values by setting name or probe query. */
-export type Answers = ReadonlyMap<string, string>;
+export type Behavior = ReadonlyMap<string, string>;
 
 /** The results of these queries depend on how the database was created. */
-const QUESTIONS = [
+const PROBE_QUERIES = [
   "select lower('MÜLLER')",
   "select 'MÜLLER' ilike 'müller'",
   "select initcap('élan')",
@@ -19,20 +19,20 @@ const QUESTIONS = [
   "select upper('straße')",
 ];
 
-export async function answersOf(place: Place): Promise<Answers> {
-  const client = await connect(place, CONNECT_MS);
+export async function probeBehavior(address: ConnectTarget): Promise<Behavior> {
+  const client = await connect(address, CONNECT_MS);
   try {
     const settings = await client.query<{ name: string; setting: string }>("select name, setting from pg_settings");
-    const answers = new Map(settings.rows.map(({ name, setting }) => [name, setting]));
-    for (const question of QUESTIONS) {
+    const behavior = new Map(settings.rows.map(({ name, setting }) => [name, setting]));
+    for (const query of PROBE_QUERIES) {
       const { rows } = await client
-        .query<[unknown]>({ text: question, rowMode: "array" })
+        .query<[unknown]>({ text: query, rowMode: "array" })
         .catch((error: Error) => ({ rows: [[error.message]] }));
-      answers.set(question, String(rows[0]?.[0]));
+      behavior.set(query, String(rows[0]?.[0]));
     }
-    return answers;
+    return behavior;
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }
 
@@ -41,14 +41,19 @@ export async function answersOf(place: Place): Promise<Answers> {
  * manages are excluded, because its configuration rejects them with a reason.
  * @param told the output of `quorate status`.
  */
-export function differences(plain: Answers, now: Answers, parts: readonly Part[], told: string): readonly string[] {
+export function differences(
+  baseline: Behavior,
+  actual: Behavior,
+  parts: readonly Part[],
+  statusOutput: string,
+): readonly string[] {
   const chosen = parts.flatMap((part) => [...Object.keys(part.server ?? {}), ...(part.setting ?? [])]);
-  return [...QUESTIONS, ...new Set(chosen)].flatMap((name) => {
-    const [before, after] = [plain.get(name), now.get(name)];
-    if (before === undefined || before === after || told.includes(name)) return [];
+  return [...PROBE_QUERIES, ...new Set(chosen)].flatMap((name) => {
+    const [before, after] = [baseline.get(name), actual.get(name)];
+    if (before === undefined || before === after || statusOutput.includes(name)) return [];
     // PostgreSQL shows this for any archive_command while archiving is off.
     if (before === "(disabled)") return [];
-    if (refuseSetting(name.toLowerCase(), before, 0) !== undefined || isRaised(name, before)) return [];
+    if (checkSetting(name.toLowerCase(), before, 0) !== undefined || isRaised(name, before)) return [];
     return [`${name} is ${after ?? "unknown"}, but ${before} without Quorate`];
   });
 }

@@ -1,6 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { hangUp, outcomeOfError, type Place, voidsAcknowledgement } from "../../src/local_cluster/client.js";
+import {
+  type ConnectTarget,
+  disconnect,
+  outcomeOfError,
+  voidsAcknowledgement,
+} from "../../src/local_cluster/client.js";
 import { LeaderFinder } from "../../src/local_cluster/leader_finder.js";
 import { waitFor } from "../pg/cluster/waiting.js";
 
@@ -13,7 +18,7 @@ export class Application {
   readonly acked = new Set<number>();
   readonly refused = new Set<number>();
   /** The message of the last failed write. */
-  complaint = "no node accepts writes";
+  lastError = "no node accepts writes";
   readonly #finder: LeaderFinder;
   readonly #table: string;
   readonly #loops: readonly Promise<void>[];
@@ -23,16 +28,16 @@ export class Application {
   #latest = 0;
 
   /** @param table the quoted, qualified table name. */
-  constructor(places: readonly Place[], table: string) {
-    this.#finder = new LeaderFinder({ places, retryMs: RETRY_MS });
+  constructor(addresses: readonly ConnectTarget[], table: string) {
+    this.#finder = new LeaderFinder({ targets: addresses, retryMs: RETRY_MS });
     this.#table = table;
     this.#loops = Array.from({ length: CLIENTS }, () => this.#write());
   }
 
   /** Waits until a row written after this call is acknowledged. */
-  async goesOn(deadlineMs: number): Promise<void> {
+  async waitForWrites(deadlineMs: number): Promise<void> {
     const from = this.#next;
-    const what = () => `the application's writes to be acknowledged: ${this.complaint}`;
+    const what = () => `the application's writes to be acknowledged: ${this.lastError}`;
     await waitFor(what, deadlineMs, () => this.#latest >= from);
   }
 
@@ -43,13 +48,15 @@ export class Application {
   }
 
   /** @returns the discrepancies between a node's rows and the recorded outcomes. */
-  faults(rows: readonly number[]): readonly string[] {
-    const there = new Set(rows);
-    const lost = [...this.acked].filter((n) => !there.has(n));
+  discrepancies(rows: readonly number[]): readonly string[] {
+    const present = new Set(rows);
+    const lost = [...this.acked].filter((n) => !present.has(n));
     const phantoms = rows.filter((n) => this.refused.has(n));
     return [
-      ...(lost.length === 0 ? [] : [`${lost.length} of ${this.acked.size} acknowledged rows are lost: ${some(lost)}`]),
-      ...(phantoms.length === 0 ? [] : [`${phantoms.length} refused rows are present: ${some(phantoms)}`]),
+      ...(lost.length === 0
+        ? []
+        : [`${lost.length} of ${this.acked.size} acknowledged rows are lost: ${formatSample(lost)}`]),
+      ...(phantoms.length === 0 ? [] : [`${phantoms.length} refused rows are present: ${formatSample(phantoms)}`]),
     ];
   }
 
@@ -66,20 +73,20 @@ export class Application {
       }
       const n = this.#next++;
       voided = false;
-      const why = await this.#insert(client, n);
-      if (why === null && !voided) {
+      const failure = await this.#insert(client, n);
+      if (failure === null && !voided) {
         this.acked.add(n);
         this.#latest = Math.max(this.#latest, n);
       }
-      if (why !== null) {
-        this.complaint = why;
-        this.#finder.missed();
-        hangUp(client);
+      if (failure !== null) {
+        this.lastError = failure;
+        this.#finder.invalidate();
+        disconnect(client);
         client = null;
       }
       await delay(PAUSE_MS);
     }
-    if (client !== null) hangUp(client);
+    if (client !== null) disconnect(client);
   }
 
   /** @returns the error message, or null if the insert was acknowledged. */
@@ -94,6 +101,6 @@ export class Application {
   }
 }
 
-function some(numbers: readonly number[]): string {
+function formatSample(numbers: readonly number[]): string {
   return numbers.slice(0, 5).join(", ");
 }

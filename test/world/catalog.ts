@@ -1,13 +1,13 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { connect, hangUp } from "../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { giveTo } from "../../src/platform/os_user.js";
+import { chownToUser } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
-import { PlainPostgres } from "./plain.js";
-import { standing } from "./standing.js";
+import { StandalonePostgres } from "./plain.js";
+import { registerCleanup } from "./standing.js";
 
 const CONNECT_MS = 20_000;
 
@@ -42,16 +42,16 @@ const LOCALES = `select array(select distinct collcollate::text from pg_collatio
 /** Reads the catalog from a temporary server. */
 export async function readCatalog(binDir: string): Promise<Catalog> {
   const root = await mkdtemp(join(tmpdir(), "quorate-plain-"));
-  await giveTo(testUser, root);
+  await chownToUser(testUser, root);
   const [port = 0] = await freePorts(1);
-  const plain = new PlainPostgres({ binDir, dataDir: join(root, "home", "pgdata"), port, socketDir: root });
-  const end = standing(async () => {
-    await plain.destroy();
+  const server = new StandalonePostgres({ binDir, dataDir: join(root, "home", "pgdata"), port, socketDir: root });
+  const cleanUp = registerCleanup(async () => {
+    await server.destroy();
     await rm(root, { recursive: true, force: true });
   });
   try {
-    await plain.make([], {});
-    await plain.start();
+    await server.init([], {});
+    await server.start();
     const client = await connect({ host: HOST, port }, CONNECT_MS);
     try {
       const names = async (sql: string) => (await client.query<{ names: readonly string[] }>(sql)).rows[0]?.names ?? [];
@@ -64,17 +64,17 @@ export async function readCatalog(binDir: string): Promise<Catalog> {
         libraries: await librariesIn(libdir.rows[0]?.setting ?? join(dirname(binDir), "lib")),
       };
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   } finally {
-    await end();
+    await cleanUp();
   }
 }
 
 /** Lists the libraries that have a `_PG_init` function. */
-async function librariesIn(folder: string): Promise<readonly string[]> {
+async function librariesIn(dir: string): Promise<readonly string[]> {
   const found: string[] = [];
-  for (const file of (await readdir(folder)).filter((name) => name.endsWith(".so")).sort())
-    if ((await readFile(join(folder, file))).includes("_PG_init")) found.push(file.slice(0, -".so".length));
+  for (const file of (await readdir(dir)).filter((name) => name.endsWith(".so")).sort())
+    if ((await readFile(join(dir, file))).includes("_PG_init")) found.push(file.slice(0, -".so".length));
   return found;
 }

@@ -4,25 +4,25 @@ import { join } from "node:path";
 import type { StatusJson } from "../../src/api/schemas.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { isOnlyWarning } from "../../src/core/status/cluster_state.js";
-import { type ClusterPlan, configText, HOST, SMALL } from "../../src/local_cluster/plan.js";
-import { giveTo } from "../../src/platform/os_user.js";
+import { type ClusterPlan, configText, HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
+import { chownToUser } from "../../src/platform/os_user.js";
 import { cli } from "../cli/cli_run.js";
 import { TestCluster } from "../pg/cluster/cluster.js";
 import { type CommandResult, quorate } from "../pg/cluster/command.js";
 import { recommendedCommand } from "../pg/cluster/restored.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import { testUser } from "../pg/harness/instance.js";
-import { type Answers, answersOf } from "./answers.js";
+import { type Behavior, probeBehavior } from "./answers.js";
 import { Application } from "./application.js";
 import { type Statement, tableOf, type World } from "./part.js";
 import { runAll } from "./plain.js";
 
 /** Far longer than any step takes on a busy machine. The deadline detects hangs and is not a performance limit. */
-export const SETTLED_MS = 120_000;
+export const SETTLE_TIMEOUT_MS = 120_000;
 const COMMAND_MS = 150_000;
-const LOOK_EVERY_MS = 200;
-const DOOR_SHUT = "28000";
-const DOOR_MS = 40_000;
+const POLL_MS = 200;
+const INVALID_AUTHORIZATION = "28000";
+const CLIENT_ACCESS_TIMEOUT_MS = 40_000;
 const ROWS_MS = 30_000;
 
 /** The cluster of a world, operated through commands and SQL. */
@@ -46,15 +46,15 @@ export class WorldCluster {
     await chmod(root, 0o711);
     const socketDir = join(root, "sockets");
     const archive = join(root, "archive");
-    for (const folder of [socketDir, archive]) {
-      await mkdir(folder, { mode: 0o700 });
-      await giveTo(testUser, folder);
+    for (const dir of [socketDir, archive]) {
+      await mkdir(dir, { mode: 0o700 });
+      await chownToUser(testUser, dir);
     }
     const { cluster, nodes, directory } = world.names;
-    const folder = join(root, directory ?? "plain");
-    await mkdir(folder, { mode: 0o711 });
+    const dir = join(root, directory ?? "plain");
+    await mkdir(dir, { mode: 0o711 });
     const before = process.env.TMPDIR;
-    process.env.TMPDIR = folder;
+    process.env.TMPDIR = dir;
     const tested = await TestCluster.create(3, { cluster }).finally(() => {
       if (before === undefined) delete process.env.TMPDIR;
       else process.env.TMPDIR = before;
@@ -64,19 +64,22 @@ export class WorldCluster {
       return { ...node, id, dataDir: join(tested.home.dir, id) };
     });
     tested.plan = { ...tested.plan, nodes: named };
-    const made = new WorldCluster(tested, world, root, socketDir, archive);
-    await made.configure({});
-    return made;
+    const created = new WorldCluster(tested, world, root, socketDir, archive);
+    await created.configure({});
+    return created;
   }
 
   /** The archive settings that the world's operations require. */
-  async archiving(): Promise<Readonly<Record<string, string>>> {
-    return this.world.deeds.includes("restore") ? { archive_command: await recommendedCommand(this.archive) } : {};
+  async archiveSettings(): Promise<Readonly<Record<string, string>>> {
+    return this.world.operations.includes("restore") ? { archive_command: await recommendedCommand(this.archive) } : {};
   }
 
   async configure(settings: ClusterPlan["settings"]): Promise<void> {
     const { tested } = this;
-    await writeFile(tested.home.config, configText({ ...tested.plan, settings: { ...SMALL, ...settings } }));
+    await writeFile(
+      tested.home.config,
+      configText({ ...tested.plan, settings: { ...LOW_MEMORY_SETTINGS, ...settings } }),
+    );
   }
 
   /** Runs the built `quorate` command. */
@@ -85,7 +88,7 @@ export class WorldCluster {
   }
 
   /** Like `command`, but throws if the command fails. */
-  async done(...args: readonly string[]): Promise<string> {
+  async mustRun(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.command(...args);
     if (code !== 0)
       throw new Error(`quorate ${args.join(" ")} exited with code ${code}: ${stderr}${stdout}`.slice(0, 2000));
@@ -96,11 +99,11 @@ export class WorldCluster {
    * Waits until all nodes are running and `quorate status` reports only problems that the world explains. @returns the
    * leader.
    */
-  async settled(what: string): Promise<string> {
+  async waitUntilSettled(what: string): Promise<string> {
     let last = "no output";
     return waitForValue(
       () => `${what}; quorate status: ${last}`,
-      SETTLED_MS,
+      SETTLE_TIMEOUT_MS,
       async () => {
         const { code, stdout, stderr } = await cli(
           ["status", "-o", "json", "-c", this.tested.home.config],
@@ -111,83 +114,83 @@ export class WorldCluster {
           return null;
         }
         const status = JSON.parse(stdout) as StatusJson;
-        last = this.#lacking(status, code);
+        last = this.#unexplainedProblems(status, code);
         return last === "" ? status.leader : null;
       },
-      LOOK_EVERY_MS,
+      POLL_MS,
     );
   }
 
   /** Describes the problems that the world does not explain. Empty if there are none. */
-  #lacking(status: StatusJson, code: number): string {
+  #unexplainedProblems(status: StatusJson, code: number): string {
     const { leader, established, blocked, nodes, warnings = [] } = status;
     if (blocked !== null) return `blocked: ${blocked.reason}; next: ${blocked.next_step}`;
     if (leader === null || !established) return `no leader: ${JSON.stringify(warnings)}`;
-    const serves = (node: StatusJson["nodes"][number]) => node.postgres === "running" && node.term === status.term;
-    const away = nodes.filter((node) => !serves(node));
-    if (away.length > 0) return away.map((node) => `${node.id} is ${node.postgres}, ${node.why_not}`).join("; ");
-    const troubles = nodes.flatMap((node) => node.troubles ?? []).filter((trouble) => !isOnlyWarning(trouble));
-    const excuses = this.world.parts.flatMap((part) => part.excuses ?? []);
-    const unexplained = troubles.filter(({ text }) => !excuses.some((word) => text.includes(word)));
+    const isServing = (node: StatusJson["nodes"][number]) => node.postgres === "running" && node.term === status.term;
+    const down = nodes.filter((node) => !isServing(node));
+    if (down.length > 0) return down.map((node) => `${node.id} is ${node.postgres}, ${node.why_not}`).join("; ");
+    const problems = nodes.flatMap((node) => node.troubles ?? []).filter((problem) => !isOnlyWarning(problem));
+    const keywords = this.world.parts.flatMap((part) => part.problemKeywords ?? []);
+    const unexplained = problems.filter(({ text }) => !keywords.some((word) => text.includes(word)));
     if (unexplained.length > 0) return unexplained.map(({ text, next }) => `${text}; next: ${next}`).join("; ");
-    return code === 0 || troubles.length > 0 ? "" : `exit code ${code}, but no problem is reported`;
+    return code === 0 || problems.length > 0 ? "" : `exit code ${code}, but no problem is reported`;
   }
 
   /** Runs statements as the superuser on one node, waiting until it accepts client connections. */
   async sql(id: string, statements: readonly Statement[]): Promise<string | null> {
-    const place = { host: HOST, port: this.tested.node(id).pgPort, database: this.world.names.database };
+    const address = { host: HOST, port: this.tested.node(id).pgPort, database: this.world.names.database };
     let value: string | null = null;
     for (const statement of statements) {
       let last = "";
       value = await waitForValue(
         () => `${id} to accept the superuser: ${last}`,
-        DOOR_MS,
+        CLIENT_ACCESS_TIMEOUT_MS,
         async () => {
           try {
-            return { said: await runAll(place, [statement]) };
+            return { said: await runAll(address, [statement]) };
           } catch (error) {
-            if ((error as { code?: string }).code !== DOOR_SHUT) throw error;
+            if ((error as { code?: string }).code !== INVALID_AUTHORIZATION) throw error;
             last = (error as Error).message;
             return null;
           }
         },
-      ).then(({ said }) => said);
+      ).then(({ said: output }) => output);
     }
     return value;
   }
 
   /** Starts the application. It stops when the cluster is destroyed, at the latest. */
   application(): Application {
-    const places = this.tested.plan.nodes.map((node) => this.#placeOf(node));
-    this.#application = new Application(places, tableOf(this.world.names));
+    const addresses = this.tested.plan.nodes.map((node) => this.#addressOf(node));
+    this.#application = new Application(addresses, tableOf(this.world.names));
     return this.#application;
   }
 
-  #placeOf({ pgPort }: { readonly pgPort: number }) {
+  #addressOf({ pgPort }: { readonly pgPort: number }) {
     const { role, database } = this.world.names;
     return { host: HOST, port: pgPort, user: role, database };
   }
 
   /** Probes the behavior that the application observes on this node. */
-  answers(id: string): Promise<Answers> {
-    return answersOf(this.#placeOf(this.tested.node(id)));
+  probe(id: string): Promise<Behavior> {
+    return probeBehavior(this.#addressOf(this.tested.node(id)));
   }
 
   /** Compares the rows of these nodes with the outcomes that the application recorded. */
   async expectRows(application: Application, ids: readonly string[]): Promise<void> {
-    const question = [{ sql: `select coalesce(string_agg(n::text, ','), '') from ${tableOf(this.world.names)}` }];
+    const query = [{ sql: `select coalesce(string_agg(n::text, ','), '') from ${tableOf(this.world.names)}` }];
     for (const id of ids) {
       let last = "no response";
       await waitForValue(
         () => `the rows of ${id} to match: ${last}`,
         ROWS_MS,
         async () => {
-          const text = await runAll(this.#placeOf(this.tested.node(id)), question).catch((error: Error) => {
+          const text = await runAll(this.#addressOf(this.tested.node(id)), query).catch((error: Error) => {
             last = error.message;
             return null;
           });
           if (text === null) return null;
-          last = application.faults(text === "" ? [] : text.split(",").map(Number)).join("; ");
+          last = application.discrepancies(text === "" ? [] : text.split(",").map(Number)).join("; ");
           return last === "" ? true : null;
         },
       );

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { Catalog } from "./catalog.js";
-import { drawWorld } from "./draw.js";
+import { generateWorld } from "./draw.js";
 import { readOptions } from "./options.js";
-import { compose, founding, literal, type Part } from "./part.js";
-import { smallest } from "./shrink.js";
+import { compose, literal, type Part, setupStatements } from "./part.js";
+import { shrink } from "./shrink.js";
 
 const setting = { category: "Client", unit: null, min_val: null, max_val: null, enumvals: null, boot_val: "on" };
 const catalog: Catalog = {
@@ -34,41 +34,41 @@ const catalog: Catalog = {
 };
 
 describe("a generated world", () => {
-  const told = (seed: number) => drawWorld(seed, catalog).map(({ what }) => what);
+  const describeParts = (seed: number) => generateWorld(seed, catalog).map(({ description }) => description);
 
   test("is equal for equal seeds and differs for different seeds", () => {
-    expect(told(1)).toEqual(told(1));
-    const worlds = Array.from({ length: 50 }, (_, seed) => told(seed).join());
+    expect(describeParts(1)).toEqual(describeParts(1));
+    const worlds = Array.from({ length: 50 }, (_, seed) => describeParts(seed).join());
     expect(new Set(worlds).size).toBe(50);
   });
 
   test("is composed of its parts, and has no settings by default", () => {
     const world = compose([
-      { what: "a", preload: "auto_explain", server: { jit: "off" } },
-      { what: "b", preload: "pgaudit", names: { database: 'say "hi"' } },
-      { what: "c", after: () => [{ sql: "last" }] },
+      { description: "a", preload: "auto_explain", server: { jit: "off" } },
+      { description: "b", preload: "pgaudit", names: { database: 'say "hi"' } },
+      { description: "c", after: () => [{ sql: "last" }] },
     ]);
     expect(world.server).toEqual({ jit: "off", shared_preload_libraries: "auto_explain,pgaudit" });
     expect(world.initdb).toBeNull();
-    const typed = founding(world).map(({ sql }) => sql.trim());
-    expect(typed).toContain('create database "say ""hi"""');
-    expect(typed.at(-1)).toBe("last");
+    const statements = setupStatements(world).map(({ sql }) => sql.trim());
+    expect(statements).toContain('create database "say ""hi"""');
+    expect(statements.at(-1)).toBe("last");
     expect(compose([]).server).toEqual({});
     expect(literal("it's C:\\x")).toBe("E'it''s C:\\\\x'");
   });
 });
 
 test("shrinking finds the smallest failing list among unrelated items", async () => {
-  const parts: Part[] = Array.from({ length: 13 }, (_, n) => ({ what: String(n) }));
-  let asked = 0;
+  const parts: Part[] = Array.from({ length: 13 }, (_, n) => ({ description: String(n) }));
+  let attempts = 0;
   const fails = async (rest: readonly Part[]) => {
-    asked += 1;
-    return ["3", "11"].every((what) => rest.some((part) => part.what === what));
+    attempts += 1;
+    return ["3", "11"].every((what) => rest.some((part) => part.description === what));
   };
-  expect((await smallest(parts, fails)).map(({ what }) => what)).toEqual(["3", "11"]);
-  expect(asked).toBeLessThan(40);
-  expect((await smallest(parts, fails, 1)).length).toBeGreaterThan(2);
-  expect(await smallest(parts, async () => true)).toEqual([]);
+  expect((await shrink(parts, fails)).map(({ description }) => description)).toEqual(["3", "11"]);
+  expect(attempts).toBeLessThan(40);
+  expect((await shrink(parts, fails, 1)).length).toBeGreaterThan(2);
+  expect(await shrink(parts, async () => true)).toEqual([]);
 });
 
 test("an explicit seed runs once, and --change always selects the same world", () => {

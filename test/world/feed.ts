@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { waitFor } from "../pg/cluster/waiting.js";
-import { SETTLED_MS } from "./cluster.js";
-import type { Scene } from "./deeds.js";
+import { SETTLE_TIMEOUT_MS } from "./cluster.js";
+import type { OperationContext } from "./deeds.js";
 import { tableOf } from "./part.js";
 
 const PUBLICATION = "world_rows";
@@ -15,7 +15,7 @@ interface Line {
 }
 
 /** Checks that a CDC consumer receives a snapshot of the application's table, and then its changes. */
-export async function follow({ cluster, application, leader }: Scene): Promise<void> {
+export async function verifyFeed({ cluster, application, leader }: OperationContext): Promise<void> {
   const { names } = cluster.world;
   const create = `drop publication if exists ${PUBLICATION}; create publication ${PUBLICATION} for table ${tableOf(names)}`;
   // Marks the DDL as a migration, in case an event trigger rejects other DDL (parts/habits.ts).
@@ -33,17 +33,17 @@ export async function follow({ cluster, application, leader }: Scene): Promise<v
     cluster.tested.home.config,
   ];
   const child = spawn(process.execPath, [quorateCommand(), ...args], { stdio: ["ignore", "pipe", "pipe"] });
-  const ended = once(child, "close");
-  const seen = new Set<number>();
+  const exited = once(child, "close");
+  const received = new Set<number>();
   const columns = new Set<string>();
-  let said = "";
+  let output = "";
   child.stderr.on("data", (chunk: Buffer) => {
-    said = (said + chunk.toString()).slice(-1000);
+    output = (output + chunk.toString()).slice(-1000);
   });
   createInterface({ input: child.stdout }).on("line", (text) => {
     const line = JSON.parse(text) as Line;
     if (line.kind !== "insert") return;
-    seen.add(Number(line.row?.n));
+    received.add(Number(line.row?.n));
     columns.add(
       Object.keys(line.row ?? {})
         .sort()
@@ -52,24 +52,24 @@ export async function follow({ cluster, application, leader }: Scene): Promise<v
   });
   try {
     await waitFor(
-      () => `the feed to start: ${said}`,
-      SETTLED_MS,
-      () => requireRunning(child.exitCode, said) && seen.size > 0,
+      () => `the feed to start: ${output}`,
+      SETTLE_TIMEOUT_MS,
+      () => requireRunning(child.exitCode, output) && received.size > 0,
     );
-    await application.goesOn(SETTLED_MS);
-    const wanted = [...application.acked];
-    const missing = () => wanted.filter((n) => !seen.has(n));
-    const what = () => `the feed to deliver ${missing().length} acknowledged rows: ${said}`;
-    await waitFor(what, SETTLED_MS, () => requireRunning(child.exitCode, said) && missing().length === 0);
+    await application.waitForWrites(SETTLE_TIMEOUT_MS);
+    const expected = [...application.acked];
+    const missing = () => expected.filter((n) => !received.has(n));
+    const what = () => `the feed to deliver ${missing().length} acknowledged rows: ${output}`;
+    await waitFor(what, SETTLE_TIMEOUT_MS, () => requireRunning(child.exitCode, output) && missing().length === 0);
     if (columns.size > 1)
       throw new Error(`the snapshot and the changes have different columns: ${[...columns].join(" | ")}`);
   } finally {
     child.kill("SIGTERM");
-    await ended;
+    await exited;
   }
 }
 
-function requireRunning(code: number | null, said: string): true {
-  if (code !== null) throw new Error(`quorate feed exited with code ${code}: ${said}`);
+function requireRunning(code: number | null, output: string): true {
+  if (code !== null) throw new Error(`quorate feed exited with code ${code}: ${output}`);
   return true;
 }

@@ -1,62 +1,71 @@
 import { expectReplayed } from "../pg/cluster/records.js";
-import { messageOf, within } from "../year/deadline.js";
-import { type Answers, differences } from "./answers.js";
-import { SETTLED_MS, WorldCluster } from "./cluster.js";
-import { PLAYED } from "./deeds.js";
-import { adopt, found, Refused } from "./origins.js";
+import { messageOf, withDeadline } from "../year/deadline.js";
+import { type Behavior, differences } from "./answers.js";
+import { SETTLE_TIMEOUT_MS, WorldCluster } from "./cluster.js";
+import { OPERATION_HANDLERS } from "./deeds.js";
+import { adopt, bootstrap, Refused } from "./origins.js";
 import { compose, type Part } from "./part.js";
-import { standing } from "./standing.js";
+import { registerCleanup } from "./standing.js";
 
-const DEED_MS = 300_000;
-const ORIGIN_MS = 300_000;
+const OPERATION_TIMEOUT_MS = 300_000;
+const SETUP_TIMEOUT_MS = 300_000;
 
 export type Outcome =
   | { readonly kind: "well" }
   /** Quorate refused the world with a message that names one of its parts. */
-  | { readonly kind: "refused"; readonly why: string }
-  | { readonly kind: "failed"; readonly why: string; readonly story: string };
+  | { readonly kind: "refused"; readonly reason: string }
+  | { readonly kind: "failed"; readonly reason: string; readonly logs: string };
 
 /** Runs a world whose parts are valid. @param plain the behavior of the same world without Quorate. */
-export async function live(parts: readonly Part[], plain: Answers): Promise<Outcome> {
+export async function runWorld(parts: readonly Part[], baseline: Behavior): Promise<Outcome> {
   const world = compose(parts);
   const cluster = await WorldCluster.create(world);
-  const destroy = standing(() => cluster.destroy());
+  const destroy = registerCleanup(() => cluster.destroy());
   let outcome: Outcome = { kind: "well" };
   let leader = "";
-  let doing = world.initdb === null ? "bootstrap" : "adoption";
+  let phase = world.initdb === null ? "bootstrap" : "adoption";
   try {
-    const begun = world.initdb === null ? found(cluster) : adopt(cluster);
-    const application = await within(ORIGIN_MS, `${doing} to finish`, begun);
-    for (const deed of world.deeds) {
-      await application.goesOn(SETTLED_MS);
-      doing = deed;
-      leader = await cluster.settled(`a healthy cluster before: ${deed}`);
-      await within(DEED_MS, `${deed} to finish`, PLAYED[deed]({ cluster, application, leader }));
-      await application.goesOn(SETTLED_MS);
+    const setup = world.initdb === null ? bootstrap(cluster) : adopt(cluster);
+    const application = await withDeadline(SETUP_TIMEOUT_MS, `${phase} to finish`, setup);
+    for (const operation of world.operations) {
+      await application.waitForWrites(SETTLE_TIMEOUT_MS);
+      phase = operation;
+      leader = await cluster.waitUntilSettled(`a healthy cluster before: ${operation}`);
+      await withDeadline(
+        OPERATION_TIMEOUT_MS,
+        `${operation} to finish`,
+        OPERATION_HANDLERS[operation]({ cluster, application, leader }),
+      );
+      await application.waitForWrites(SETTLE_TIMEOUT_MS);
     }
-    doing = "final check";
-    const left = world.deeds.includes("leave");
-    if (!left) leader = await cluster.settled("a healthy cluster at the end");
-    const other = differences(plain, await cluster.answers(leader), parts, (await cluster.command("status")).stdout);
-    if (other.length > 0) throw new Error(`behavior differs from standalone PostgreSQL: ${other.join("; ")}`);
+    phase = "final check";
+    const left = world.operations.includes("leave");
+    if (!left) leader = await cluster.waitUntilSettled("a healthy cluster at the end");
+    const mismatches = differences(
+      baseline,
+      await cluster.probe(leader),
+      parts,
+      (await cluster.command("status")).stdout,
+    );
+    if (mismatches.length > 0) throw new Error(`behavior differs from standalone PostgreSQL: ${mismatches.join("; ")}`);
     await application.stop();
     await cluster.expectRows(application, left ? [leader] : cluster.tested.ids);
     await expectReplayed(cluster.tested);
   } catch (error) {
     outcome =
       error instanceof Refused
-        ? { kind: "refused", why: error.message }
-        : { kind: "failed", why: `${doing}: ${messageOf(error)}`, story: cluster.tested.story() };
+        ? { kind: "refused", reason: error.message }
+        : { kind: "failed", reason: `${phase}: ${messageOf(error)}`, logs: cluster.tested.logTail() };
   }
-  return end(destroy, outcome);
+  return cleanUp(destroy, outcome);
 }
 
-async function end(destroy: () => Promise<void>, outcome: Outcome): Promise<Outcome> {
+async function cleanUp(destroy: () => Promise<void>, outcome: Outcome): Promise<Outcome> {
   try {
     await destroy();
     return outcome;
   } catch (error) {
     if (outcome.kind === "failed") return outcome;
-    return { kind: "failed", why: `cleanup: ${messageOf(error)}`, story: "" };
+    return { kind: "failed", reason: `cleanup: ${messageOf(error)}`, logs: "" };
   }
 }

@@ -7,14 +7,14 @@ import { existsSync } from "node:fs";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { Rng } from "../sim/world/prng.js";
 import { type Catalog, readCatalog } from "./catalog.js";
-import { drawWorld, partsLike } from "./draw.js";
-import { legalParts } from "./legal.js";
-import { live, type Outcome } from "./life.js";
+import { generateWorld, partsMatching } from "./draw.js";
+import { validParts } from "./legal.js";
+import { type Outcome, runWorld } from "./life.js";
 import { readOptions } from "./options.js";
 import { compose, type Part } from "./part.js";
-import { smallest } from "./shrink.js";
-import { endStanding } from "./standing.js";
-import { tryPlain } from "./trial.js";
+import { shrink } from "./shrink.js";
+import { runAllCleanups } from "./standing.js";
+import { validateStandalone } from "./trial.js";
 
 const INTERRUPTED = 130;
 const MINUTE_MS = 60_000;
@@ -22,17 +22,17 @@ const SOURCES = existsSync("/usr/lib/postgresql") ? (["system", "npm"] as const)
 const CHOSEN = process.env.QUORATE_TEST_POSTGRES;
 
 const startedAt = performance.now();
-const say = (text: string): void =>
+const log = (text: string): void =>
   void process.stdout.write(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${text}\n`);
-const sayAll = (parts: readonly Part[], drawn: readonly Part[]): void => {
-  for (const part of parts) say(`  ${String(drawn.indexOf(part) + 1).padStart(2)} ${part.what}`);
+const logParts = (parts: readonly Part[], drawn: readonly Part[]): void => {
+  for (const part of parts) log(`  ${String(drawn.indexOf(part) + 1).padStart(2)} ${part.description}`);
 };
 
 interface Failure {
   readonly seed: number;
   readonly numbers: readonly number[];
   readonly parts: readonly Part[];
-  readonly why: string;
+  readonly reason: string;
 }
 
 const options = readOptions(process.argv.slice(2));
@@ -45,60 +45,62 @@ async function choosePostgres(seed: number): Promise<{ readonly binDir: string; 
   const { binDir, version } = await clusterBinaries();
   const catalog = catalogs.get(source) ?? (await readCatalog(binDir));
   catalogs.set(source, catalog);
-  say(`world ${seed}, PostgreSQL ${version}`);
+  log(`world ${seed}, PostgreSQL ${version}`);
   return { binDir, catalog };
 }
 
 /** @returns null if the world passes. */
-async function play(seed: number): Promise<Failure | null> {
+async function runSeed(seed: number): Promise<Failure | null> {
   const { binDir, catalog } = await choosePostgres(seed);
-  const drawn = options.of === null ? drawWorld(seed, catalog) : partsLike(options.of, catalog);
+  const drawn = options.of === null ? generateWorld(seed, catalog) : partsMatching(options.of, catalog);
   const kept = options.keep === null ? drawn : drawn.filter((_, index) => options.keep?.includes(index + 1));
   if (options.list) {
-    sayAll(kept, drawn);
+    logParts(kept, drawn);
     return null;
   }
-  const { parts, answers, dropped } = await legalParts(kept, binDir);
-  for (const { part, why } of dropped)
-    say(`  omitted because standalone PostgreSQL rejects it: ${part.what} (${short(why)})`);
-  sayAll(parts, drawn);
-  const outcome = await live(parts, answers);
-  say(`  ${told(outcome)}`);
+  const { parts, answers, dropped } = await validParts(kept, binDir);
+  for (const { part, reason } of dropped)
+    log(`  omitted because standalone PostgreSQL rejects it: ${part.description} (${truncate(reason)})`);
+  logParts(parts, drawn);
+  const outcome = await runWorld(parts, answers);
+  log(`  ${formatOutcome(outcome)}`);
   if (outcome.kind !== "failed") return null;
-  process.stdout.write(`${outcome.story}\n`);
-  let { why } = outcome;
+  process.stdout.write(`${outcome.logs}\n`);
+  let { reason } = outcome;
   const fails = async (rest: readonly Part[]) => {
-    const plain = await tryPlain(compose(rest), binDir);
-    if (plain.illegal.length > 0) return false;
-    const smaller = await live(rest, plain.answers);
-    say(`  with ${rest.length} of ${parts.length} parts: ${told(smaller)}`);
-    if (smaller.kind === "failed") why = smaller.why;
+    const baseline = await validateStandalone(compose(rest), binDir);
+    if (baseline.rejections.length > 0) return false;
+    const smaller = await runWorld(rest, baseline.behavior);
+    log(`  with ${rest.length} of ${parts.length} parts: ${formatOutcome(smaller)}`);
+    if (smaller.kind === "failed") reason = smaller.reason;
     return smaller.kind === "failed";
   };
-  const small = await smallest(parts, fails, options.tries);
-  return { seed, parts: small, numbers: small.map((part) => drawn.indexOf(part) + 1), why };
+  const small = await shrink(parts, fails, options.tries);
+  return { seed, parts: small, numbers: small.map((part) => drawn.indexOf(part) + 1), reason };
 }
 
-function told(outcome: Outcome): string {
+function formatOutcome(outcome: Outcome): string {
   if (outcome.kind === "well") return "passed";
-  return outcome.kind === "refused" ? `refused with a reason: ${short(outcome.why)}` : `FAILED: ${outcome.why}`;
+  return outcome.kind === "refused"
+    ? `refused with a reason: ${truncate(outcome.reason)}`
+    : `FAILED: ${outcome.reason}`;
 }
 
-function short(text: string): string {
+function truncate(text: string): string {
   return text.replaceAll(/\s+/g, " ").slice(0, 300);
 }
 
-async function playAll(): Promise<void> {
+async function runAllSeeds(): Promise<void> {
   const failures: Failure[] = [];
   let worlds = 0;
   do {
-    const failure = await play(options.seed + worlds);
+    const failure = await runSeed(options.seed + worlds);
     worlds += 1;
     if (failure !== null) failures.push(failure);
   } while (performance.now() - startedAt < options.minutes * MINUTE_MS);
-  for (const { seed, numbers, parts, why } of failures) {
-    process.stdout.write(`\nFAILED: ${why}\nSmallest failing world:\n`);
-    for (const { what } of parts) process.stdout.write(`  ${what}\n`);
+  for (const { seed, numbers, parts, reason } of failures) {
+    process.stdout.write(`\nFAILED: ${reason}\nSmallest failing world:\n`);
+    for (const { description } of parts) process.stdout.write(`  ${description}\n`);
     const of = options.of === null ? "" : `--of '${options.of.join("|")}' `;
     process.stdout.write(`npm run -s test:world -- ${of}--seed ${seed} --keep ${numbers.join(",") || "0"}\n`);
   }
@@ -107,13 +109,13 @@ async function playAll(): Promise<void> {
   process.exitCode = failures.length === 0 ? 0 : 1;
 }
 
-let ending: Promise<unknown> | null = null;
+let shutdown: Promise<unknown> | null = null;
 for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.on(signal, () => {
-    ending ??= endStanding().finally(() => process.exit(INTERRUPTED));
+    shutdown ??= runAllCleanups().finally(() => process.exit(INTERRUPTED));
   });
-say(`starting at seed ${options.seed}`);
-await playAll().catch(async (error: unknown) => {
-  if (ending === null) throw error;
-  await ending;
+log(`starting at seed ${options.seed}`);
+await runAllSeeds().catch(async (error: unknown) => {
+  if (shutdown === null) throw error;
+  await shutdown;
 });

@@ -18,7 +18,7 @@ const SEEDS = 1_000_000;
 const MINUTES = "10";
 const TRIES = "25";
 /** `--change` always runs the same world, so that an existing bug does not block an unrelated change. */
-const WORLD_OF_CHANGE = [
+const FIXED_WORLD = [
   ...[
     "an existing server is adopted",
     "the cluster is called",
@@ -27,8 +27,8 @@ const WORLD_OF_CHANGE = [
   ],
   ...["then: postgres killed", "then: switchover", "then: leave"],
 ];
-const SEED_OF_CHANGE = "1";
-const TRIES_OF_CHANGE = "8";
+const FIXED_SEED = "1";
+const FIXED_TRIES = "8";
 
 /** @throws an error that names the invalid option. */
 export function readOptions(args: readonly string[]): WorldOptions {
@@ -45,22 +45,22 @@ export function readOptions(args: readonly string[]): WorldOptions {
     },
   });
   const { change, list } = values;
-  const number = (name: "seed" | "minutes" | "tries", usual: string) => {
-    const text = values[name] ?? usual;
+  const number = (name: "seed" | "minutes" | "tries", fallback: string) => {
+    const text = values[name] ?? fallback;
     if (!(Number(text) >= 0) || text === "") throw new Error(`--${name} ${text} is not a number`);
     return Number(text);
   };
   const keep = values.keep?.split(",").filter(Boolean).map(Number) ?? null;
   if (keep?.some((index) => !Number.isInteger(index)))
     throw new Error(`--keep ${values.keep} is not a list of numbers`);
-  const of = values.of?.split("|").filter(Boolean) ?? (change ? WORLD_OF_CHANGE : null);
-  const one = keep !== null || of !== null || values.seed !== undefined;
+  const of = values.of?.split("|").filter(Boolean) ?? (change ? FIXED_WORLD : null);
+  const isSingleWorld = keep !== null || of !== null || values.seed !== undefined;
   return {
     of,
-    seed: number("seed", change ? SEED_OF_CHANGE : String(Date.now() % SEEDS)),
+    seed: number("seed", change ? FIXED_SEED : String(Date.now() % SEEDS)),
     // An explicitly selected world runs once.
-    minutes: number("minutes", one ? "0" : MINUTES),
-    tries: number("tries", change ? TRIES_OF_CHANGE : TRIES),
+    minutes: number("minutes", isSingleWorld ? "0" : MINUTES),
+    tries: number("tries", change ? FIXED_TRIES : TRIES),
     keep,
     list,
   };

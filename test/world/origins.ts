@@ -5,12 +5,12 @@ import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { quorate } from "../pg/cluster/command.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import type { Application } from "./application.js";
-import { SETTLED_MS, type WorldCluster } from "./cluster.js";
-import { founding } from "./part.js";
-import { PlainPostgres } from "./plain.js";
+import { SETTLE_TIMEOUT_MS, type WorldCluster } from "./cluster.js";
+import { setupStatements } from "./part.js";
+import { StandalonePostgres } from "./plain.js";
 
 /** After this time the sidecars have completed their checks, so a refusal is final. */
-const LOOKED_MS = 12_000;
+const INSPECTION_MS = 12_000;
 
 /** Since PostgreSQL 17. docs/operations/parameters.md describes the alternative. */
 const NO_ALTER_SYSTEM = "ALTER SYSTEM is not allowed in this environment";
@@ -21,14 +21,14 @@ export class Refused extends Error {
 }
 
 /** Bootstraps the cluster, and creates the application's role, database and table. */
-export async function found(cluster: WorldCluster): Promise<Application> {
+export async function bootstrap(cluster: WorldCluster): Promise<Application> {
   const { tested, world } = cluster;
-  await cluster.configure({ ...world.server, ...(await cluster.archiving()) });
+  await cluster.configure({ ...world.server, ...(await cluster.archiveSettings()) });
   const { code, stderr, stdout } = await cluster.command("config", "check");
   if (code !== 0) throw refusal(cluster, `${stderr}${stdout}`);
   tested.startAll();
-  const leader = await cluster.settled("the cluster to bootstrap");
-  for (const statement of founding(world))
+  const leader = await cluster.waitUntilSettled("the cluster to bootstrap");
+  for (const statement of setupStatements(world))
     await cluster.sql(leader, [statement]).catch((error: Error) => {
       if (!error.message.endsWith(NO_ALTER_SYSTEM)) throw error;
     });
@@ -43,14 +43,20 @@ export async function adopt(cluster: WorldCluster): Promise<Application> {
   const postgresOf = (id: string) => {
     const { dataDir, pgPort: port } = tested.node(id);
     const etc = world.etc ? { etc: join(cluster.socketDir, id) } : {};
-    return new PlainPostgres({ binDir, dataDir: join(dataDir, "pgdata"), port, socketDir: cluster.socketDir, ...etc });
+    return new StandalonePostgres({
+      binDir,
+      dataDir: join(dataDir, "pgdata"),
+      port,
+      socketDir: cluster.socketDir,
+      ...etc,
+    });
   };
   const [primary, standby] = [postgresOf(first), postgresOf(second)];
-  const archiving = await cluster.archiving();
+  const archiving = await cluster.archiveSettings();
   const server = { ...world.server, ...archiving, ...("archive_command" in archiving ? { archive_mode: "on" } : {}) };
-  await primary.make(world.initdb ?? [], server);
+  await primary.init(world.initdb ?? [], server);
   await primary.start();
-  await primary.sql(founding(world), { database: world.names.database });
+  await primary.sql(setupStatements(world), { database: world.names.database });
   // Restart to apply altered settings before copying: a standby's limits must not be lower than its primary's.
   await primary.stop();
   await primary.start();
@@ -61,35 +67,36 @@ export async function adopt(cluster: WorldCluster): Promise<Application> {
   const streaming = world.parts.flatMap((part) => part.streaming ?? []).map((sql) => ({ sql }));
   await primary.sql(streaming, { database: world.names.database });
   const application = cluster.application();
-  await application.goesOn(SETTLED_MS);
-  await cluster.configure(await planned(cluster, primary.place.dataDir));
-  await cluster.done("config", "check");
+  await application.waitForWrites(SETTLE_TIMEOUT_MS);
+  await cluster.configure(await proposedSettings(cluster, primary.location.dataDir));
+  await cluster.mustRun("config", "check");
   tested.startAll();
-  await takeOver(cluster);
+  await runAdoption(cluster);
   return application;
 }
 
 /** The settings that `quorate adopt --plan` proposes. */
-async function planned(cluster: WorldCluster, dataDir: string): Promise<Readonly<Record<string, string>>> {
-  const { code, stdout, stderr } = await quorate(["adopt", "--plan", dataDir], SETTLED_MS);
+async function proposedSettings(cluster: WorldCluster, dataDir: string): Promise<Readonly<Record<string, string>>> {
+  const { code, stdout, stderr } = await quorate(["adopt", "--plan", dataDir], SETTLE_TIMEOUT_MS);
   if (code !== 0) throw refusal(cluster, stderr);
   const { postgres } = parse(stdout) as { postgres: { settings?: Record<string, string> } };
   return postgres.settings ?? {};
 }
 
-async function takeOver(cluster: WorldCluster): Promise<void> {
+async function runAdoption(cluster: WorldCluster): Promise<void> {
   const began = performance.now();
   let last = "";
   await waitForValue(
     () => `an adoption plan: ${last}`,
-    SETTLED_MS,
+    SETTLE_TIMEOUT_MS,
     async () => {
       const { stdout, stderr } = await cluster.command("adopt", "--dry-run", "--wait-for-clones", "-o", "json");
-      const answer = stdout === "" ? null : adoptShape.parse(JSON.parse(stdout));
-      last = answer?.refusal?.reason ?? answer?.reason ?? stderr;
-      const refused = answer?.plan === null && performance.now() - began > LOOKED_MS ? refusal(cluster, last) : null;
+      const response = stdout === "" ? null : adoptShape.parse(JSON.parse(stdout));
+      last = response?.refusal?.reason ?? response?.reason ?? stderr;
+      const refused =
+        response?.plan === null && performance.now() - began > INSPECTION_MS ? refusal(cluster, last) : null;
       if (refused instanceof Refused) throw refused;
-      return answer?.plan ?? null;
+      return response?.plan ?? null;
     },
   );
   const { code, stdout, stderr } = await cluster.command("adopt", "--yes", "--wait-for-clones");
@@ -97,7 +104,7 @@ async function takeOver(cluster: WorldCluster): Promise<void> {
 }
 
 function refusal(cluster: WorldCluster, text: string): Error {
-  const excuses = cluster.world.parts.flatMap((part) => part.excuses ?? []);
-  const told = text.trim().slice(0, 2000);
-  return excuses.some((word) => told.includes(word)) ? new Refused(told) : new Error(told);
+  const keywords = cluster.world.parts.flatMap((part) => part.problemKeywords ?? []);
+  const message = text.trim().slice(0, 2000);
+  return keywords.some((word) => message.includes(word)) ? new Refused(message) : new Error(message);
 }

@@ -10,7 +10,7 @@ export interface Names {
   readonly directory: string | null;
 }
 
-export const PLAIN_NAMES: Names = {
+export const DEFAULT_NAMES: Names = {
   database: "shop",
   role: "shop",
   schema: "public",
@@ -28,7 +28,7 @@ export interface Statement {
   readonly of?: Part;
 }
 
-export const DEEDS = [
+export const OPERATIONS = [
   "postgres killed",
   "node killed",
   "switchover",
@@ -39,12 +39,12 @@ export const DEEDS = [
   "all nodes killed",
 ] as const;
 /** An operation on the cluster while the application writes. */
-export type Deed = (typeof DEEDS)[number];
+export type Operation = (typeof OPERATIONS)[number];
 
 /** One way in which a world differs from the default. Any part can be omitted independently. */
 export interface Part {
   /** The description, used in output and to select parts. */
-  readonly what: string;
+  readonly description: string;
   /** Entries for `postgres.settings`, or for postgresql.conf of an adopted server. */
   readonly server?: Readonly<Record<string, string>>;
   /** A library for `shared_preload_libraries`. */
@@ -64,9 +64,9 @@ export interface Part {
   readonly etc?: true;
   /** The parameter that this part's statements set for the application's sessions. */
   readonly setting?: string;
-  readonly deed?: Deed;
+  readonly operation?: Operation;
   /** A problem or refusal that contains one of these strings is explained by this part. */
-  readonly excuses?: readonly string[];
+  readonly problemKeywords?: readonly string[];
 }
 
 /** A PostgreSQL installation and its operations, composed of parts. */
@@ -79,11 +79,11 @@ export interface World {
   /** Whether the configuration is outside the data directory, as on Debian. */
   readonly etc: boolean;
   readonly databaseOptions: string;
-  readonly deeds: readonly Deed[];
+  readonly operations: readonly Operation[];
 }
 
 export function compose(parts: readonly Part[]): World {
-  const names = parts.reduce((all, part) => Object.assign(all, part.names), { ...PLAIN_NAMES });
+  const names = parts.reduce((all, part) => Object.assign(all, part.names), { ...DEFAULT_NAMES });
   const server = parts.reduce<Record<string, string>>((all, part) => Object.assign(all, part.server), {});
   const preload = parts.flatMap((part) => part.preload ?? []);
   if (preload.length > 0) server.shared_preload_libraries = preload.join(",");
@@ -95,7 +95,7 @@ export function compose(parts: readonly Part[]): World {
     initdb: adopted.length === 0 ? null : adopted.flatMap((part) => part.adopted ?? []),
     etc: parts.some((part) => part.etc),
     databaseOptions: parts.flatMap((part) => part.database ?? []).join(" "),
-    deeds: parts.flatMap((part) => part.deed ?? []),
+    operations: parts.flatMap((part) => part.operation ?? []),
   };
 }
 
@@ -114,20 +114,20 @@ export function tableOf({ schema, table }: Names): string {
 }
 
 /** The statements that create the application's role, database and table, and apply the parts. */
-export function founding(world: World): readonly Statement[] {
+export function setupStatements(world: World): readonly Statement[] {
   const { names, parts, databaseOptions } = world;
   const { database, role, schema } = names;
   const inPostgres = (sql: string): Statement => ({ sql, database: "postgres" });
-  const typed = (moment: "before" | "after") =>
-    parts.flatMap((of) => (of[moment]?.(names) ?? []).map((statement) => ({ ...statement, of })));
+  const partStatements = (phase: "before" | "after") =>
+    parts.flatMap((of) => (of[phase]?.(names) ?? []).map((statement) => ({ ...statement, of })));
   return [
-    ...typed("before").map((statement) => ({ database: "postgres", ...statement })),
+    ...partStatements("before").map((statement) => ({ database: "postgres", ...statement })),
     inPostgres(`create role ${quoted(role)} login`),
     inPostgres(`create database ${quoted(database)} ${databaseOptions}`),
     { sql: `create schema if not exists ${quoted(schema)}` },
     { sql: `create table ${tableOf(names)} (n bigint primary key)` },
     { sql: `grant usage on schema ${quoted(schema)} to ${quoted(role)}` },
     { sql: `grant select, insert on ${tableOf(names)} to ${quoted(role)}` },
-    ...typed("after"),
+    ...partStatements("after"),
   ];
 }

@@ -2,9 +2,9 @@ import { execFile } from "node:child_process";
 import { appendFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { connect, hangUp, type Login } from "../../src/local_cluster/client.js";
+import { connect, disconnect, type Login } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { giveTo, spawnIdentity } from "../../src/platform/os_user.js";
+import { chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
 import { releaseSharedMemory } from "../../src/postgres/server/fence.js";
 import { testUser } from "../pg/harness/instance.js";
 import { runStatements } from "../year/statements.js";
@@ -17,7 +17,7 @@ const PROGRAM_MS = 90_000;
 const SMALL = { shared_buffers: "16MB", dynamic_shared_memory_type: "mmap", wal_keep_size: "64MB" };
 const HBA = ["local all all trust", `host all all ${HOST}/32 trust`, "local replication all trust"];
 
-export interface PlainPlace {
+export interface ServerLocation {
   readonly binDir: string;
   /** Must not exist yet. */
   readonly dataDir: string;
@@ -29,80 +29,93 @@ export interface PlainPlace {
 }
 
 /** A PostgreSQL server without Quorate: created by initdb, started by pg_ctl, with its own configuration files. */
-export class PlainPostgres {
-  constructor(readonly place: PlainPlace) {}
+export class StandalonePostgres {
+  constructor(readonly location: ServerLocation) {}
 
-  async make(initdb: readonly string[], server: Readonly<Record<string, string>>): Promise<void> {
-    const { dataDir } = this.place;
+  async init(initdb: readonly string[], server: Readonly<Record<string, string>>): Promise<void> {
+    const { dataDir } = this.location;
     await mkdir(dirname(dataDir), { recursive: true });
-    await giveTo(testUser, dirname(dataDir));
-    const usual = ["-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-instructions", "--no-sync"];
-    await this.#program("initdb", ["-D", dataDir, ...usual, ...initdb]);
+    await chownToUser(testUser, dirname(dataDir));
+    const defaults = [
+      "-U",
+      "postgres",
+      "-A",
+      "trust",
+      "-E",
+      "UTF8",
+      "--locale=C.UTF-8",
+      "--no-instructions",
+      "--no-sync",
+    ];
+    await this.#program("initdb", ["-D", dataDir, ...defaults, ...initdb]);
     await this.#configure({ ...SMALL, ...server });
     await writeFile(join(dataDir, "pg_hba.conf"), [...HBA, `host replication all ${HOST}/32 trust`, ""].join("\n"));
   }
 
   /** Copies a stopped primary, and configures the copy as its standby. */
-  async follow(primary: PlainPostgres, server: Readonly<Record<string, string>>): Promise<void> {
-    const { dataDir } = this.place;
+  async follow(primary: StandalonePostgres, server: Readonly<Record<string, string>>): Promise<void> {
+    const { dataDir } = this.location;
     await mkdir(dirname(dataDir), { recursive: true });
-    await run("cp", ["-a", primary.place.dataDir, dataDir]);
-    if (primary.place.etc !== undefined) await run("cp", ["-a", join(primary.place.etc, "postgresql.conf"), dataDir]);
-    await giveTo(testUser, dirname(dataDir));
-    const conninfo = `host=${HOST} port=${primary.place.port} user=postgres`;
-    await appendFile(join(dataDir, "postgresql.auto.conf"), `primary_conninfo = ${inFile(conninfo)}\n`);
+    await run("cp", ["-a", primary.location.dataDir, dataDir]);
+    if (primary.location.etc !== undefined)
+      await run("cp", ["-a", join(primary.location.etc, "postgresql.conf"), dataDir]);
+    await chownToUser(testUser, dirname(dataDir));
+    const conninfo = `host=${HOST} port=${primary.location.port} user=postgres`;
+    await appendFile(join(dataDir, "postgresql.auto.conf"), `primary_conninfo = ${quoteConfValue(conninfo)}\n`);
     await writeFile(join(dataDir, "standby.signal"), "");
-    await giveTo(testUser, join(dataDir, "standby.signal"));
+    await chownToUser(testUser, join(dataDir, "standby.signal"));
     await this.#configure({ ...SMALL, ...server });
   }
 
   async start(): Promise<void> {
-    const log = join(dirname(this.place.dataDir), "plain.log");
-    const { etc } = this.place;
-    const elsewhere = etc === undefined ? [] : ["-o", `-c config_file=${join(etc, "postgresql.conf")}`];
-    await this.#control("-w", "-t", "60", "-l", log, ...elsewhere, "start").catch(async (error: unknown) => {
-      const said = await readFile(log, "utf8").catch(() => String(error));
-      throw new Error(`could not start PostgreSQL: ${reasonIn(said)}`, { cause: error });
+    const log = join(dirname(this.location.dataDir), "plain.log");
+    const { etc } = this.location;
+    const configOptions = etc === undefined ? [] : ["-o", `-c config_file=${join(etc, "postgresql.conf")}`];
+    await this.#control("-w", "-t", "60", "-l", log, ...configOptions, "start").catch(async (error: unknown) => {
+      const output = await readFile(log, "utf8").catch(() => String(error));
+      throw new Error(`could not start PostgreSQL: ${reasonIn(output)}`, { cause: error });
     });
   }
 
-  async stop(how: "fast" | "immediate" = "fast"): Promise<void> {
-    await this.#control("-w", "-t", "60", "-m", how, "stop");
+  async stop(mode: "fast" | "immediate" = "fast"): Promise<void> {
+    await this.#control("-w", "-t", "60", "-m", mode, "stop");
   }
 
   async sql(statements: readonly Statement[], login: Login = {}): Promise<string | null> {
-    return runAll({ host: HOST, port: this.place.port, ...login }, statements);
+    return runAll({ host: HOST, port: this.location.port, ...login }, statements);
   }
 
   /** Stops the server if it is running, and removes its directory and shared memory. */
   async destroy(): Promise<void> {
-    const { dataDir } = this.place;
+    const { dataDir } = this.location;
     await this.stop("immediate").catch(() => undefined);
     await releaseSharedMemory(dataDir).catch(() => undefined);
     await rm(dataDir, { recursive: true, force: true });
   }
 
   async #configure(server: Readonly<Record<string, string>>): Promise<void> {
-    const { dataDir, port, socketDir, etc } = this.place;
-    const own = { port: String(port), listen_addresses: HOST, unix_socket_directories: socketDir };
+    const { dataDir, port, socketDir, etc } = this.location;
+    const instanceSettings = { port: String(port), listen_addresses: HOST, unix_socket_directories: socketDir };
     if (etc !== undefined) {
       await mkdir(etc, { recursive: true });
-      await giveTo(testUser, etc);
+      await chownToUser(testUser, etc);
       await run("mv", [join(dataDir, "postgresql.conf"), etc]);
-      Object.assign(own, { data_directory: dataDir, hba_file: join(dataDir, "pg_hba.conf") });
+      Object.assign(instanceSettings, { data_directory: dataDir, hba_file: join(dataDir, "pg_hba.conf") });
     }
-    const lines = Object.entries({ ...server, ...own }).map(([name, value]) => `${name} = ${inFile(value)}\n`);
+    const lines = Object.entries({ ...server, ...instanceSettings }).map(
+      ([name, value]) => `${name} = ${quoteConfValue(value)}\n`,
+    );
     await appendFile(join(etc ?? dataDir, "postgresql.conf"), lines.join(""));
   }
 
   #control(...args: readonly string[]): Promise<void> {
-    return this.#program("pg_ctl", ["-s", "-D", this.place.dataDir, ...args]);
+    return this.#program("pg_ctl", ["-s", "-D", this.location.dataDir, ...args]);
   }
 
   async #program(name: string, args: readonly string[]): Promise<void> {
-    const options = { ...spawnIdentity(testUser), cwd: dirname(this.place.dataDir), timeout: PROGRAM_MS };
+    const options = { ...spawnIdentity(testUser), cwd: dirname(this.location.dataDir), timeout: PROGRAM_MS };
     // Waits for the program itself, not for a postmaster that keeps its output open.
-    await run(join(this.place.binDir, name), args, options);
+    await run(join(this.location.binDir, name), args, options);
   }
 }
 
@@ -114,7 +127,7 @@ function reasonIn(log: string): string {
 }
 
 /** Quotes a value for postgresql.conf. */
-function inFile(value: string): string {
+function quoteConfValue(value: string): string {
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "''")}'`;
 }
 
@@ -122,19 +135,19 @@ export class StatementRefused extends Error {}
 
 /** Runs each statement in a new session, as if different users had run them at different times. */
 export async function runAll(
-  place: Login & { readonly host: string; readonly port: number },
+  location: Login & { readonly host: string; readonly port: number },
   statements: readonly Statement[],
 ): Promise<string | null> {
   let value: string | null = null;
   for (const { sql, database } of statements) {
-    const client = await connect({ ...place, ...(database === undefined ? {} : { database }) }, CONNECT_MS);
+    const client = await connect({ ...location, ...(database === undefined ? {} : { database }) }, CONNECT_MS);
     try {
       // The superuser's sessions may default to another role (parts/habits.ts), so reset it first.
       value = await runStatements(client, ["set role none", sql]);
     } catch (error) {
       throw new StatementRefused(`${sql}: ${(error as Error).message}`, { cause: error });
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
   return value;

@@ -3,23 +3,23 @@
  * @param fails is called at most `tries` times.
  * @returns the smallest list that was observed to fail.
  */
-export async function smallest<T>(
+export async function shrink<T>(
   items: readonly T[],
   fails: (items: readonly T[]) => Promise<boolean>,
   tries = Number.POSITIVE_INFINITY,
 ): Promise<readonly T[]> {
-  let [left, size, asked] = [items, Math.ceil(items.length / 2), 0];
-  while (left.length > 0) {
-    let found = false;
-    for (let from = 0; from < left.length; ) {
-      if (asked >= tries) return left;
-      asked += 1;
-      const rest = [...left.slice(0, from), ...left.slice(from + size)];
-      if (await fails(rest)) [left, found] = [rest, true];
+  let [remaining, size, attempts] = [items, Math.ceil(items.length / 2), 0];
+  while (remaining.length > 0) {
+    let shrunk = false;
+    for (let from = 0; from < remaining.length; ) {
+      if (attempts >= tries) return remaining;
+      attempts += 1;
+      const rest = [...remaining.slice(0, from), ...remaining.slice(from + size)];
+      if (await fails(rest)) [remaining, shrunk] = [rest, true];
       else from += size;
     }
-    if (size === 1 && !found) break;
+    if (size === 1 && !shrunk) break;
     size = Math.max(1, Math.ceil(size / 2));
   }
-  return left;
+  return remaining;
 }

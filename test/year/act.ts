@@ -6,7 +6,7 @@ import type { YearLoad } from "./load.js";
 export type Kind = 1 | 2 | 3 | 4 | 5 | 6 | 7;
 
 /** The environment of a running scenario. */
-export interface Scene {
+export interface ScenarioContext {
   readonly cluster: YearCluster;
   readonly load: YearLoad;
   /** A generator for this scenario alone, so that its values do not depend on which other scenarios run. */
@@ -14,35 +14,35 @@ export interface Scene {
   /**
    * Registers a step that undoes the scenario, such as ending a report or fixing a typo. Steps run in reverse order.
    */
-  readonly later: (undo: () => Promise<unknown>) => void;
+  readonly defer: (undo: () => Promise<unknown>) => void;
 }
 
-export type Moment = "before the failover" | "after the failover";
+export type CheckTime = "before the failover" | "after the failover";
 
 /** The expected state after a scenario. */
-export interface Aftermath {
+export interface Expectation {
   /** Checked before and after the failover that follows the scenario. Throws if the expectation is not met. */
-  readonly holds?: (moment: Moment) => Promise<unknown>;
+  readonly verify?: (moment: CheckTime) => Promise<unknown>;
   /**
    * `quorate status` must report a problem that matches, because the scenario broke something that a failover or
    * restart needs.
    */
-  readonly named?: RegExp | undefined;
+  readonly expectedProblem?: RegExp | undefined;
   /**
    * Quorate may instead repair the problem itself, so that `status` is healthy and all checks pass. If `status` reports
    * the problem, the scenario is undone before the failover.
    */
-  readonly orGreen?: boolean;
+  readonly mayBeHealthy?: boolean;
 }
 
 /** One routine administration task. */
-export interface Act {
+export interface Scenario {
   /** Used by `--only` and in the result table. */
   readonly name: string;
   readonly kind: Kind;
   /** Completes "the administrator ...". */
-  readonly does: string;
+  readonly description: string;
   /** Returns why this cluster cannot run the scenario, such as a missing binary, or null if it can. */
-  readonly lacks?: (cluster: YearCluster) => string | null | Promise<string | null>;
-  readonly play: (scene: Scene) => Promise<Aftermath>;
+  readonly skipReason?: (cluster: YearCluster) => string | null | Promise<string | null>;
+  readonly run: (context: ScenarioContext) => Promise<Expectation>;
 }

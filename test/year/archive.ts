@@ -1,6 +1,6 @@
 import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chooseOsUser, giveTo } from "../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import type { YearCluster } from "./cluster.js";
 import { segmentsBetween } from "./segments.js";
@@ -9,16 +9,16 @@ const ARCHIVED_MS = 40_000;
 
 /** A WAL archive directory shared by all nodes, as in docs/operations/backup.md, that can be made unavailable. */
 export class Archive {
-  constructor(private readonly folder: string) {}
+  constructor(private readonly dir: string) {}
 
   async create(): Promise<void> {
-    await mkdir(this.folder);
-    await giveTo(await chooseOsUser({}), this.folder);
-    const wal = `${this.folder}/$2`;
+    await mkdir(this.dir);
+    await chownToUser(await chooseOsUser({}), this.dir);
+    const wal = `${this.dir}/$2`;
     // Two nodes may archive the same file at the same moment.
     const part = `${wal}.$$`;
     const copy = `if test -f "${wal}"; then cmp "$1" "${wal}" >&2; else cp "$1" "${part}" && mv "${part}" "${wal}"; fi`;
-    await writeFile(this.#script, `#!/bin/sh\ntest -e ${this.#shut} && exit 1\n${copy}\n`);
+    await writeFile(this.#script, `#!/bin/sh\ntest -e ${this.#disabledFlag} && exit 1\n${copy}\n`);
     await chmod(this.#script, 0o755);
   }
 
@@ -27,35 +27,35 @@ export class Archive {
   }
 
   get #script(): string {
-    return join(this.folder, "archive.sh");
+    return join(this.dir, "archive.sh");
   }
 
-  get #shut(): string {
-    return join(this.folder, "shut");
+  get #disabledFlag(): string {
+    return join(this.dir, "shut");
   }
 
-  async shut(): Promise<void> {
-    await writeFile(this.#shut, "");
+  async disable(): Promise<void> {
+    await writeFile(this.#disabledFlag, "");
   }
 
-  async open(): Promise<void> {
-    await rm(this.#shut, { force: true });
+  async enable(): Promise<void> {
+    await rm(this.#disabledFlag, { force: true });
   }
 
   /** Waits until the archive has every segment that a restore needs, from `since` to the current one. */
-  async complete(cluster: YearCluster, since: string): Promise<void> {
-    const last = await cluster.administer("select pg_walfile_name(pg_switch_wal())");
+  async waitUntilComplete(cluster: YearCluster, since: string): Promise<void> {
+    const last = await cluster.queryLeader("select pg_walfile_name(pg_switch_wal())");
     if (last === null) throw new Error("unreachable: pg_walfile_name returned null");
     const file = `pg_wal/${last.slice(0, 8)}.history`;
-    const history = (await cluster.administer(`select pg_read_file('${file}', 0, 1000000, true)`)) ?? "";
-    const wanted = segmentsBetween(since, last, history);
+    const history = (await cluster.queryLeader(`select pg_read_file('${file}', 0, 1000000, true)`)) ?? "";
+    const required = segmentsBetween(since, last, history);
     let missing: readonly string[] = [];
     await waitForValue(
       () => `the archive to be complete; missing: ${missing.slice(0, 5).join(", ")} (${missing.length} segments)`,
       ARCHIVED_MS,
       async () => {
-        const there = new Set(await readdir(this.folder));
-        missing = wanted.filter((name) => !there.has(name));
+        const present = new Set(await readdir(this.dir));
+        missing = required.filter((name) => !present.has(name));
         return missing.length === 0 ? true : null;
       },
     );

@@ -1,29 +1,29 @@
-import type { Act } from "./act.js";
+import type { Scenario } from "./act.js";
 import { ACCESS } from "./acts/access.js";
 import { HOSTS } from "./acts/hosts.js";
 import { MISTAKES } from "./acts/mistakes.js";
 import { NODES } from "./acts/nodes.js";
-import { OTHERS } from "./acts/others.js";
-import { PASSING } from "./acts/passing.js";
+import { WORKLOADS } from "./acts/others.js";
+import { TRANSIENT_FAULTS } from "./acts/passing.js";
 import { ROLES } from "./acts/roles.js";
 import { SCHEMA } from "./acts/schema.js";
 import { SETTINGS } from "./acts/settings.js";
-import { SLOTS_OF_OTHERS } from "./acts/slots.js";
-import { WORDS } from "./acts/words.js";
+import { USER_SLOTS } from "./acts/slots.js";
+import { MANUAL_INPUT } from "./acts/words.js";
 
 /** All scenarios. */
-export const CALENDAR: readonly Act[] = [
+export const ALL_SCENARIOS: readonly Scenario[] = [
   SETTINGS,
   MISTAKES,
   ROLES,
   ACCESS,
   NODES,
   HOSTS,
-  PASSING,
+  TRANSIENT_FAULTS,
   SCHEMA,
-  OTHERS,
-  SLOTS_OF_OTHERS,
-  WORDS,
+  WORKLOADS,
+  USER_SLOTS,
+  MANUAL_INPUT,
 ].flat();
 
 /** The scenarios of `--quick`, which cover most categories in two or three minutes. */

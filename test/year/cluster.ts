@@ -2,11 +2,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { settingLines, troubleLines } from "../../src/admin/analysis/pending_settings.js";
+import { problemLines, settingLines } from "../../src/admin/analysis/pending_settings.js";
 import type { StatusJson } from "../../src/api/schemas.js";
 import { registerStatus } from "../../src/cli/commands/status.js";
 import { DETECT_DEFAULT_MS } from "../../src/config/derive.js";
-import { CONNECT_PATIENTLY_MS, connect, hangUp, type Login } from "../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS, type Login } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { logTail } from "../../src/local_cluster/sidecars.js";
 import { cli } from "../cli/cli_run.js";
@@ -23,16 +23,16 @@ export const DATABASE = "shop";
 export const ADMINISTRATOR: Required<Login> = { user: "dba", password: "of the administrator", database: DATABASE };
 
 /** Far longer than any step takes on a busy machine. The deadline detects hangs and is not a performance limit. */
-const SETTLED_MS = 90_000;
+const SETTLE_TIMEOUT_MS = 90_000;
 const COMMAND_MS = 120_000;
-const LOOK_EVERY_MS = 200;
+const POLL_MS = 200;
 /** After a failover, a follower accepts clients only once it is streaming. */
-const DOOR_MS = 30_000;
-const DOOR_SHUT = "28000";
+const CLIENT_ACCESS_TIMEOUT_MS = 30_000;
+const INVALID_AUTHORIZATION = "28000";
 const LOG_LINES = 3;
 
 /** The result of `quorate status`. */
-export interface Said {
+export interface StatusSummary {
   /** The exit code, 0 if healthy. */
   readonly code: number;
   /** All reported problems, one per line. */
@@ -42,11 +42,11 @@ export interface Said {
   readonly leader: string | null;
 }
 
-export interface Settling {
+export interface SettleOptions {
   /** The problem that `quorate status` must report. If absent, it must exit with 0. */
-  readonly named?: RegExp | undefined;
+  readonly expectedProblem?: RegExp | undefined;
   /** Exit code 0 is also acceptable. */
-  readonly orGreen?: boolean | undefined;
+  readonly mayBeHealthy?: boolean | undefined;
   readonly deadlineMs?: number;
 }
 
@@ -62,7 +62,7 @@ export class YearCluster {
     /** The PostgreSQL major version. */
     readonly major: number,
   ) {
-    this.archive = new Archive(this.place("archive"));
+    this.archive = new Archive(this.pathOf("archive"));
   }
 
   get config(): string {
@@ -80,18 +80,18 @@ export class YearCluster {
   }
 
   /** Like `command`, but throws if the command fails. */
-  async done(...args: readonly string[]): Promise<string> {
+  async mustRun(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.command(...args);
     if (code !== 0) throw new Error(`quorate ${args.join(" ")} exited with code ${code}: ${stderr}${stdout}`);
     return stdout;
   }
 
   /** Runs `quorate status` in this process, because it is polled several times per second. */
-  async status(): Promise<Said> {
+  async status(): Promise<StatusSummary> {
     const { code, stdout, stderr } = await cli(["status", "-o", "json", "-c", this.config], [registerStatus]);
     if (stdout === "") return { code, text: stderr, warnings: "", leader: null };
     const status = JSON.parse(stdout) as StatusJson;
-    const warnings = troubleLines(status, "warning").join("\n");
+    const warnings = problemLines(status, "warning").join("\n");
     return { code, text: problemsOf(status).join("\n"), warnings, leader: status.leader };
   }
 
@@ -102,30 +102,33 @@ export class YearCluster {
   }
 
   /** Waits until all nodes are running and `quorate status` reports what is expected. @returns the leader. */
-  settled(what: string, { named, orGreen, deadlineMs = SETTLED_MS }: Settling = {}): Promise<string> {
-    let last: Said | null = null;
-    const why = () => {
-      const should = named === undefined ? "" : `, and should report ${named}`;
-      return `${what}; quorate status exits with ${last?.code}${should}: ${troubleIn(last?.text ?? "")}`;
+  waitUntilSettled(
+    what: string,
+    { expectedProblem, mayBeHealthy, deadlineMs = SETTLE_TIMEOUT_MS }: SettleOptions = {},
+  ): Promise<string> {
+    let last: StatusSummary | null = null;
+    const describeWait = () => {
+      const should = expectedProblem === undefined ? "" : `, and should report ${expectedProblem}`;
+      return `${what}; quorate status exits with ${last?.code}${should}: ${singleLine(last?.text ?? "")}`;
     };
-    const look = async () => {
+    const poll = async () => {
       last = await this.status();
-      const green = last.code === 0 && (named === undefined || orGreen === true);
-      const asked = green || (last.code === 1 && named?.test(last.text) === true);
-      return asked && (await this.allServe()) ? last.leader : null;
+      const healthy = last.code === 0 && (expectedProblem === undefined || mayBeHealthy === true);
+      const matches = healthy || (last.code === 1 && expectedProblem?.test(last.text) === true);
+      return matches && (await this.allServing()) ? last.leader : null;
     };
-    return waitForValue(why, deadlineMs, look, LOOK_EVERY_MS);
+    return waitForValue(describeWait, deadlineMs, poll, POLL_MS);
   }
 
   /** Whether all nodes are running in the current term, each with its most recently started sidecar. */
-  async allServe(): Promise<boolean> {
+  async allServing(): Promise<boolean> {
     const { nodes, term, established } = await this.statusJson();
     const { tested } = this;
-    const serves = (node: StatusJson["nodes"][number]) =>
+    const isServing = (node: StatusJson["nodes"][number]) =>
       tested.sidecarRuns(node.id) && node.sidecar_pid === tested.sidecarOf(node.id).pid && node.postgres === "running";
     // A removed node can remain in the status for a while.
     const members = nodes.filter(({ id }) => tested.ids.includes(id));
-    return established && members.every((node) => node.reachable && node.term === term && serves(node));
+    return established && members.every((node) => node.reachable && node.term === term && isServing(node));
   }
 
   /**
@@ -146,44 +149,47 @@ export class YearCluster {
     const { tested } = this;
     if (tested.sidecarRuns(id)) await tested.stopSidecar(id);
     tested.start(id);
-    const what = async () => troubleIn((await this.status()).text);
-    const look = async () => {
+    const what = async () => singleLine((await this.status()).text);
+    const poll = async () => {
       if (!tested.sidecarRuns(id))
         throw new Error(`could not restart the sidecar of ${id}: ${await logTail(tested.home, id, LOG_LINES)}`);
-      return (await this.allServe()) ? true : null;
+      return (await this.allServing()) ? true : null;
     };
-    await waitForValue(`all nodes to run after restarting the sidecar of ${id}`, SETTLED_MS, look, LOOK_EVERY_MS).catch(
-      async (error: Error) => {
-        throw new Error(`${error.message}; quorate status: ${await what()}`, { cause: error });
-      },
-    );
+    await waitForValue(
+      `all nodes to run after restarting the sidecar of ${id}`,
+      SETTLE_TIMEOUT_MS,
+      poll,
+      POLL_MS,
+    ).catch(async (error: Error) => {
+      throw new Error(`${error.message}; quorate status: ${await what()}`, { cause: error });
+    });
   }
 
   async sql<T>(id: string, login: Login, work: (client: pg.Client) => Promise<T>): Promise<T> {
-    const place = { ...login, host: HOST, port: this.tested.node(id).pgPort };
-    const client = await waitForValue(`${id} to accept user ${login.user}`, DOOR_MS, () =>
-      connect(place, CONNECT_PATIENTLY_MS).catch((error: { code?: string }) => {
-        if (error.code === DOOR_SHUT) return null;
+    const pathOf = { ...login, host: HOST, port: this.tested.node(id).pgPort };
+    const client = await waitForValue(`${id} to accept user ${login.user}`, CLIENT_ACCESS_TIMEOUT_MS, () =>
+      connect(pathOf, LONG_CONNECT_TIMEOUT_MS).catch((error: { code?: string }) => {
+        if (error.code === INVALID_AUTHORIZATION) return null;
         throw error;
       }),
     );
     try {
       return await work(client);
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 
   /** Runs statements as the administrator on one node. @returns the first value of the last result. */
-  ask(id: string, ...statements: readonly string[]): Promise<string | null> {
+  queryNode(id: string, ...statements: readonly string[]): Promise<string | null> {
     return this.sql(id, ADMINISTRATOR, (client) => runStatements(client, statements));
   }
 
   /** Like `ask`, on the leader. */
-  async administer(...statements: readonly string[]): Promise<string | null> {
+  async queryLeader(...statements: readonly string[]): Promise<string | null> {
     const { leader, text } = await this.status();
-    if (leader === null) throw new Error(`could not run statements because there is no leader: ${troubleIn(text)}`);
-    return this.ask(leader, ...statements);
+    if (leader === null) throw new Error(`could not run statements because there is no leader: ${singleLine(text)}`);
+    return this.queryNode(leader, ...statements);
   }
 
   async restore(configuration: string): Promise<void> {
@@ -191,7 +197,7 @@ export class YearCluster {
   }
 
   /** A path inside the cluster's directory, which is removed with the cluster. */
-  place(name: string): string {
+  pathOf(name: string): string {
     return join(this.tested.home.dir, name);
   }
 }
@@ -201,14 +207,14 @@ function problemsOf(status: StatusJson): readonly string[] {
   return [
     ...(paused ? ["PAUSED"] : []),
     ...(blocked === null ? [] : [blocked.reason, blocked.next_step]),
-    ...troubleLines(status, "trouble"),
+    ...problemLines(status, "trouble"),
     ...settingLines(status),
-    ...troubleLines(status, "warning"),
+    ...problemLines(status, "warning"),
     ...warnings,
   ];
 }
 
 /** Formats the text of a status as one line. */
-export function troubleIn(text: string): string {
+export function singleLine(text: string): string {
   return text.replaceAll("\n", " | ").slice(0, 900);
 }

@@ -27,6 +27,6 @@ export async function editConfig(path: string, edit: (file: ConfigFile) => void)
 
 /** The paths at which `quorate tls init` writes this node's files. */
 export function certificatesOf(id: string): Readonly<Record<string, string>> {
-  const folder = `quorate-tls/nodes/${id}`;
-  return { ca: `${folder}/ca.crt`, cert: `${folder}/tls.crt`, key: `${folder}/tls.key` };
+  const dir = `quorate-tls/nodes/${id}`;
+  return { ca: `${dir}/ca.crt`, cert: `${dir}/tls.crt`, key: `${dir}/tls.key` };
 }

@@ -1,14 +1,14 @@
 /** Rejects at the deadline with an error that names what was awaited. */
-export async function within<T>(deadlineMs: number, what: string, work: Promise<T>): Promise<T> {
+export async function withDeadline<T>(deadlineMs: number, what: string, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
+  const timeout = new Promise<never>((_, reject) => {
     timer = setTimeout(
       () => reject(new Error(`timed out after ${deadlineMs / 1000} s waiting for ${what}`)),
       deadlineMs,
     );
   });
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timeout]);
   } finally {
     clearTimeout(timer);
   }

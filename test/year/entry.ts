@@ -1,20 +1,20 @@
-import type { Act } from "./act.js";
-import type { Blow } from "./failovers.js";
+import type { Scenario } from "./act.js";
+import type { LeaderFault } from "./failovers.js";
 
 /** The result of one scenario. */
-export interface Entry {
-  readonly act: Pick<Act, "name" | "kind">;
-  readonly blow: Blow;
+export interface ScenarioResult {
+  readonly scenario: Pick<Scenario, "name" | "kind">;
+  readonly fault: LeaderFault;
   /** The reason for skipping it, or null if it ran. */
   readonly skipped: string | null;
   /** The longest write downtime during the scenario. Here and below, null means that the step was not reached. */
-  actMs: number | null;
+  scenarioMs: number | null;
   /** The state that `quorate status` reported before the failover. */
-  said: "healthy" | "warned" | "degraded" | null;
+  status: "healthy" | "warned" | "degraded" | null;
   /** The write downtime during the failover that followed. */
   failoverMs: number | null;
   /** The time until all nodes had recovered. */
-  backMs: number | null;
+  recoveryMs: number | null;
   /** The failures. Empty if the scenario passed. */
-  readonly faults: string[];
+  readonly failures: string[];
 }

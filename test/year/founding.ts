@@ -1,5 +1,5 @@
 import { writeFile } from "node:fs/promises";
-import { PASSWORD_FILE, SMALL } from "../../src/local_cluster/plan.js";
+import { LOW_MEMORY_SETTINGS, PASSWORD_FILE } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { TestCluster } from "../pg/cluster/cluster.js";
 import { ADMINISTRATOR, DATABASE, YearCluster } from "./cluster.js";
@@ -7,9 +7,9 @@ import { certificatesOf } from "./config_file.js";
 
 /** The password of `postgres` at bootstrap. */
 const PASSWORD = "chosen in january";
-const FOUNDED_MS = 120_000;
+const BOOTSTRAP_TIMEOUT_MS = 120_000;
 const SETTINGS = {
-  ...SMALL,
+  ...LOW_MEMORY_SETTINGS,
   wal_level: "logical",
   // Nodes on one machine cannot each have a tablespace at the same path.
   allow_in_place_tablespaces: "on",
@@ -23,17 +23,20 @@ export async function createYearCluster(): Promise<YearCluster> {
 }
 
 /** Bootstraps the cluster, and creates the application's role and database. */
-export async function found(cluster: YearCluster): Promise<void> {
+export async function bootstrap(cluster: YearCluster): Promise<void> {
   await configure(cluster);
   cluster.tested.startAll();
-  await populate(cluster, await cluster.settled("the cluster to bootstrap", { deadlineMs: FOUNDED_MS }));
+  await populate(
+    cluster,
+    await cluster.waitUntilSettled("the cluster to bootstrap", { deadlineMs: BOOTSTRAP_TIMEOUT_MS }),
+  );
   await cluster.edit((file) => {
     file.founded = true;
   });
 }
 
 async function configure(cluster: YearCluster): Promise<void> {
-  await writeFile(cluster.place(PASSWORD_FILE), `${PASSWORD}\n`, { mode: 0o600 });
+  await writeFile(cluster.pathOf(PASSWORD_FILE), `${PASSWORD}\n`, { mode: 0o600 });
   await cluster.archive.create();
   await cluster.edit((file) => {
     file.postgres.settings.archive_command = cluster.archive.command;
@@ -42,7 +45,7 @@ async function configure(cluster: YearCluster): Promise<void> {
     // The second line is for backups.
     file.postgres.hba = ["host all all all scram-sha-256", `host replication ${ADMINISTRATOR.user} all scram-sha-256`];
   });
-  await cluster.done("tls", "init");
+  await cluster.mustRun("tls", "init");
 }
 
 async function populate(cluster: YearCluster, leader: string): Promise<void> {
@@ -52,7 +55,7 @@ async function populate(cluster: YearCluster, leader: string): Promise<void> {
     await client.query(`create role ${application.user} login password '${application.password}'`);
     await client.query(`create database ${DATABASE}`);
   });
-  await cluster.ask(
+  await cluster.queryNode(
     leader,
     "create table public.demo_ledger (n bigint primary key)",
     `grant select, insert on public.demo_ledger to ${application.user}`,

@@ -6,8 +6,8 @@ import type { TestCluster } from "../pg/cluster/cluster.js";
 export async function keepPostgresLogs({ home, plan }: TestCluster): Promise<void> {
   if (!process.env.QUORATE_TEST_LOGS) return;
   for (const { id, dataDir } of plan.nodes) {
-    const folder = join(dataDir, "state", "postgres");
-    const files = (await readdir(folder).catch(() => [])).filter((name) => name.includes(".log"));
-    for (const name of files) await copyFile(join(folder, name), join(home.logs, `${id}-${name}`));
+    const dir = join(dataDir, "state", "postgres");
+    const files = (await readdir(dir).catch(() => [])).filter((name) => name.includes(".log"));
+    for (const name of files) await copyFile(join(dir, name), join(home.logs, `${id}-${name}`));
   }
 }

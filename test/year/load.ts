@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import type { Place } from "../../src/local_cluster/client.js";
+import type { ConnectTarget } from "../../src/local_cluster/client.js";
 import type { Outcome } from "../../src/local_cluster/ledger.js";
 import { HOST, type NodePlan } from "../../src/local_cluster/plan.js";
-import { judge, readAllNodes } from "../../src/local_cluster/verify.js";
+import { readAllNodes, verifyRows } from "../../src/local_cluster/verify.js";
 import { wallMs } from "../../src/local_cluster/waiting.js";
 import { Writer } from "../../src/local_cluster/writer.js";
 import { Acknowledgements } from "./acknowledgements.js";
-import { ADMINISTRATOR, troubleIn, type YearCluster } from "./cluster.js";
+import { ADMINISTRATOR, singleLine, type YearCluster } from "./cluster.js";
 
 const CLIENTS = 4;
 /** The clients pause between writes, to leave CPU time to the nodes. */
@@ -17,16 +17,16 @@ const READ_MS = 40_000;
 export class YearLoad {
   readonly acknowledgements: Acknowledgements;
   readonly #cluster: YearCluster;
-  readonly #places: Place[] = [];
+  readonly #addresses: ConnectTarget[] = [];
   readonly #writer: Writer;
   #stopped = false;
 
   constructor(cluster: YearCluster) {
     this.#cluster = cluster;
     this.acknowledgements = new Acknowledgements(join(cluster.tested.home.dir, "year-ledger.jsonl"));
-    for (const node of cluster.tested.plan.nodes) this.learn(node);
+    for (const node of cluster.tested.plan.nodes) this.addHost(node);
     this.#writer = new Writer({
-      places: this.#places,
+      targets: this.#addresses,
       ledger: this.acknowledgements,
       clients: CLIENTS,
       pauseMs: PAUSE_MS,
@@ -34,9 +34,9 @@ export class YearLoad {
   }
 
   /** Adds a node to the application's host list. */
-  learn({ pgPort }: NodePlan): void {
+  addHost({ pgPort }: NodePlan): void {
     const { application } = this.#cluster;
-    this.#places.push({
+    this.#addresses.push({
       host: HOST,
       port: pgPort,
       user: application.user,
@@ -50,11 +50,11 @@ export class YearLoad {
 
   async start(): Promise<void> {
     this.#writer.start();
-    await this.goesOn();
+    await this.waitForWrites();
   }
 
   /** Waits until writes that start after this call are acknowledged. */
-  async goesOn(deadlineMs = READ_MS): Promise<void> {
+  async waitForWrites(deadlineMs = READ_MS): Promise<void> {
     const { acknowledgements } = this;
     const before = acknowledgements.get("acked").length;
     const deadline = performance.now() + deadlineMs;
@@ -67,12 +67,12 @@ export class YearLoad {
   }
 
   /** Waits until a write is acknowledged on a connection that was opened after `sinceMs`. */
-  async goesOnAnew(sinceMs: number, deadlineMs: number): Promise<void> {
+  async waitForWritesOnNewConnection(sinceMs: number, deadlineMs: number): Promise<void> {
     try {
       await this.#writer.firstAckSince(sinceMs, AbortSignal.timeout(deadlineMs));
     } catch (error) {
-      const said = troubleIn((await this.#cluster.status()).text);
-      throw new Error(`no write was acknowledged for ${deadlineMs / 1000} s; quorate status: ${said}`, {
+      const statusText = singleLine((await this.#cluster.status()).text);
+      throw new Error(`no write was acknowledged for ${deadlineMs / 1000} s; quorate status: ${statusText}`, {
         cause: error,
       });
     }
@@ -86,12 +86,12 @@ export class YearLoad {
   }
 
   /** Compares the recorded outcomes with the rows of every node. @returns the discrepancies. */
-  async faults(leader: string): Promise<readonly string[]> {
+  async discrepancies(leader: string): Promise<readonly string[]> {
     const outcomes: readonly Outcome[] = ["acked", "refused", "unknown"];
-    const told = new Map(outcomes.map((outcome) => [outcome, [...this.acknowledgements.get(outcome)]]));
+    const recorded = new Map(outcomes.map((outcome) => [outcome, [...this.acknowledgements.get(outcome)]]));
     const { nodes } = this.#cluster.tested.plan;
     const read = await readAllNodes(nodes, leader, AbortSignal.timeout(READ_MS), ADMINISTRATOR);
-    const { lost, duplicated, phantom } = judge({ get: (outcome) => told.get(outcome) ?? [] }, read);
+    const { lost, duplicated, phantom } = verifyRows({ get: (outcome) => recorded.get(outcome) ?? [] }, read);
     const counted = [
       [lost, "acknowledged rows are lost"],
       [duplicated, "rows are duplicated"],

@@ -2,9 +2,9 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { tempDir } from "../temp_dir.js";
 import { Acknowledgements } from "./acknowledgements.js";
-import { within } from "./deadline.js";
-import type { Entry } from "./entry.js";
-import { PlainFailovers } from "./plain.js";
+import { withDeadline } from "./deadline.js";
+import type { ScenarioResult } from "./entry.js";
+import { BaselineFailovers } from "./plain.js";
 import { segmentsBetween } from "./segments.js";
 import { renderYear } from "./table.js";
 
@@ -37,37 +37,47 @@ describe("the segments that a restore needs", () => {
 });
 
 test("a timeout names what was awaited", async () => {
-  await expect(within(10, "a thing that never happens", new Promise(() => undefined))).rejects.toThrow(
+  await expect(withDeadline(10, "a thing that never happens", new Promise(() => undefined))).rejects.toThrow(
     "timed out after 0.01 s waiting for a thing that never happens",
   );
 });
 
-const entry: Entry = {
-  act: { name: "upgrade", kind: 3 },
-  blow: "switchover",
+const entry: ScenarioResult = {
+  scenario: { name: "upgrade", kind: 3 },
+  fault: "switchover",
   skipped: null,
-  actMs: 12,
-  said: "healthy",
+  scenarioMs: 12,
+  status: "healthy",
   failoverMs: 345,
-  backMs: 678,
-  faults: [],
+  recoveryMs: 678,
+  failures: [],
 };
 
 test("a failover is slow relative to the baseline, which machine load raises only up to a limit", () => {
-  const plain = new PlainFailovers();
-  const slow = { ...entry, actMs: 3_000, failoverMs: 2_500 };
-  plain.note("switchover", 300);
-  expect(plain.slowIn(entry)).toEqual([]);
-  expect(plain.slowIn(slow)).toEqual([expect.stringMatching(/3000.*1600/), expect.stringMatching(/2500.*300/)]);
-  plain.note("node killed", 1_700);
-  expect(plain.slowIn(slow)).toEqual([expect.stringMatching(/2500.*300/)]);
-  plain.note("switchover", 20_000);
-  expect(plain.of("switchover")).toBe(900);
-  expect(plain.slowIn(slow)).toEqual([]);
+  const baseline = new BaselineFailovers();
+  const slow = { ...entry, scenarioMs: 3_000, failoverMs: 2_500 };
+  baseline.record("switchover", 300);
+  expect(baseline.limitViolations(entry)).toEqual([]);
+  expect(baseline.limitViolations(slow)).toEqual([
+    expect.stringMatching(/3000.*1600/),
+    expect.stringMatching(/2500.*300/),
+  ]);
+  baseline.record("node killed", 1_700);
+  expect(baseline.limitViolations(slow)).toEqual([expect.stringMatching(/2500.*300/)]);
+  baseline.record("switchover", 20_000);
+  expect(baseline.of("switchover")).toBe(900);
+  expect(baseline.limitViolations(slow)).toEqual([]);
 });
 
 test("the table shows the baseline downtime next to each failover", () => {
-  const failed: Entry = { ...entry, actMs: null, said: null, failoverMs: null, backMs: null, faults: ["stuck"] };
+  const failed: ScenarioResult = {
+    ...entry,
+    scenarioMs: null,
+    status: null,
+    failoverMs: null,
+    recoveryMs: null,
+    failures: ["stuck"],
+  };
   expect(renderYear([entry, failed], { of: () => 301 }).split("\n")).toEqual([
     "scenario  kind  downtime  status   fault       failover  baseline  recovery",
     "upgrade   3     12 ms     healthy  switchover  345 ms    301 ms    678 ms    ok",

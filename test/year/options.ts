@@ -1,18 +1,22 @@
 import { parseArgs } from "node:util";
-import type { Act } from "./act.js";
+import type { Scenario } from "./act.js";
 
 export interface YearOptions {
   readonly seed: number;
   /** Each year uses the next seed. */
   readonly years: number;
-  readonly acts: readonly Act[];
+  readonly scenarios: readonly Scenario[];
   readonly list: boolean;
 }
 
 const SEEDS = 1_000_000;
 
 /** @throws an error that names the invalid option. */
-export function readOptions(args: readonly string[], all: readonly Act[], quick: ReadonlySet<string>): YearOptions {
+export function readOptions(
+  args: readonly string[],
+  all: readonly Scenario[],
+  quick: ReadonlySet<string>,
+): YearOptions {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -27,13 +31,13 @@ export function readOptions(args: readonly string[], all: readonly Act[], quick:
   if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a non-negative integer`);
   const years = Number(values.years);
   if (!Number.isSafeInteger(years) || years < 1) throw new Error(`--years ${values.years} is not a positive integer`);
-  const wanted = values.only?.split(",").filter(Boolean) ?? (values.quick ? [...quick] : null);
-  const unknown = wanted?.filter((name) => all.every((act) => act.name !== name)) ?? [];
+  const selected = values.only?.split(",").filter(Boolean) ?? (values.quick ? [...quick] : null);
+  const unknown = selected?.filter((name) => all.every((scenario) => scenario.name !== name)) ?? [];
   if (unknown.length > 0) throw new Error(`unknown scenario ${unknown.join(", ")}; --list prints all scenarios`);
   return {
     seed,
     years,
-    acts: wanted === null ? all : all.filter(({ name }) => wanted.includes(name)),
+    scenarios: selected === null ? all : all.filter(({ name }) => selected.includes(name)),
     list: values.list,
   };
 }

@@ -1,10 +1,10 @@
 import { Rng } from "../sim/world/prng.js";
-import type { Act } from "./act.js";
-import { type Blow, drawBlow } from "./failovers.js";
+import type { Scenario } from "./act.js";
+import { drawFault, type LeaderFault } from "./failovers.js";
 
-export interface Planned {
-  readonly act: Act;
-  readonly blow: Blow;
+export interface PlannedScenario {
+  readonly scenario: Scenario;
+  readonly fault: LeaderFault;
   readonly rng: Rng;
 }
 
@@ -12,12 +12,12 @@ export interface Planned {
  * Orders the scenarios by the seed, and assigns each a fault. Every scenario has its own generator, so a subset keeps
  * its order, faults and random values.
  */
-export function planYear(acts: readonly Act[], seed: number): readonly Planned[] {
-  const drawn = acts.map((act) => ({ act, day: new Rng(seed, `day of ${act.name}`).next() }));
-  drawn.sort((a, b) => a.day - b.day || (a.act.name < b.act.name ? -1 : 1));
-  return drawn.map(({ act }) => ({
-    act,
-    blow: drawBlow(new Rng(seed, `failover after ${act.name}`)),
-    rng: new Rng(seed, act.name),
+export function planYear(scenarios: readonly Scenario[], seed: number): readonly PlannedScenario[] {
+  const drawn = scenarios.map((scenario) => ({ scenario, day: new Rng(seed, `day of ${scenario.name}`).next() }));
+  drawn.sort((a, b) => a.day - b.day || (a.scenario.name < b.scenario.name ? -1 : 1));
+  return drawn.map(({ scenario }) => ({
+    scenario,
+    fault: drawFault(new Rng(seed, `failover after ${scenario.name}`)),
+    rng: new Rng(seed, scenario.name),
   }));
 }

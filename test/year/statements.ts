@@ -6,8 +6,8 @@ const DEADLINE_MS = 60_000;
 export async function runStatements(client: pg.Client, statements: readonly string[]): Promise<string | null> {
   let value: unknown = null;
   for (const text of statements) {
-    const question = { text, rowMode: "array" as const, query_timeout: DEADLINE_MS };
-    const { rows } = await client.query<[unknown]>(question);
+    const query = { text, rowMode: "array" as const, query_timeout: DEADLINE_MS };
+    const { rows } = await client.query<[unknown]>(query);
     value = rows[0]?.[0];
   }
   return value === null || value === undefined ? null : String(value);

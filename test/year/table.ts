@@ -1,20 +1,20 @@
-import type { Entry } from "./entry.js";
-import type { PlainFailovers } from "./plain.js";
+import type { ScenarioResult } from "./entry.js";
+import type { BaselineFailovers } from "./plain.js";
 
 const HEAD = ["scenario", "kind", "downtime", "status", "fault", "failover", "baseline", "recovery", ""] as const;
 
 /** Formats the results as a table, with the baseline downtime next to each failover. */
-export function renderYear(entries: readonly Entry[], plain: Pick<PlainFailovers, "of">): string {
-  const rows = entries.map(({ act, blow, skipped, actMs, said, failoverMs, backMs, faults }) => [
-    act.name,
-    String(act.kind),
-    ms(actMs),
-    said ?? "-",
-    blow,
+export function renderYear(entries: readonly ScenarioResult[], baseline: Pick<BaselineFailovers, "of">): string {
+  const rows = entries.map(({ scenario, fault, skipped, scenarioMs, status, failoverMs, recoveryMs, failures }) => [
+    scenario.name,
+    String(scenario.kind),
+    ms(scenarioMs),
+    status ?? "-",
+    fault,
     ms(failoverMs),
-    ms(plain.of(blow)),
-    ms(backMs),
-    skipped !== null ? `skipped: ${skipped}` : faults.length === 0 ? "ok" : "FAILED",
+    ms(baseline.of(fault)),
+    ms(recoveryMs),
+    skipped !== null ? `skipped: ${skipped}` : failures.length === 0 ? "ok" : "FAILED",
   ]);
   const all = [HEAD, ...rows];
   const widths = HEAD.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));

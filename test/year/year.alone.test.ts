@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CALENDAR } from "./calendar.js";
+import { ALL_SCENARIOS } from "./calendar.js";
 import { planYear } from "./schedule.js";
 import { Year } from "./year.js";
 
@@ -10,9 +10,9 @@ const year = new Year();
 beforeAll(() => year.begin());
 afterAll(async () => expect(await year.end()).toEqual([]));
 
-for (const planned of planYear(CALENDAR, SEED))
-  test(`${planned.act.name}, then ${planned.blow}`, async ({ skip }) => {
-    const { skipped, faults } = await year.live(planned);
+for (const planned of planYear(ALL_SCENARIOS, SEED))
+  test(`${planned.scenario.name}, then ${planned.fault}`, async ({ skip }) => {
+    const { skipped, failures } = await year.runScenario(planned);
     skip(skipped !== null, skipped ?? "");
-    expect(faults).toEqual([]);
+    expect(failures).toEqual([]);
   });

@@ -1,84 +1,85 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expectReplayed } from "../pg/cluster/records.js";
-import type { Aftermath, Scene } from "./act.js";
+import type { Expectation, ScenarioContext } from "./act.js";
 import type { YearCluster } from "./cluster.js";
-import { messageOf, within } from "./deadline.js";
-import type { Entry } from "./entry.js";
+import { messageOf, withDeadline } from "./deadline.js";
+import type { ScenarioResult } from "./entry.js";
 import { failOver } from "./failovers.js";
-import { createYearCluster, found } from "./founding.js";
+import { bootstrap, createYearCluster } from "./founding.js";
 import { keepPostgresLogs } from "./kept_logs.js";
 import { YearLoad } from "./load.js";
-import { PlainFailovers } from "./plain.js";
-import type { Planned } from "./schedule.js";
-import { Undos } from "./undos.js";
+import { BaselineFailovers } from "./plain.js";
+import type { PlannedScenario } from "./schedule.js";
+import { UndoStack } from "./undos.js";
 
-const ACT_MAX_MS = 240_000;
+const SCENARIO_TIMEOUT_MS = 240_000;
 /** `status` must report a problem caused by a scenario within this time. */
-const NAMED_MS = 20_000;
+const REPORT_TIMEOUT_MS = 20_000;
 /** The leader checks the prerequisites of the next failover only periodically. */
-const NOTICED_MS = 6_000;
+const CHECK_INTERVAL_MS = 6_000;
 
-interface Stage {
+interface Environment {
   readonly cluster: YearCluster;
   readonly load: YearLoad;
 }
 
 /** Runs scenarios one after another on a cluster under load. A cluster that does not recover is replaced. */
 export class Year {
-  readonly plain = new PlainFailovers();
-  #stage: Stage | null = null;
+  readonly baseline = new BaselineFailovers();
+  #environment: Environment | null = null;
   #interrupted = false;
 
   /** Bootstraps a cluster, and measures the baseline failovers. */
   async begin(): Promise<void> {
-    const { cluster, load } = await this.#stageOfNow();
-    await this.plain.measure(cluster, load);
+    const { cluster, load } = await this.#ensureEnvironment();
+    await this.baseline.measure(cluster, load);
   }
 
-  async live({ act, blow, rng }: Planned): Promise<Entry> {
-    const stage = await this.#stageOfNow();
-    const entry: Entry = {
-      act,
-      blow,
+  async runScenario({ scenario, fault, rng }: PlannedScenario): Promise<ScenarioResult> {
+    const environment = await this.#ensureEnvironment();
+    const entry: ScenarioResult = {
+      scenario,
+      fault,
       skipped: null,
-      actMs: null,
-      said: null,
+      scenarioMs: null,
+      status: null,
       failoverMs: null,
-      backMs: null,
-      faults: [],
+      recoveryMs: null,
+      failures: [],
     };
-    const skipped = (await act.lacks?.(stage.cluster)) ?? null;
+    const skipped = (await scenario.skipReason?.(environment.cluster)) ?? null;
     if (skipped !== null) return { ...entry, skipped };
-    const undos = new Undos();
-    const scene: Scene = { ...stage, rng, later: (undo) => undos.add(undo) };
+    const undos = new UndoStack();
+    const context: ScenarioContext = { ...environment, rng, defer: (undo) => undos.add(undo) };
     try {
-      const aftermath = await this.#play(stage, act.play(scene), entry);
-      await this.#failOverAfter(stage, await this.#look(stage, aftermath, undos, entry), entry);
+      const expectation = await this.#runAndMeasure(environment, scenario.run(context), entry);
+      await this.#failOverAfter(environment, await this.#checkStatus(environment, expectation, undos, entry), entry);
     } catch (error) {
-      entry.faults.push(messageOf(error));
+      entry.failures.push(messageOf(error));
     }
-    const goesOn = (await this.#settles(stage, undos, entry)) && (await this.#comparesAnew(stage, entry));
-    entry.faults.push(...this.plain.slowIn(entry));
-    if (goesOn) return entry;
-    process.stdout.write(`${stage.cluster.tested.story()}\n`);
-    entry.faults.push(...(await this.end()));
+    const usable =
+      (await this.#undoAndVerify(environment, undos, entry)) && (await this.#remeasureBaseline(environment, entry));
+    entry.failures.push(...this.baseline.limitViolations(entry));
+    if (usable) return entry;
+    process.stdout.write(`${environment.cluster.tested.logTail()}\n`);
+    entry.failures.push(...(await this.end()));
     return entry;
   }
 
   /** Destroys the cluster. @returns the failures from replaying its sidecars' recordings. */
   async end(): Promise<readonly string[]> {
-    const stage = this.#stage;
-    if (stage === null) return [];
-    this.#stage = null;
-    await stage.load.stop();
+    const environment = this.#environment;
+    if (environment === null) return [];
+    this.#environment = null;
+    await environment.load.stop();
     try {
-      await expectReplayed(stage.cluster.tested);
+      await expectReplayed(environment.cluster.tested);
       return [];
     } catch (error) {
       return [messageOf(error)];
     } finally {
-      await keepPostgresLogs(stage.cluster.tested);
-      await stage.cluster.tested.destroy();
+      await keepPostgresLogs(environment.cluster.tested);
+      await environment.cluster.tested.destroy();
     }
   }
 
@@ -88,86 +89,103 @@ export class Year {
     await this.end();
   }
 
-  async #stageOfNow(): Promise<Stage> {
+  async #ensureEnvironment(): Promise<Environment> {
     if (this.#interrupted) throw new Error("interrupted");
-    if (this.#stage !== null) return this.#stage;
+    if (this.#environment !== null) return this.#environment;
     const cluster = await createYearCluster();
-    const stage = { cluster, load: new YearLoad(cluster) };
-    this.#stage = stage;
+    const environment = { cluster, load: new YearLoad(cluster) };
+    this.#environment = environment;
     try {
-      await found(cluster);
-      await stage.load.start();
+      await bootstrap(cluster);
+      await environment.load.start();
     } catch (error) {
-      process.stdout.write(`${cluster.tested.story()}\n`);
+      process.stdout.write(`${cluster.tested.logTail()}\n`);
       throw error;
     }
-    return stage;
+    return environment;
   }
 
-  async #play({ load }: Stage, playing: Promise<Aftermath>, entry: Entry): Promise<Aftermath> {
+  async #runAndMeasure(
+    { load }: Environment,
+    running: Promise<Expectation>,
+    entry: ScenarioResult,
+  ): Promise<Expectation> {
     const { outageMs, result } = await load.outageDuring(async () => {
-      const aftermath = await within(ACT_MAX_MS, "the scenario to finish", playing);
-      await load.goesOn();
-      return aftermath;
+      const expectation = await withDeadline(SCENARIO_TIMEOUT_MS, "the scenario to finish", running);
+      await load.waitForWrites();
+      return expectation;
     });
-    entry.actMs = outageMs;
+    entry.scenarioMs = outageMs;
     return result;
   }
 
   /** Checks `quorate status` against the scenario's expectation. @returns the expectation that applies from now on. */
-  async #look({ cluster }: Stage, aftermath: Aftermath, undos: Undos, entry: Entry): Promise<Aftermath> {
-    const { named, orGreen } = aftermath;
-    entry.said = "healthy";
-    if (named === undefined) return aftermath;
-    if (orGreen === true) await delay(NOTICED_MS);
+  async #checkStatus(
+    { cluster }: Environment,
+    expectation: Expectation,
+    undos: UndoStack,
+    entry: ScenarioResult,
+  ): Promise<Expectation> {
+    const { expectedProblem, mayBeHealthy } = expectation;
+    entry.status = "healthy";
+    if (expectedProblem === undefined) return expectation;
+    if (mayBeHealthy === true) await delay(CHECK_INTERVAL_MS);
     try {
-      await cluster.settled("status to report the problem", { named, orGreen, deadlineMs: NAMED_MS });
+      await cluster.waitUntilSettled("status to report the problem", {
+        expectedProblem,
+        mayBeHealthy,
+        deadlineMs: REPORT_TIMEOUT_MS,
+      });
     } catch (error) {
       // Continue, to learn whether the failover contradicts the healthy status.
-      entry.faults.push(messageOf(error));
+      entry.failures.push(messageOf(error));
       return {};
     }
     const { code, warnings } = await cluster.status();
-    const warned = code === 0 && named.test(warnings);
-    if (orGreen === true && code === 0 && !warned) return { ...aftermath, named: undefined };
-    entry.said = warned ? "warned" : "degraded";
-    if (orGreen !== true) return aftermath;
+    const warned = code === 0 && expectedProblem.test(warnings);
+    if (mayBeHealthy === true && code === 0 && !warned) return { ...expectation, expectedProblem: undefined };
+    entry.status = warned ? "warned" : "degraded";
+    if (mayBeHealthy !== true) return expectation;
     await undos.run();
     return {};
   }
 
-  async #failOverAfter({ cluster, load }: Stage, { holds, named }: Aftermath, entry: Entry): Promise<void> {
-    const leader = await cluster.settled("the cluster to settle after the scenario", { named });
+  async #failOverAfter(
+    { cluster, load }: Environment,
+    { verify, expectedProblem }: Expectation,
+    entry: ScenarioResult,
+  ): Promise<void> {
+    const leader = await cluster.waitUntilSettled("the cluster to settle after the scenario", { expectedProblem });
     // Run the failover even if the check fails, because it may reveal more.
-    await holds?.("before the failover").catch((error) => entry.faults.push(messageOf(error)));
-    const { blow } = entry;
-    const { outageMs, backMs } = await failOver({ cluster, load, blow, leader, named });
+    await verify?.("before the failover").catch((error) => entry.failures.push(messageOf(error)));
+    const { fault } = entry;
+    const { outageMs, recoveryMs } = await failOver({ cluster, load, fault, leader, expectedProblem });
     entry.failoverMs = outageMs;
-    entry.backMs = backMs;
-    if (entry.faults.length === 0) await holds?.("after the failover");
+    entry.recoveryMs = recoveryMs;
+    if (entry.failures.length === 0) await verify?.("after the failover");
   }
 
   /** Undoes the scenario and verifies the rows. Returns false if the cluster is no longer usable. */
-  async #settles({ cluster, load }: Stage, undos: Undos, entry: Entry): Promise<boolean> {
+  async #undoAndVerify({ cluster, load }: Environment, undos: UndoStack, entry: ScenarioResult): Promise<boolean> {
     try {
       await undos.run();
-      const leader = await cluster.settled("a healthy cluster after the scenario");
-      entry.faults.push(...(await load.faults(leader)));
+      const leader = await cluster.waitUntilSettled("a healthy cluster after the scenario");
+      entry.failures.push(...(await load.discrepancies(leader)));
       return true;
     } catch (error) {
-      entry.faults.push(messageOf(error));
+      entry.failures.push(messageOf(error));
       return false;
     }
   }
 
   /** Measures the baseline again after a slow result, in case the machine has become busier. */
-  async #comparesAnew({ cluster, load }: Stage, entry: Entry): Promise<boolean> {
-    if (this.plain.slowIn(entry).length === 0) return true;
+  async #remeasureBaseline({ cluster, load }: Environment, entry: ScenarioResult): Promise<boolean> {
+    if (this.baseline.limitViolations(entry).length === 0) return true;
     try {
-      await this.plain.measure(cluster, load, [entry.blow]);
+      await this.baseline.measure(cluster, load, [entry.fault]);
       return true;
     } catch (error) {
-      entry.faults.push(messageOf(error));
+      entry.failures.push(messageOf(error));
       return false;
     }
   }

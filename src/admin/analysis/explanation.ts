@@ -7,10 +7,10 @@ import type { ExplainJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { clusterState, follows, hasPostgres } from "../../core/status/cluster_state.js";
 import { formatSeconds } from "../../platform/format.js";
-import { type Answer, best } from "../sidecars/status_query.js";
-import { poolerLines, restartNext, settingLines, troubleLines } from "./pending_settings.js";
-import { rejoinShown } from "./rejoin_progress.js";
-import { copiesText, orderLines } from "./status_summary.js";
+import { mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
+import { poolerLines, problemLines, restartHint, settingLines } from "./pending_settings.js";
+import { rejoinProgress } from "./rejoin_progress.js";
+import { adminRequestLines, describeDataCopies } from "./status_summary.js";
 
 type NodeJson = StatusJson["nodes"][number];
 
@@ -19,17 +19,17 @@ const RESUME = "quorate resume";
 export interface ExplainOptions {
   readonly cluster: string;
   /** One response per configured node. */
-  readonly answers: readonly Answer[];
+  readonly answers: readonly StatusResponse[];
   /** The hint to show if no sidecar responds. */
-  readonly start: string;
+  readonly startHint: string;
 }
 
-export function explain({ cluster, answers, start }: ExplainOptions): ExplainJson {
-  const status = best(answers);
-  const nodes = answers.map((answer) => ({
-    id: answer.id,
-    answers: answer.status !== null,
-    says: says(answer, answers),
+export function explainCluster({ cluster, answers: responses, startHint }: ExplainOptions): ExplainJson {
+  const status = mostCurrentStatus(responses);
+  const nodes = responses.map((response) => ({
+    id: response.id,
+    answers: response.status !== null,
+    says: describeNode(response, responses),
   }));
   const common = { schema: "quorate.explain/1" as const, cluster, nodes };
   if (status === null) {
@@ -41,40 +41,40 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
       writable: false,
       summary: "no sidecar is reachable: cannot determine whether PostgreSQL accepts writes",
       reasons: [],
-      missing: answers.map(({ id }) => id),
+      missing: responses.map(({ id }) => id),
       enough: [],
-      next_step: start,
+      next_step: startHint,
       may_die: { without_pause: [], with_failover: [] },
     };
   }
   const { blocked, leader, established, term } = status;
   const writable = leader !== null && established && blocked === null;
   const paused = status.paused ? ["automatic failover is paused: a failed leader will not be replaced"] : [];
-  const orders = answers.flatMap((answer) => answer.status?.orders ?? []);
-  const copies = copiesText(status);
-  const disagreements = otherLeaders(status, answers);
+  const orders = responses.flatMap((response) => response.status?.orders ?? []);
+  const copies = describeDataCopies(status);
+  const disagreements = leaderDisagreements(status, responses);
   return {
     ...common,
     state: clusterState(status),
     leader,
     term,
     writable,
-    summary: summaryOf(status, writable),
+    summary: summarize(status, writable),
     reasons: [
       ...(blocked === null ? paused : [blocked.reason]),
-      ...problemsOf(status),
+      ...nodeProblemLines(status),
       ...disagreements,
-      ...orderLines({ ...status, orders }),
+      ...adminRequestLines({ ...status, orders }),
       ...settingLines(status),
-      ...troubleLines(status, "trouble"),
+      ...problemLines(status, "trouble"),
       ...poolerLines(status, "trouble"),
-      ...troubleLines(status, "warning"),
+      ...problemLines(status, "warning"),
       ...poolerLines(status, "warning"),
     ],
     ...(copies === null ? {} : { copies }),
     missing: blocked?.missing ?? [],
     enough: blocked?.enough ?? [],
-    next_step: blocked?.next_step ?? (status.paused ? RESUME : restartNext(status)),
+    next_step: blocked?.next_step ?? (status.paused ? RESUME : restartHint(status)),
     may_die: {
       without_pause: writable ? (status.spare ?? []) : [],
       with_failover: writable ? status.survives.filter((set) => set.includes(leader)) : [],
@@ -82,7 +82,7 @@ export function explain({ cluster, answers, start }: ExplainOptions): ExplainJso
   };
 }
 
-function summaryOf(status: StatusJson, writable: boolean): string {
+function summarize(status: StatusJson, writable: boolean): string {
   const { leader, term, established, blocked, ruleset, system_identifier } = status;
   if (writable) return `${leader} is the leader in term ${term} and accepts writes`;
   if (leader !== null && established) return `${leader} is the leader in term ${term}, but all commits are blocked`;
@@ -98,17 +98,17 @@ function summaryOf(status: StatusJson, writable: boolean): string {
 }
 
 /** One line per unhealthy node, worded as in `quorate status`. */
-function problemsOf(status: StatusJson): string[] {
+function nodeProblemLines(status: StatusJson): string[] {
   return status.nodes.flatMap((node) => {
-    const problem = problemOf(node, status);
+    const problem = describeNodeProblem(node, status);
     return problem === null ? [] : [`${node.id}: ${problem}`];
   });
 }
 
-function problemOf(node: NodeJson, { leader, term }: StatusJson): string | null {
+function describeNodeProblem(node: NodeJson, { leader, term }: StatusJson): string | null {
   if (node.why_not !== null) return node.why_not;
   if (!node.reachable) return "sidecar is unreachable";
-  if (node.postgres !== "running") return `PostgreSQL state is ${node.postgres ?? "unknown"}${progressOf(node)}`;
+  if (node.postgres !== "running") return `PostgreSQL state is ${node.postgres ?? "unknown"}${formatProgress(node)}`;
   if (!node.voter && node.role === "observer") return "observer; does not count toward the quorum";
   if (!node.voter) return "not a voter until it has caught up";
   if (leader === null || node.id === leader) return null;
@@ -116,9 +116,9 @@ function problemOf(node: NodeJson, { leader, term }: StatusJson): string | null 
   return node.streaming === true ? null : "following the leader, but not streaming yet";
 }
 
-function progressOf({ rejoin }: NodeJson): string {
+function formatProgress({ rejoin }: NodeJson): string {
   const percent = typeof rejoin === "object" && rejoin !== null && "percent" in rejoin ? rejoin.percent : null;
-  const { line } = rejoinShown(rejoin);
+  const { line } = rejoinProgress(rejoin);
   return `${typeof percent === "number" ? `, ${percent} %` : ""}${line === null ? "" : ` (${line})`}`;
 }
 
@@ -126,69 +126,74 @@ function progressOf({ rejoin }: NodeJson): string {
  * Lists sidecars that report a different leader than the most current status does. They are partitioned or briefly out
  * of date.
  */
-function otherLeaders(status: StatusJson, answers: readonly Answer[]): string[] {
-  return answers.flatMap(({ id, status: told }) => {
-    if (told === null || told.leader === null || (told.leader === status.leader && told.term === status.term))
+function leaderDisagreements(status: StatusJson, responses: readonly StatusResponse[]): string[] {
+  return responses.flatMap(({ id, status: reported }) => {
+    if (
+      reported === null ||
+      reported.leader === null ||
+      (reported.leader === status.leader && reported.term === status.term)
+    )
       return [];
-    return [`${id} reports ${told.leader} as the leader in term ${told.term}`];
+    return [`${id} reports ${reported.leader} as the leader in term ${reported.term}`];
   });
 }
 
-function says({ id, status, reason }: Answer, answers: readonly Answer[]): string {
+function describeNode({ id, status, reason }: StatusResponse, responses: readonly StatusResponse[]): string {
   if (status === null) {
-    const heard = lastHeard(id, answers);
-    return `not responding (${reason ?? "reason unknown"})${heard === null ? "" : `; ${heard}`}`;
+    const lastContact = describeLastContact(id, responses);
+    return `not responding (${reason ?? "reason unknown"})${lastContact === null ? "" : `; ${lastContact}`}`;
   }
-  const own = status.nodes.find((node) => node.id === id);
-  if (own === undefined)
+  const node = status.nodes.find((node) => node.id === id);
+  if (node === undefined)
     return "responds, but its status does not list this node name; it may be using a different configuration file";
-  return [roleOf(own, status), postgresOf(own), own.why_not, blockedOf(status)]
+  return [describeRole(node, status), describePostgres(node), node.why_not, blockedReason(status)]
     .filter((part) => part !== null)
     .join("; ");
 }
 
 /** Describes the most recent contact that any responding node had with an unresponsive one. */
-function lastHeard(id: string, answers: readonly Answer[]): string | null {
-  const ages = answers.flatMap((answer) => {
-    const ageMs = answer.status?.nodes.find((node) => node.id === id)?.seen_age_ms;
-    return typeof ageMs === "number" ? [{ by: answer.id, ageMs }] : [];
+function describeLastContact(id: string, responses: readonly StatusResponse[]): string | null {
+  const ages = responses.flatMap((response) => {
+    const ageMs = response.status?.nodes.find((node) => node.id === id)?.seen_age_ms;
+    return typeof ageMs === "number" ? [{ by: response.id, ageMs }] : [];
   });
   const [last] = ages.sort((a, b) => a.ageMs - b.ageMs);
   if (last === undefined)
-    return answers.some(({ status }) => status !== null) ? "no responding node has had contact with it" : null;
-  return `last contact with ${last.by} ${seconds(last.ageMs)} ago`;
+    return responses.some(({ status }) => status !== null) ? "no responding node has had contact with it" : null;
+  return `last contact with ${last.by} ${formatAge(last.ageMs)} ago`;
 }
 
-function roleOf(own: NodeJson, status: StatusJson): string {
-  switch (own.role) {
+function describeRole(node: NodeJson, status: StatusJson): string {
+  switch (node.role) {
     case "leader":
-      return `leader in term ${own.term}${status.established && status.leader === own.id ? "" : ", not established yet"}`;
+      return `leader in term ${node.term}${status.established && status.leader === node.id ? "" : ", not established yet"}`;
     case "follower":
-      return `follower${status.leader === null ? "" : ` of ${status.leader}`} in term ${own.term}`;
+      return `follower${status.leader === null ? "" : ` of ${status.leader}`} in term ${node.term}`;
     case "observer":
-      return `observer in term ${own.term}, does not count toward the quorum`;
+      return `observer in term ${node.term}, does not count toward the quorum`;
     case "witness":
       return (
-        `witness${status.leader === null ? "" : ` following ${status.leader}`} in term ${own.term}, stores ` +
-        `WAL${own.wal_from == null ? "" : ` from ${own.wal_from}`}`
+        `witness${status.leader === null ? "" : ` following ${status.leader}`} in term ${node.term}, stores ` +
+        `WAL${node.wal_from == null ? "" : ` from ${node.wal_from}`}`
       );
     case "none":
-      return `no known leader; promised term ${own.promise ?? 0}`;
+      return `no known leader; promised term ${node.promise ?? 0}`;
   }
 }
 
-function postgresOf(own: NodeJson): string {
-  const runs = `PostgreSQL ${own.postgres ?? "unknown"}${progressOf(own)}`;
-  if (!hasPostgres(own)) return `${own.streaming === true ? "streaming WAL" : "not streaming WAL"}${progressOf(own)}`;
-  if (own.role !== "follower" || own.postgres !== "running") return runs;
-  const behind = own.lag_bytes === null ? "" : `, lag ${own.lag_bytes} B`;
-  return `${runs}, ${own.streaming === true ? `streaming${behind}` : "not streaming"}`;
+function describePostgres(node: NodeJson): string {
+  const state = `PostgreSQL ${node.postgres ?? "unknown"}${formatProgress(node)}`;
+  if (!hasPostgres(node))
+    return `${node.streaming === true ? "streaming WAL" : "not streaming WAL"}${formatProgress(node)}`;
+  if (node.role !== "follower" || node.postgres !== "running") return state;
+  const behind = node.lag_bytes === null ? "" : `, lag ${node.lag_bytes} B`;
+  return `${state}, ${node.streaming === true ? `streaming${behind}` : "not streaming"}`;
 }
 
-function blockedOf({ blocked }: StatusJson): string | null {
+function blockedReason({ blocked }: StatusJson): string | null {
   return blocked === null ? null : blocked.reason;
 }
 
-function seconds(ms: number): string {
+function formatAge(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : formatSeconds(ms);
 }

@@ -4,44 +4,44 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { fetchHistory } from "../../transport/admin_client.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { readAnswer } from "../sidecars/status_query.js";
+import { parseResponse } from "../sidecars/status_query.js";
 
 /** Longer than the status timeout, because the sidecar has to query PostgreSQL. */
 const DEADLINE_MS = 5000;
 
-type Answer =
+type HistoryResponse =
   | { readonly kind: "told"; readonly history: HistoryJson }
   | { readonly kind: "refused" | "silent"; readonly line: string };
 
-export async function askHistory(
+export async function fetchClusterHistory(
   config: ClusterConfig,
   only: string | null,
   tls: TlsMaterial | null,
 ): Promise<HistoryJson> {
   const { cluster } = config;
   const nodes = config.nodes.filter(({ id }) => only === null || id === only);
-  const answers = await Promise.all(
-    nodes.map(async ({ id, host, port, data_dir: dataDir }): Promise<Answer> => {
+  const responses = await Promise.all(
+    nodes.map(async ({ id, host, port, data_dir: dataDir }): Promise<HistoryResponse> => {
       const reply = await fetchHistory({ node: id, host, port, dataDir, cluster, deadlineMs: DEADLINE_MS, tls });
       if (!reply.ok) return { kind: reply.refused ? "refused" : "silent", line: `${id}: ${reply.reason}` };
-      const parsed = readAnswer(historyShape, reply.json);
+      const parsed = parseResponse(historyShape, reply.json);
       if (parsed.success) return { kind: "told", history: parsed.data };
       return { kind: "refused", line: `${id}: unrecognized response format` };
     }),
   );
-  const newest = newestOf(answers.flatMap((answer) => (answer.kind === "told" ? [answer.history] : [])));
+  const newest = newestHistory(responses.flatMap((response) => (response.kind === "told" ? [response.history] : [])));
   if (newest !== null) return newest;
-  const reasons = answers.flatMap((answer) => (answer.kind === "told" ? [] : [answer.line])).join("\n");
-  const there = answers.some(({ kind }) => kind === "refused");
+  const reasons = responses.flatMap((response) => (response.kind === "told" ? [] : [response.line])).join("\n");
+  const anyReachable = responses.some(({ kind }) => kind === "refused");
   throw new CommandFailed(
-    there ? EXIT.failed : EXIT.nobodyAnswered,
-    there ? "history_unavailable" : "no_sidecar_answered",
+    anyReachable ? EXIT.failed : EXIT.nobodyAnswered,
+    anyReachable ? "history_unavailable" : "no_sidecar_answered",
     reasons,
   );
 }
 
 /** Returns the history with the highest term. Ties go to the more detailed one. */
-export function newestOf(histories: readonly HistoryJson[]): HistoryJson | null {
+export function newestHistory(histories: readonly HistoryJson[]): HistoryJson | null {
   const rank = ({ terms }: HistoryJson) => [
     terms.at(-1)?.term ?? 0,
     terms.length,
@@ -54,13 +54,13 @@ export function newestOf(histories: readonly HistoryJson[]): HistoryJson | null 
   return ranked[0]?.history ?? null;
 }
 
-const HISTORY_WITHIN_MS = 2000;
+const ELECTION_FETCH_TIMEOUT_MS = 2000;
 
 /**
  * Fetches from the leader how it was elected. Returns null on failure, so that the rest of the explanation is still
  * shown.
  */
-export async function electedOf(
+export async function fetchLeaderElection(
   { cluster, nodes }: ClusterConfig,
   { leader, term }: ExplainJson,
   tls: TlsMaterial | null,
@@ -68,9 +68,17 @@ export async function electedOf(
   const node = nodes.find(({ id }) => id === leader);
   if (node === undefined) return null;
   const { id, host, port, data_dir: dataDir } = node;
-  const reply = await fetchHistory({ node: id, host, port, dataDir, cluster, deadlineMs: HISTORY_WITHIN_MS, tls });
-  const parsed = reply.ok ? readAnswer(historyShape, reply.json) : null;
-  const led = parsed?.success === true ? parsed.data.terms.find((one) => one.term === term) : undefined;
-  if (led === undefined) return null;
-  return { term: led.term, leader: led.leader, at: led.at, cause: led.cause, chosen: led.chosen ?? null };
+  const reply = await fetchHistory({
+    node: id,
+    host,
+    port,
+    dataDir,
+    cluster,
+    deadlineMs: ELECTION_FETCH_TIMEOUT_MS,
+    tls,
+  });
+  const parsed = reply.ok ? parseResponse(historyShape, reply.json) : null;
+  const entry = parsed?.success === true ? parsed.data.terms.find((candidate) => candidate.term === term) : undefined;
+  if (entry === undefined) return null;
+  return { term: entry.term, leader: entry.leader, at: entry.at, cause: entry.cause, chosen: entry.chosen ?? null };
 }

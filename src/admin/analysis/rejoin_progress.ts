@@ -2,7 +2,7 @@ import * as z from "zod";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 
 /** Progress of a rejoining node, as displayed by `status`, `watch` and `explain`. */
-export interface RejoinShown {
+export interface RejoinProgress {
   readonly percent: number | null;
   /** Null if no clone or rewind is in progress. */
   readonly line: string | null;
@@ -11,7 +11,7 @@ export interface RejoinShown {
 const amount = z.number().nonnegative().nullable();
 
 /** The oldest sidecars do not send `work`. */
-const rejoinShape = z.looseObject({
+const rejoinSchema = z.looseObject({
   method: z.enum(["stream", "rewind", "clone"]),
   percent: z.number().nullable(),
   work: z
@@ -29,23 +29,23 @@ const rejoinShape = z.looseObject({
     .optional(),
 });
 
-type Work = NonNullable<z.infer<typeof rejoinShape>["work"]>;
+type Work = NonNullable<z.infer<typeof rejoinSchema>["work"]>;
 
-export function rejoinShown(rejoin: unknown): RejoinShown {
-  const { data } = rejoinShape.safeParse(rejoin);
+export function rejoinProgress(rejoin: unknown): RejoinProgress {
+  const { data } = rejoinSchema.safeParse(rejoin);
   if (data === undefined) return { percent: null, line: null };
   const { method, percent, work } = data;
-  return { percent, line: work == null || percent === null ? null : lineOf(method, work) };
+  return { percent, line: work == null || percent === null ? null : formatProgress(method, work) };
 }
 
-function lineOf(method: "stream" | "rewind" | "clone", work: Work): string {
+function formatProgress(method: "stream" | "rewind" | "clone", work: Work): string {
   const { source, attempt, phase, bytes, total_bytes, bytes_per_s, left_ms } = work;
-  const of = total_bytes === null ? "" : ` of ${formatBytes(total_bytes)}`;
+  const total = total_bytes === null ? "" : ` of ${formatBytes(total_bytes)}`;
   const parts = [
     `${method} from ${source}`,
     ...(attempt > 1 ? [`attempt ${attempt}`] : []),
     phase.replaceAll("_", " "),
-    ...(bytes === null || bytes === 0 ? [] : [`${formatBytes(bytes)}${of}`]),
+    ...(bytes === null || bytes === 0 ? [] : [`${formatBytes(bytes)}${total}`]),
     ...(bytes_per_s === null ? [] : [`${formatBytes(bytes_per_s)}/s`]),
     ...(left_ms === null ? [] : [`${formatDuration(left_ms)} remaining`]),
   ];

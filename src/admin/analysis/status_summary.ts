@@ -6,7 +6,7 @@ import { hasPostgres } from "../../core/status/cluster_state.js";
 
 /** Describes which nodes hold the data. Returns null if the cluster has no witness. */
 /** A witness counts for commits and elections like any member, so it is easily mistaken for a copy of the data. */
-export function copiesText(status: StatusJson): string | null {
+export function describeDataCopies(status: StatusJson): string | null {
   // A node that was removed, or has not joined yet, receives no WAL.
   const nodes = status.nodes.filter(({ member, streaming }) => member !== false || streaming === true);
   const witnesses = nodes.filter((node) => !hasPostgres(node)).map(({ id }) => id);
@@ -14,33 +14,35 @@ export function copiesText(status: StatusJson): string | null {
   const running = nodes.filter((node) => hasPostgres(node) && node.reachable && node.postgres === "running");
   const names = running.map(({ id }) => id).join(" and ");
   const copies = ["none running", `only 1 running, on ${names}`][running.length] ?? `${running.length}, on ${names}`;
-  return `${copies}; only recent WAL on ${witnesses.join(" and ")}${leftBehind(nodes)}`;
+  return `${copies}; only recent WAL on ${witnesses.join(" and ")}${describeWalGap(nodes)}`;
 }
 
 /** Names the nodes whose WAL ends before the oldest WAL on every witness. */
-function leftBehind(nodes: StatusJson["nodes"]): string {
-  const begins = nodes.flatMap(({ wal_from: from }) => (from == null ? [] : [parseLsn(from)]));
+function describeWalGap(nodes: StatusJson["nodes"]): string {
+  const walStarts = nodes.flatMap(({ wal_from: from }) => (from == null ? [] : [parseLsn(from)]));
   const ids = nodes
     .filter((node) => hasPostgres(node) && node.member === true && node.role !== "leader")
-    .filter(({ flush_lsn: end }) => end !== null && begins.length > 0 && begins.every((from) => parseLsn(end) < from))
+    .filter(
+      ({ flush_lsn: end }) => end !== null && walStarts.length > 0 && walStarts.every((from) => parseLsn(end) < from),
+    )
     .map(({ id }) => id);
   return ids.length === 0 ? "" : `, which is not enough to promote ${ids.join(" or ")}`;
 }
 
-const TAKE_BACK = "quorate cancel";
+const CANCEL_COMMAND = "quorate cancel";
 
 /** One line per request in progress. Older sidecars do not report them. */
-export function orderLines({ orders }: StatusJson): string[] {
+export function adminRequestLines({ orders }: StatusJson): string[] {
   return (orders ?? []).map(({ node, order, waits_for, left_ms, cancellable }) => {
-    const left = left_ms === null ? "" : ` for up to ${leftText(left_ms)}`;
-    const waits =
+    const left = left_ms === null ? "" : ` for up to ${formatRemaining(left_ms)}`;
+    const waiting =
       left_ms === null ? "" : waits_for === null ? ` is waiting${left}` : ` is waiting${left}: ${waits_for}`;
-    const next = cancellable ? `. Hint: to cancel it, run \`${TAKE_BACK}\`` : "";
-    return `request to ${node} (${order})${waits === "" ? " is in progress" : waits}${next}`;
+    const next = cancellable ? `. Hint: to cancel it, run \`${CANCEL_COMMAND}\`` : "";
+    return `request to ${node} (${order})${waiting === "" ? " is in progress" : waiting}${next}`;
   });
 }
 
-function leftText(ms: number): string {
+function formatRemaining(ms: number): string {
   const s = Math.ceil(ms / 1000);
   return s < 120 ? `${s} s` : `${Math.ceil(s / 60)} min`;
 }

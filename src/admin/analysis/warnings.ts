@@ -6,30 +6,30 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { expirySoon } from "../../tls/material.js";
-import { differences } from "../configuration/checks.js";
+import { describeUpcomingExpiry } from "../../tls/material.js";
+import { rulesetDriftWarnings } from "../configuration/checks.js";
 import type { AdminContext } from "../context.js";
-import { ownCommand } from "../context.js";
-import { type Answer, best, silence } from "../sidecars/status_query.js";
+import { invocationCommand } from "../context.js";
+import { mostCurrentStatus, type StatusResponse, unreachableStatus } from "../sidecars/status_query.js";
 
 /** Returns the most current status, or a placeholder if no node responded, with the warnings added. */
-export function shownOf(
+export function statusWithWarnings(
   config: ClusterConfig,
-  answers: readonly Answer[],
+  responses: readonly StatusResponse[],
   tls: TlsMaterial | null,
   platform = process.platform,
 ): StatusJson {
-  const status = best(answers) ?? silence(config, answers);
-  const orders = answers.flatMap((answer) => answer.status?.orders ?? []);
+  const status = mostCurrentStatus(responses) ?? unreachableStatus(config, responses);
+  const orders = responses.flatMap((response) => response.status?.orders ?? []);
   return {
     ...status,
-    nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, answers) })),
+    nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) })),
     orders,
     warnings: [
-      ...staleFiles(status),
-      ...differences(config, status),
-      ...(tls === null ? everybodyTrusted(config, platform) : []),
-      ...warningsOf(answers, tls),
+      ...staleConfigWarnings(status),
+      ...rulesetDriftWarnings(config, status),
+      ...(tls === null ? localAuthWarnings(config, platform) : []),
+      ...certificateWarnings(responses, tls),
     ],
   };
 }
@@ -40,16 +40,16 @@ export function shownOf(
  */
 function quorateVersionOf(
   { id, quorate_version }: StatusJson["nodes"][number],
-  answers: readonly Answer[],
+  responses: readonly StatusResponse[],
 ): string | null {
-  const own = answers.find((answer) => answer.id === id)?.status?.nodes.find((node) => node.id === id);
-  return own === undefined ? (quorate_version ?? null) : (own.quorate_version ?? UNREPORTED_VERSION);
+  const self = responses.find((response) => response.id === id)?.status?.nodes.find((node) => node.id === id);
+  return self === undefined ? (quorate_version ?? null) : (self.quorate_version ?? UNREPORTED_VERSION);
 }
 
 /**
  * Without `tls` and `insecure`, all nodes are local and authenticate a client by the OS user that owns the connection.
  */
-function everybodyTrusted({ insecure }: ClusterConfig, platform: NodeJS.Platform): string[] {
+function localAuthWarnings({ insecure }: ClusterConfig, platform: NodeJS.Platform): string[] {
   if (platform === "linux" || insecure) return [];
   return [
     `local clients cannot be authenticated on ${platform}: any local user can run administrative commands. Hint: ` +
@@ -62,46 +62,46 @@ function everybodyTrusted({ insecure }: ClusterConfig, platform: NodeJS.Platform
  * second cluster next to the omitted member. A file that lists all members plus other nodes is safe, because its nodes
  * do not bootstrap while any of them has data.
  */
-function staleFiles({ ruleset, nodes }: StatusJson): string[] {
+function staleConfigWarnings({ ruleset, nodes }: StatusJson): string[] {
   if (ruleset === null || !ruleset.decided) return [];
   const { cohort } = ruleset;
   const stale = nodes.filter(({ founds }) => founds != null && cohort.some((id) => !founds.includes(id)));
   if (stale.length === 0) return [];
   const missing = cohort.filter((id) => stale.some(({ founds }) => founds?.includes(id) === false));
-  const whose =
+  const subject =
     stale.length === 1
       ? `the configuration file of ${stale[0]?.id} does`
-      : `the configuration files of ${list(stale)} do`;
-  return [`${whose} not list ${missing.join(", ")}. Hint: ${FOUNDED_ADVICE}: ${cohort.join(", ")}`];
+      : `the configuration files of ${joinIds(stale)} do`;
+  return [`${subject} not list ${missing.join(", ")}. Hint: ${BOOTSTRAPPED_HINT}: ${cohort.join(", ")}`];
 }
 
-function list(nodes: readonly { readonly id: string }[]): string {
+function joinIds(nodes: readonly { readonly id: string }[]): string {
   return nodes.map(({ id }) => id).join(", ");
 }
 
 /** Callers append the list of members. */
-export const FOUNDED_ADVICE =
+export const BOOTSTRAPPED_HINT =
   "set `founded: true` in the configuration file of every node, so that wiped nodes cannot bootstrap a second " +
   "cluster, and list all members there";
 
-function warningsOf(answers: readonly Answer[], tls: TlsMaterial | null): string[] {
-  const own = tls === null ? [] : [{ whose: "this command", untilMs: tls.notAfterMs }];
-  const shown = answers.map(({ id, certificateUntilMs }) => ({ whose: id, untilMs: certificateUntilMs }));
-  return [...shown, ...own].flatMap(({ whose, untilMs }) => {
-    const soon = untilMs === null ? null : expirySoon(untilMs, Date.now());
-    return soon === null
+function certificateWarnings(responses: readonly StatusResponse[], tls: TlsMaterial | null): string[] {
+  const client = tls === null ? [] : [{ subject: "this command", untilMs: tls.notAfterMs }];
+  const servers = responses.map(({ id, certificateUntilMs }) => ({ subject: id, untilMs: certificateUntilMs }));
+  return [...servers, ...client].flatMap(({ subject, untilMs }) => {
+    const expiry = untilMs === null ? null : describeUpcomingExpiry(untilMs, Date.now());
+    return expiry === null
       ? []
-      : [`the certificate of ${whose} ${soon}. Hint: renew it with \`quorate tls init --renew\`.`];
+      : [`the certificate of ${subject} ${expiry}. Hint: renew it with \`quorate tls init --renew\`.`];
   });
 }
 
-const UNITS = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"].map(
-  (folder) => `${folder}/quorate.service`,
+const UNIT_FILES = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"].map(
+  (directory) => `${directory}/quorate.service`,
 );
 
-export interface Silence {
+export interface StartHintOptions {
   readonly config: ClusterConfig;
-  readonly answers: readonly Answer[];
+  readonly answers: readonly StatusResponse[];
   /** Names and addresses of this machine. */
   readonly hosts: AdminContext["hosts"];
   /** Whether this host's sidecar is managed by systemd. */
@@ -111,30 +111,35 @@ export interface Silence {
 /**
  * The hint to show if no sidecar responds. It depends on where the command runs and on whether the sidecars refused it.
  */
-export function startAdvice({ config, answers, hosts, isService = UNITS.some((unit) => existsSync(unit)) }: Silence) {
-  const refused = answers.filter((answer) => answer.refused === true).map(({ id }) => id);
+export function sidecarStartHint({
+  config,
+  answers: responses,
+  hosts,
+  isService = UNIT_FILES.some((unit) => existsSync(unit)),
+}: StartHintOptions) {
+  const refused = responses.filter((response) => response.refused === true).map(({ id }) => id);
   if (refused.length > 0)
     return (
       `${refused.join(" and ")} ${refused.length > 1 ? "are" : "is"} running but rejected this command: fix the ` +
       "errors shown above"
     );
-  const here = config.nodes.filter(({ host }) => isOnThisHost(host, hosts));
-  const [first, ...others] = here.map(({ id }) => id);
-  const elsewhere = config.nodes.filter((node) => !here.includes(node)).map(({ id }) => id);
-  const there = elsewhere.length === 0 ? "" : `; do the same for ${elsewhere.join(", ")}, each on its own host`;
+  const local = config.nodes.filter(({ host }) => isOnThisHost(host, hosts));
+  const [first, ...others] = local.map(({ id }) => id);
+  const remote = config.nodes.filter((node) => !local.includes(node)).map(({ id }) => id);
+  const remoteHint = remote.length === 0 ? "" : `; do the same for ${remote.join(", ")}, each on its own host`;
   if (first === undefined)
     return (
-      `check that the sidecars are running on the hosts of ${elsewhere.join(", ")} (systemctl status quorate), and ` +
+      `check that the sidecars are running on the hosts of ${remote.join(", ")} (systemctl status quorate), and ` +
       "that their ports are reachable from this host"
     );
-  if (isService && !here.every(({ host }) => isLoopback(host)))
+  if (isService && !local.every(({ host }) => isLoopback(host)))
     return (
       "check the local sidecar with systemctl status quorate, read its log with journalctl -u quorate, and start " +
-      `it with systemctl start quorate${there}`
+      `it with systemctl start quorate${remoteHint}`
     );
-  const more = others.length === 0 ? "" : `; do the same for ${others.join(", ")}`;
+  const othersHint = others.length === 0 ? "" : `; do the same for ${others.join(", ")}`;
   return (
-    `start a sidecar (or check its log for why it exited): ${ownCommand()} run -c ${config.file} --node ` +
-    `${first}${more}${there}`
+    `start a sidecar (or check its log for why it exited): ${invocationCommand()} run -c ${config.file} --node ` +
+    `${first}${othersHint}${remoteHint}`
   );
 }

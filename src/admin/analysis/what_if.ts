@@ -5,89 +5,89 @@ import type { StatusJson } from "../../api/schemas.js";
 import { lookUp } from "../../core/look_up.js";
 import { satisfiedAll } from "../../core/quorum/policy.js";
 import { missingFor, suffices } from "../../core/quorum/sufficiency.js";
-import { namesLeader } from "../../core/ruleset/policy.js";
+import { allowsLeader } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { type Member, type NodeId, priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 
 /** One node, or all nodes with a label value. */
-export type Lost = { readonly node: string } | { readonly label: string; readonly value: string };
+export type NodeSelector = { readonly node: string } | { readonly label: string; readonly value: string };
 
 export type WhatIf =
   | { readonly ok: true; readonly answer: WhatIfJson }
   | { readonly ok: false; readonly reason: string };
 
-export function whatIf(status: StatusJson, lost: readonly Lost[]): WhatIf {
-  const rules = rulesOf(status);
-  if (rules === null)
+export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatIf {
+  const rulesets = rulesetsFromStatus(status);
+  if (rulesets === null)
     return {
       ok: false,
       reason: "could not determine the members and durability policy: no responding node has a ruleset",
     };
-  const members = rules.flatMap(({ cohort }) => cohort);
+  const members = rulesets.flatMap(({ cohort }) => cohort);
   const ids = [...new Set(members.map(({ id }) => id))];
   const without = new Set<NodeId>();
-  for (const one of lost) {
-    const found = members.filter((member) => isLost(member, one));
-    if (found.length === 0) return { ok: false, reason: unknown(members, one) };
-    for (const { id } of found) without.add(id);
+  for (const entry of lost) {
+    const matching = members.filter((member) => matchesSelector(member, entry));
+    if (matching.length === 0) return { ok: false, reason: describeNoMatch(members, entry) };
+    for (const { id } of matching) without.add(id);
   }
-  const away = ids.filter((id) => !without.has(id) && !isThere(status, id));
-  const left = new Set(ids.filter((id) => !without.has(id) && !away.includes(id)));
+  const away = ids.filter((id) => !without.has(id) && !isAvailable(status, id));
+  const remaining = new Set(ids.filter((id) => !without.has(id) && !away.includes(id)));
   const common = { without: [...without].sort(), away };
   const { leader } = status;
-  if (leader !== null && left.has(leader) && satisfiedAll(rules, leader, left)) {
-    const others = new Set([...left].filter((id) => id !== leader));
-    const next = status.paused ? [] : electable(rules, others);
+  if (leader !== null && remaining.has(leader) && satisfiedAll(rulesets, leader, remaining)) {
+    const others = new Set([...remaining].filter((id) => id !== leader));
+    const next = status.paused ? [] : electable(rulesets, others);
     const then =
       next[0] === undefined
         ? `if ${leader} also fails, no leader can be elected`
         : `if ${leader} also fails, ${next[0]} is elected`;
-    return answer(
+    return response(
       { ...common, writes: "go_on", leader, electable: next },
       `writes continue with ${leader} as leader; ${then}`,
     );
   }
-  const candidates = electable(rules, left).filter((id) => id !== leader);
+  const candidates = electable(rulesets, remaining).filter((id) => id !== leader);
   const [first] = status.paused ? [] : candidates;
   if (first !== undefined)
-    return answer(
+    return response(
       { ...common, writes: "after_failover", leader: first, electable: candidates },
       `${first} is elected and writes ` +
         `resume${candidates.length > 1 ? ` (other candidates: ${candidates.slice(1).join(", ")})` : ""}`,
     );
   const paused = status.paused && candidates.length > 0;
-  const needed = missingFor(rules, left).filter((set) => set.length > 0);
-  const why = paused
+  const needed = missingFor(rulesets, remaining).filter((set) => set.length > 0);
+  const reason = paused
     ? "automatic failover is paused; run quorate failover to elect a leader manually"
     : `no leader can be elected until ${describeSets(needed)} ${needed[0]?.length === 1 ? "is" : "are"} available ` +
       "again";
-  return answer({ ...common, writes: "stop", leader: null, electable: candidates }, `writes are blocked: ${why}`);
+  return response({ ...common, writes: "stop", leader: null, electable: candidates }, `writes are blocked: ${reason}`);
 }
 
-type Found = Pick<WhatIfJson, "without" | "away" | "writes" | "leader" | "electable">;
+type Forecast = Pick<WhatIfJson, "without" | "away" | "writes" | "leader" | "electable">;
 
-function answer(found: Found, says: string): WhatIf {
+function response(forecast: Forecast, says: string): WhatIf {
   const away =
-    found.away.length === 0
+    forecast.away.length === 0
       ? ""
-      : ` (${found.away.join(" and ")} ${found.away.length === 1 ? "is" : "are"} already unavailable)`;
-  return { ok: true, answer: { ...found, says: `without ${found.without.join(" and ")}${away}: ${says}` } };
+      : ` (${forecast.away.join(" and ")} ${forecast.away.length === 1 ? "is" : "are"} already unavailable)`;
+  return { ok: true, answer: { ...forecast, says: `without ${forecast.without.join(" and ")}${away}: ${says}` } };
 }
 
 /** The nodes that could be elected, best candidate first. Assumes that every available node has all WAL. */
-function electable(rules: readonly Ruleset[], left: ReadonlySet<NodeId>): NodeId[] {
-  const [newest] = rules;
+function electable(rulesets: readonly Ruleset[], remaining: ReadonlySet<NodeId>): NodeId[] {
+  const [newest] = rulesets;
   if (newest === undefined) return [];
   return newest.cohort
-    .filter(({ id, eligible }) => eligible && namesLeader(newest.policy, id))
-    .filter(({ id }) => left.has(id) && suffices(rules, left, id))
+    .filter(({ id, eligible }) => eligible && allowsLeader(newest.policy, id))
+    .filter(({ id }) => remaining.has(id) && suffices(rulesets, remaining, id))
     .sort((a, b) => priorityOf(b) - priorityOf(a) || (a.id < b.id ? -1 : 1))
     .map(({ id }) => id);
 }
 
-function isThere({ nodes, leader }: StatusJson, id: NodeId): boolean {
-  const node = nodes.find((one) => one.id === id);
+function isAvailable({ nodes, leader }: StatusJson, id: NodeId): boolean {
+  const node = nodes.find((entry) => entry.id === id);
   return (
     node?.reachable === true &&
     node.voter &&
@@ -96,12 +96,12 @@ function isThere({ nodes, leader }: StatusJson, id: NodeId): boolean {
   );
 }
 
-function isLost({ id, labels }: Member, lost: Lost): boolean {
+function matchesSelector({ id, labels }: Member, lost: NodeSelector): boolean {
   if ("node" in lost) return id === lost.node;
   return lookUp(labels, lost.label) === lost.value;
 }
 
-function unknown(members: readonly Member[], lost: Lost): string {
+function describeNoMatch(members: readonly Member[], lost: NodeSelector): string {
   if ("node" in lost)
     return `node ${lost.node} is not a member; the members are ${[...new Set(members.map(({ id }) => id))].join(", ")}`;
   const values = members.flatMap(({ labels }) => lookUp(labels, lost.label) ?? []);
@@ -113,21 +113,21 @@ function unknown(members: readonly Member[], lost: Lost): string {
 }
 
 /** The rulesets in effect, newest first, or null if unknown. During a change the earlier rulesets also apply. */
-export function rulesOf({ ruleset, nodes }: StatusJson): readonly Ruleset[] | null {
+export function rulesetsFromStatus({ ruleset, nodes }: StatusJson): readonly Ruleset[] | null {
   if (ruleset === null) return null;
-  const all = [ruleset, ...(ruleset.also ?? [])].map((told) => rulesetOf(told, nodes));
-  return all.every((one) => one !== null) ? all : null;
+  const all = [ruleset, ...(ruleset.also ?? [])].map((json) => parseRuleset(json, nodes));
+  return all.every((entry) => entry !== null) ? all : null;
 }
 
-type Told = Pick<NonNullable<StatusJson["ruleset"]>, "policy" | "cohort" | "members">;
+type RulesetJson = Pick<NonNullable<StatusJson["ruleset"]>, "policy" | "cohort" | "members">;
 
 /** Older sidecars report only the member names. The labels then come from the node entries. */
-function rulesetOf(told: Told, nodes: StatusJson["nodes"]): Ruleset | null {
-  const read = readPolicy(told.policy);
+function parseRuleset(json: RulesetJson, nodes: StatusJson["nodes"]): Ruleset | null {
+  const read = readPolicy(json.policy);
   if (!read.ok) return null;
-  const cohort = told.cohort.map((id): Member => {
-    const member = told.members?.find((one) => one.id === id);
-    const node = nodes.find((one) => one.id === id);
+  const cohort = json.cohort.map((id): Member => {
+    const member = json.members?.find((entry) => entry.id === id);
+    const node = nodes.find((entry) => entry.id === id);
     const { labels, lead, priority } = member ?? {
       labels: node?.labels ?? {},
       lead: node?.eligible ?? true,
@@ -144,12 +144,12 @@ export function describeSets(sets: readonly (readonly string[])[]): string {
   const size = sets[0]?.length ?? 0;
   const all = [...new Set(sets.flat())].sort();
   if (sets.length === 0 || size === 0) return "none";
-  if (sets.length > 1 && sets.every((set) => set.length === size) && sets.length === choose(all.length, size))
+  if (sets.length > 1 && sets.every((set) => set.length === size) && sets.length === binomial(all.length, size))
     return size === 1 ? all.join(" or ") : `any ${size} of ${all.join(", ")}`;
   return sets.map((set) => set.join(" and ")).join(", or ");
 }
 
-function choose(n: number, k: number): number {
+function binomial(n: number, k: number): number {
   let ways = 1;
   for (let i = 1; i <= k; i++) ways = (ways * (n - k + i)) / i;
   return ways;

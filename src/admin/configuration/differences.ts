@@ -11,59 +11,60 @@ export type Difference = {
 /** A list rather than a dotted path, because node, parameter and label names may contain dots. */
 type Keys = readonly string[];
 
-interface Found extends Omit<Difference, "path"> {
+interface KeyedDifference extends Omit<Difference, "path"> {
   readonly keys: Keys;
 }
 
 /** Both arguments have the form of `ClusterConfig`, without the file name. */
-export function differencesOf(file: unknown, inForce: unknown): Difference[] {
-  const [here, there] = [byId(file), byId(inForce)];
-  const found = foundIn(here, there, []);
-  const shared = nodesOf(here).filter((id) => nodesOf(there).includes(id));
-  return [...found.filter(isWholeNode), ...ofAllNodes(found, shared.length)].map(({ keys, ...values }) => ({
+export function diffConfigs(file: unknown, running: unknown): Difference[] {
+  const [fileValue, runningValue] = [byId(file), byId(running)];
+  const diffs = diffValues(fileValue, runningValue, []);
+  const shared = nodeIds(fileValue).filter((id) => nodeIds(runningValue).includes(id));
+  return [...diffs.filter(isWholeNode), ...mergeSharedDifferences(diffs, shared.length)].map(({ keys, ...values }) => ({
     path: keys.join("."),
     ...values,
   }));
 }
 
-const isWholeNode = ({ keys }: Pick<Found, "keys">) => keys.length === 2 && keys[0] === "nodes";
+const isWholeNode = ({ keys }: Pick<KeyedDifference, "keys">) => keys.length === 2 && keys[0] === "nodes";
 
-function foundIn(here: unknown, there: unknown, keys: Keys): Found[] {
+function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): KeyedDifference[] {
   // A policy is compared as a whole, because it can be a string on one side and a map on the other.
-  if (isObject(here) && isObject(there) && keys[0] !== "policy") {
-    const [mine, theirs] = [new Map(Object.entries(here)), new Map(Object.entries(there))];
+  if (isObject(fileValue) && isObject(runningValue) && keys[0] !== "policy") {
+    const [fileEntries, runningEntries] = [new Map(Object.entries(fileValue)), new Map(Object.entries(runningValue))];
     // A built-in key that is missing on one side belongs to another Quorate version and is ignored. User-defined keys
     // are not.
-    const isChosen = keys.length === 1 ? keys[0] === "nodes" : keys.length > 2 && CHOSEN_BELOW.has(keys.at(-1) ?? "");
-    return [...new Set([...mine.keys(), ...theirs.keys()])]
+    const isUserDefined =
+      keys.length === 1 ? keys[0] === "nodes" : keys.length > 2 && USER_DEFINED_MAPS.has(keys.at(-1) ?? "");
+    return [...new Set([...fileEntries.keys(), ...runningEntries.keys()])]
       .sort()
-      .filter((key) => isChosen || (mine.has(key) && theirs.has(key)))
-      .flatMap((key) => foundIn(mine.get(key), theirs.get(key), [...keys, key]));
+      .filter((key) => isUserDefined || (fileEntries.has(key) && runningEntries.has(key)))
+      .flatMap((key) => diffValues(fileEntries.get(key), runningEntries.get(key), [...keys, key]));
   }
   // A node that is missing on one side is one difference, not one per key.
   const text = (value: unknown) =>
     value === undefined ? null : isWholeNode({ keys }) ? "named" : JSON.stringify(value);
-  const [file, in_force] = [text(here), text(there)];
+  const [file, in_force] = [text(fileValue), text(runningValue)];
   return file === in_force ? [] : [{ keys, file, in_force }];
 }
 
-const CHOSEN_BELOW: ReadonlySet<string> = new Set(["settings", "labels"]);
+const USER_DEFINED_MAPS: ReadonlySet<string> = new Set(["settings", "labels"]);
 
 /** Merges a difference that all nodes share into one, since it comes from a top-level key. */
-function ofAllNodes(found: readonly Found[], nodes: number): Found[] {
-  const same = new Map<string, Found[]>();
-  for (const one of found.filter((each) => !isWholeNode(each))) {
+function mergeSharedDifferences(diffs: readonly KeyedDifference[], nodes: number): KeyedDifference[] {
+  const same = new Map<string, KeyedDifference[]>();
+  for (const diff of diffs.filter((each) => !isWholeNode(each))) {
     const key = JSON.stringify([
-      one.keys[0] === "nodes" ? { below: one.keys.slice(2) } : one.keys,
-      one.file,
-      one.in_force,
+      diff.keys[0] === "nodes" ? { below: diff.keys.slice(2) } : diff.keys,
+      diff.file,
+      diff.in_force,
     ]);
-    same.set(key, [...(same.get(key) ?? []), one]);
+    same.set(key, [...(same.get(key) ?? []), diff]);
   }
-  return [...same.values()].flatMap((alike) => {
-    const [first] = alike;
-    const isOfAll = nodes > 1 && alike.length === nodes && first !== undefined;
-    return isOfAll ? [{ ...first, keys: first.keys.slice(2) }] : alike;
+  return [...same.values()].flatMap((group) => {
+    const [first] = group;
+    const isShared = nodes > 1 && group.length === nodes && first !== undefined;
+    return isShared ? [{ ...first, keys: first.keys.slice(2) }] : group;
   });
 }
 
@@ -71,7 +72,7 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function nodesOf(values: unknown): readonly string[] {
+function nodeIds(values: unknown): readonly string[] {
   return isObject(values) && isObject(values.nodes) ? Object.keys(values.nodes) : [];
 }
 

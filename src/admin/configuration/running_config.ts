@@ -10,45 +10,45 @@ import type { TlsMaterial } from "../../tls/material.js";
 import { fetchConfiguration } from "../../transport/admin_client.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { readAnswer } from "../sidecars/status_query.js";
-import { differencesOf } from "./differences.js";
+import { parseResponse } from "../sidecars/status_query.js";
+import { diffConfigs } from "./differences.js";
 
-export type Compared = ConfigDiffJson["nodes"][number];
+export type NodeConfigDiff = ConfigDiffJson["nodes"][number];
 
-export async function compareFile(
+export async function compareWithRunningConfig(
   { env }: Pick<AdminContext, "env">,
   config: ClusterConfig,
   node: NodeConfig,
   tls: TlsMaterial | null,
-): Promise<Compared> {
-  const reply = await configurationOf(config, node, tls);
+): Promise<NodeConfigDiff> {
+  const reply = await fetchRunningConfig(config, node, tls);
   if (!reply.ok)
     return { node: node.id, file: null, read_at: null, changed_since: null, differs: [], reason: reply.reason };
-  const { file, read_at, changed_since, values: inForce } = reply.told;
+  const { file, read_at, changed_since, values: runningValues } = reply.running;
   // Resolve relative paths as the sidecar does: the file may be in another directory here, as on an administrator's
   // host.
-  const copied = await loadConfig({ file: config.file, placedAt: file, env, secrets: "skip" });
-  if (copied.kind === "refused")
-    throw new CommandFailed(EXIT.configuration, "invalid_config", copied.problems.map(formatProblem).join("\n"));
-  const { file: _, ...values } = copied.config;
+  const loaded = await loadConfig({ file: config.file, asIfAt: file, env, secrets: "skip" });
+  if (loaded.kind === "refused")
+    throw new CommandFailed(EXIT.configuration, "invalid_config", loaded.problems.map(formatProblem).join("\n"));
+  const { file: _, ...values } = loaded.config;
   // The sidecar redacts passwords in commands and parameters, so the local values must be redacted too.
-  const own: unknown = JSON.parse(JSON.stringify(values), (_, value) =>
+  const fileValues: unknown = JSON.parse(JSON.stringify(values), (_, value) =>
     typeof value === "string" ? redactText(value) : value,
   );
-  return { node: node.id, file, read_at, changed_since, differs: differencesOf(own, inForce), reason: null };
+  return { node: node.id, file, read_at, changed_since, differs: diffConfigs(fileValues, runningValues), reason: null };
 }
 
 const DEADLINE_MS = 3000;
 
-export type ConfigurationOf =
-  | { readonly ok: true; readonly told: z.infer<typeof configurationShape> }
+export type RunningConfigResult =
+  | { readonly ok: true; readonly running: z.infer<typeof configurationShape> }
   | { readonly ok: false; readonly reason: string };
 
-export async function configurationOf(
+export async function fetchRunningConfig(
   { cluster }: ClusterConfig,
   { id, host, port, data_dir: dataDir }: NodeConfig,
   tls: TlsMaterial | null,
-): Promise<ConfigurationOf> {
+): Promise<RunningConfigResult> {
   const reply = await fetchConfiguration({ node: id, host, port, dataDir, cluster, deadlineMs: DEADLINE_MS, tls });
   if (!reply.ok) {
     return {
@@ -56,6 +56,6 @@ export async function configurationOf(
       reason: reply.unimplemented ? "this node's version of Quorate does not report its configuration" : reply.reason,
     };
   }
-  const parsed = readAnswer(configurationShape, reply.json);
-  return parsed.success ? { ok: true, told: parsed.data } : { ok: false, reason: "unrecognized response format" };
+  const parsed = parseResponse(configurationShape, reply.json);
+  return parsed.success ? { ok: true, running: parsed.data } : { ok: false, reason: "unrecognized response format" };
 }

@@ -6,8 +6,8 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { requireNode } from "../configuration/lookup.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { requireMaterial } from "../sidecars/certificates.js";
-import { type Answer, ask, best } from "../sidecars/status_query.js";
+import { requireClientTls } from "../sidecars/certificates.js";
+import { fetchAllStatuses, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
 
 /** sun_path has 108 bytes on Linux, the final NUL included. */
 const SOCKET_PATH_BYTES_MAX = 107;
@@ -34,33 +34,34 @@ export async function requireCluster(
   node: string | undefined,
 ): Promise<StatusJson & { readonly uri: string }> {
   if (node !== undefined) requireNode(context, config, node);
-  const answers = await ask(config, await requireMaterial(context, config, node));
-  const known = best(answers);
-  if (known === null) throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", silentText(answers));
-  const { uri } = known;
-  if (uri !== null) return { ...known, uri };
-  const why = known.blocked === null ? "" : ` (${known.blocked.reason})`;
+  const responses = await fetchAllStatuses(config, await requireClientTls(context, config, node));
+  const status = mostCurrentStatus(responses);
+  if (status === null)
+    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", unreachableMessage(responses));
+  const { uri } = status;
+  if (uri !== null) return { ...status, uri };
+  const detail = status.blocked === null ? "" : ` (${status.blocked.reason})`;
   throw new CommandFailed(
     EXIT.failed,
     "not_bootstrapped",
-    `the cluster has not been bootstrapped yet${why}. Hint: run quorate status.`,
+    `the cluster has not been bootstrapped yet${detail}. Hint: run quorate status.`,
   );
 }
 
-function silentText(answers: readonly Answer[]): string {
-  const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+function unreachableMessage(responses: readonly StatusResponse[]): string {
+  const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
   return `could not reach any sidecar: ${reasons}. Hint: start a sidecar; quorate status shows how.`;
 }
 
 /** The URI of one node, built from the configuration. Works without a sidecar. */
 function nodeUri({ host, postgres }: NodeConfig, { user, database }: ClientOptions): string {
   const login = encodeURIComponent(user ?? postgres.superuser.user);
-  const place = host.includes(":") ? `[${host}]` : host;
-  return `postgresql://${login}@${place}:${postgres.port}/${encodeURIComponent(database)}`;
+  const address = host.includes(":") ? `[${host}]` : host;
+  return `postgresql://${login}@${address}:${postgres.port}/${encodeURIComponent(database)}`;
 }
 
 /** The directory of the Unix-domain socket through which the sidecar connects to PostgreSQL. */
-export function socketFolder({ data_dir }: NodeConfig): string {
+export function socketDirectory({ data_dir }: NodeConfig): string {
   return join(data_dir, "state", "socket");
 }
 
@@ -68,12 +69,12 @@ export function socketFolder({ data_dir }: NodeConfig): string {
  * Returns the socket directory, or null if the node is not local, the user has no access, or the path is too long for
  * psql.
  */
-async function socketHere(node: NodeConfig): Promise<string | null> {
-  const folder = socketFolder(node);
-  const socket = join(folder, `.s.PGSQL.${node.postgres.port}`);
+async function usableSocketDirectory(node: NodeConfig): Promise<string | null> {
+  const directory = socketDirectory(node);
+  const socket = join(directory, `.s.PGSQL.${node.postgres.port}`);
   if (Buffer.byteLength(socket) > SOCKET_PATH_BYTES_MAX) return null;
   return access(socket).then(
-    () => folder,
+    () => directory,
     () => null,
   );
 }
@@ -85,27 +86,27 @@ export async function socketUri(
   node: NodeConfig,
   { database }: Pick<ClientOptions, "database">,
 ): Promise<string | null> {
-  const folder = await socketHere(node);
-  if (folder === null) return null;
+  const directory = await usableSocketDirectory(node);
+  if (directory === null) return null;
   const { postgres } = node;
   const login = encodeURIComponent(postgres.superuser.user);
-  const place = `host=${encodeURIComponent(folder)}&port=${postgres.port}`;
-  return `postgresql://${login}@/${encodeURIComponent(database)}?${place}`;
+  const address = `host=${encodeURIComponent(directory)}&port=${postgres.port}`;
+  return `postgresql://${login}@/${encodeURIComponent(database)}?${address}`;
 }
 
 /**
  * Prepends the node's socket to the hosts in the URI, because a dump being restored may change the superuser password
  * and then reconnect. If another node becomes leader, libpq moves on to the next host.
  */
-async function socketFirst(uri: string, node: NodeConfig): Promise<string> {
-  const folder = await socketHere(node);
+async function prependSocket(uri: string, node: NodeConfig): Promise<string> {
+  const directory = await usableSocketDirectory(node);
   // libpq would split a path with a comma into two hosts.
-  if (folder === null || folder.includes(",")) return uri;
-  return uri.replace("@", () => `@${encodeURIComponent(folder)}:${node.postgres.port},`);
+  if (directory === null || directory.includes(",")) return uri;
+  return uri.replace("@", () => `@${encodeURIComponent(directory)}:${node.postgres.port},`);
 }
 
 /** @param uri in the form that the sidecars report: superuser, all hosts, database `postgres`, read-write. */
-export function uriFor(uri: string, { user, database, preferStandby }: ClientOptions): string {
+export function clientUri(uri: string, { user, database, preferStandby }: ClientOptions): string {
   const [, superuser = "", hosts = ""] = /^postgresql:\/\/([^@/]*)@([^/]*)\//.exec(uri) ?? [];
   const login = user === undefined ? superuser : encodeURIComponent(user);
   const kind = preferStandby ? "prefer-standby" : "read-write";
@@ -121,7 +122,7 @@ interface PsqlTarget extends ClientOptions {
  * SQL.
  */
 export async function superuserUri(
-  { uri, node }: Place,
+  { uri, node }: ConnectionTarget,
   options: PsqlTarget,
   password: string | null,
 ): Promise<string> {
@@ -130,16 +131,20 @@ export async function superuserUri(
   if (password === null) return (await socketUri(node, options)) ?? uri;
   // An explicitly selected node may be rejecting clients. Its socket would bypass that and expose rows that no quorum
   // has flushed.
-  return options.node === undefined ? socketFirst(uri, node) : uri;
+  return options.node === undefined ? prependSocket(uri, node) : uri;
 }
 
-interface Place {
+interface ConnectionTarget {
   readonly uri: string;
   /** The node that the URI leads to, if known. */
   readonly node: NodeConfig | undefined;
 }
 
-export async function placeFor(context: AdminContext, config: ClusterConfig, options: PsqlTarget): Promise<Place> {
+export async function resolveConnectionTarget(
+  context: AdminContext,
+  config: ClusterConfig,
+  options: PsqlTarget,
+): Promise<ConnectionTarget> {
   if (options.node !== undefined) {
     const node = requireNode(context, config, options.node);
     if (node.witness)
@@ -153,6 +158,9 @@ export async function placeFor(context: AdminContext, config: ClusterConfig, opt
   }
   const { uri, leader, established } = await requireCluster(context, config, undefined);
   // The socket always admits the superuser, but clients may only connect to an established leader.
-  const isCertain = established && !options.preferStandby;
-  return { uri: uriFor(uri, options), node: isCertain ? config.nodes.find(({ id }) => id === leader) : undefined };
+  const targetsLeader = established && !options.preferStandby;
+  return {
+    uri: clientUri(uri, options),
+    node: targetsLeader ? config.nodes.find(({ id }) => id === leader) : undefined,
+  };
 }

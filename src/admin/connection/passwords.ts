@@ -4,27 +4,27 @@ import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
 import { type AdminContext, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { parseJson } from "../sidecars/requests.js";
-import { socketFolder } from "./client_uri.js";
+import { socketDirectory } from "./client_uri.js";
 
 /** The credentials stored by the local sidecar (store/credential_file.ts). */
-interface Kept {
+interface StoredCredentials {
   readonly path: string;
   readonly superuserPassword: unknown;
   readonly replicationPassword: unknown;
 }
 
-async function keptBy({ readOfNode }: AdminContext, node: NodeConfig): Promise<Kept> {
+async function readStoredCredentials({ readNodeFile }: AdminContext, node: NodeConfig): Promise<StoredCredentials> {
   const path = join(node.data_dir, "state", "credentials.json");
-  const text = await readOfNode(node, path).catch((error: NodeJS.ErrnoException) => {
+  const text = await readNodeFile(node, path).catch((error: NodeJS.ErrnoException) => {
     const code = error.code === "ENOENT" ? "credentials_not_found" : "credentials_unreadable";
-    throw new CommandFailed(EXIT.failed, code, whyUnreadable(error, path, node.id));
+    throw new CommandFailed(EXIT.failed, code, describeReadError(error, path, node.id));
   });
-  const { superuserPassword, replicationPassword } = (parseJson(text) ?? {}) as Partial<Kept>;
+  const { superuserPassword, replicationPassword } = (parseJson(text) ?? {}) as Partial<StoredCredentials>;
   return { path, superuserPassword, replicationPassword };
 }
 
 /** Reads the superuser password that the node's sidecar has stored. */
-export async function passwordOf(context: AdminContext, node: NodeConfig): Promise<string> {
+export async function readSuperuserPassword(context: AdminContext, node: NodeConfig): Promise<string> {
   if (node.witness)
     throw new CommandFailed(
       EXIT.failed,
@@ -32,7 +32,7 @@ export async function passwordOf(context: AdminContext, node: NodeConfig): Promi
       `${node.id} is a witness and does not store the superuser password. Hint: run the command on a node that ` +
         "runs PostgreSQL.",
     );
-  const { path, superuserPassword: password } = await keptBy(context, node);
+  const { path, superuserPassword: password } = await readStoredCredentials(context, node);
   if (password === PASSWORD_NOT_KNOWN)
     throw new CommandFailed(
       EXIT.failed,
@@ -52,24 +52,24 @@ export async function passwordOf(context: AdminContext, node: NodeConfig): Promi
 /**
  * The superuser password, or null if this host has no node of the cluster or the user cannot read the credentials file.
  */
-export function passwordHere(context: AdminContext, config: ClusterConfig): Promise<string | null> {
-  return firstHere(config, (node) => passwordOf(context, node));
+export function localSuperuserPassword(context: AdminContext, config: ClusterConfig): Promise<string | null> {
+  return firstReadablePassword(config, (node) => readSuperuserPassword(context, node));
 }
 
-/** Like `passwordHere`, for the replication role. */
-export function replicationPasswordHere(context: AdminContext, config: ClusterConfig): Promise<string | null> {
-  return firstHere(config, async (node) => {
-    const { replicationPassword } = await keptBy(context, node);
+/** Like `localSuperuserPassword`, for the replication role. */
+export function localReplicationPassword(context: AdminContext, config: ClusterConfig): Promise<string | null> {
+  return firstReadablePassword(config, async (node) => {
+    const { replicationPassword } = await readStoredCredentials(context, node);
     return typeof replicationPassword === "string" ? replicationPassword : null;
   });
 }
 
-async function firstHere(
+async function firstReadablePassword(
   { nodes }: ClusterConfig,
-  passwordBy: (node: NodeConfig) => Promise<string | null>,
+  readPassword: (node: NodeConfig) => Promise<string | null>,
 ): Promise<string | null> {
   for (const node of nodes) {
-    const password = await passwordBy(node).catch((error: unknown) => {
+    const password = await readPassword(node).catch((error: unknown) => {
       if (error instanceof CommandFailed) return null;
       throw error;
     });
@@ -78,7 +78,7 @@ async function firstHere(
   return null;
 }
 
-function whyUnreadable({ code, message }: NodeJS.ErrnoException, path: string, id: string): string {
+function describeReadError({ code, message }: NodeJS.ErrnoException, path: string, id: string): string {
   if (code === "EACCES" || code === "EPERM")
     return `could not read ${path}: permission denied. Hint: run the command as root (sudo) or as the sidecar's user.`;
   if (code === "ENOENT")
@@ -90,7 +90,7 @@ function whyUnreadable({ code, message }: NodeJS.ErrnoException, path: string, i
 }
 
 /** The local socket on which PostgreSQL admits the superuser without a password. */
-interface SuperuserPlace {
+interface SuperuserSocket {
   readonly socketDir: string;
   readonly port: number;
   readonly superuser: string;
@@ -99,17 +99,21 @@ interface SuperuserPlace {
 /** The operations that `quorate password` performs on the local PostgreSQL server. */
 export interface SuperuserLogin {
   /** Returns false only if PostgreSQL definitely rejects the password. @throws if the server cannot be queried. */
-  letsIn(place: SuperuserPlace, password: string): Promise<boolean>;
+  acceptsPassword(socket: SuperuserSocket, password: string): Promise<boolean>;
   /** Sets the password. Returns false if the server is a standby. */
-  putInForce(place: SuperuserPlace, password: string): Promise<boolean>;
+  setPassword(socket: SuperuserSocket, password: string): Promise<boolean>;
 }
 
-function placeOf(node: NodeConfig): SuperuserPlace {
-  return { socketDir: socketFolder(node), port: node.postgres.port, superuser: node.postgres.superuser.user };
+function superuserSocket(node: NodeConfig): SuperuserSocket {
+  return { socketDir: socketDirectory(node), port: node.postgres.port, superuser: node.postgres.superuser.user };
 }
 
-export async function restore(login: SuperuserLogin, node: NodeConfig, password: string): Promise<void> {
-  const isDone = await login.putInForce(placeOf(node), password).catch((error: Error) => {
+export async function restoreSuperuserPassword(
+  login: SuperuserLogin,
+  node: NodeConfig,
+  password: string,
+): Promise<void> {
+  const isDone = await login.setPassword(superuserSocket(node), password).catch((error: Error) => {
     throw new CommandFailed(
       EXIT.failed,
       "password_not_restored",
@@ -125,14 +129,14 @@ export async function restore(login: SuperuserLogin, node: NodeConfig, password:
   );
 }
 
-export async function warnIfRefused(
+export async function warnIfPasswordRejected(
   { stderr }: AdminContext,
   login: SuperuserLogin,
   node: NodeConfig,
   password: string,
 ): Promise<void> {
   // If PostgreSQL is not running, the password cannot be verified, so do not warn.
-  if (await login.letsIn(placeOf(node), password).catch(() => true)) return;
+  if (await login.acceptsPassword(superuserSocket(node), password).catch(() => true)) return;
   writeLines(
     stderr,
     "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by " +

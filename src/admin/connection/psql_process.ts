@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { type Gate, openGate } from "./scram_proxy.js";
+import { type ScramProxy, startScramProxy } from "./scram_proxy.js";
 
 export interface PsqlRun {
   /** The user's psql options. */
@@ -19,9 +19,9 @@ export interface PsqlRun {
 export type RunPsql = (run: PsqlRun) => Promise<number | null>;
 
 /** The first psql version that supports `require_auth`. */
-const REQUIRES_AUTH_FROM = 16;
+const REQUIRE_AUTH_MIN_VERSION = 16;
 /** SSL modes in which psql itself must negotiate TLS. */
-const ENCRYPTS = /^(require|verify-ca|verify-full)$/;
+const TLS_REQUIRED_MODES = /^(require|verify-ca|verify-full)$/;
 
 /** Matches the leader's socket at the start of the host list. */
 const SOCKET = /@%2F[^,/]*,/;
@@ -30,33 +30,35 @@ const SOCKET = /@%2F[^,/]*,/;
  * Authentication with the user's own password, or with channel binding, fails on a socket where PostgreSQL requests no
  * password.
  */
-function asksForNetwork({ PGPASSWORD, PGCHANNELBINDING }: NodeJS.ProcessEnv): boolean {
+function requiresTcp({ PGPASSWORD, PGCHANNELBINDING }: NodeJS.ProcessEnv): boolean {
   return PGPASSWORD !== undefined || PGCHANNELBINDING === "require";
 }
 
 /** @param environment the user's environment, including PGPASSWORD, PGOPTIONS and so on. */
-export function psqlOf(environment: NodeJS.ProcessEnv): RunPsql {
-  return async ({ args, uri: given, password, binDirs }) => {
-    const uri = asksForNetwork(environment) ? given.replace(SOCKET, "@") : given;
-    const folders = [...(environment.PATH ?? "").split(delimiter).filter(Boolean), ...binDirs];
-    const program = folders.map((folder) => join(folder, "psql")).find((path) => existsSync(path));
-    if (program === undefined) return null;
-    const own = environment.PGPASSWORD !== undefined || password === null;
-    const login = own ? { uri, variables: {}, gate: null } : await provenLogin(program, uri, password, environment);
+export function createPsqlRunner(environment: NodeJS.ProcessEnv): RunPsql {
+  return async ({ args, uri: originalUri, password, binDirs }) => {
+    const uri = requiresTcp(environment) ? originalUri.replace(SOCKET, "@") : originalUri;
+    const directories = [...(environment.PATH ?? "").split(delimiter).filter(Boolean), ...binDirs];
+    const binary = directories.map((directory) => join(directory, "psql")).find((path) => existsSync(path));
+    if (binary === undefined) return null;
+    const skipStoredPassword = environment.PGPASSWORD !== undefined || password === null;
+    const login = skipStoredPassword
+      ? { uri, variables: {}, proxy: null }
+      : await scramOnlyLogin(binary, uri, password, environment);
     const env = { ...environment, ...login.variables };
-    const child = spawn(program, [...args, "--dbname", login.uri], { stdio: "inherit", env });
+    const child = spawn(binary, [...args, "--dbname", login.uri], { stdio: "inherit", env });
     // The terminal sends Ctrl-C to both processes. In psql it cancels the query and must not end the session.
     const ignore = () => undefined;
-    const handOn = (name: NodeJS.Signals) => child.kill(name);
-    process.on("SIGINT", ignore).on("SIGTERM", handOn).on("SIGHUP", handOn);
+    const forwardSignal = (name: NodeJS.Signals) => child.kill(name);
+    process.on("SIGINT", ignore).on("SIGTERM", forwardSignal).on("SIGHUP", forwardSignal);
     try {
       return await new Promise((resolve, reject) => {
         child.once("error", reject);
         child.once("exit", (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
       });
     } finally {
-      login.gate?.close();
-      process.off("SIGINT", ignore).off("SIGTERM", handOn).off("SIGHUP", handOn);
+      login.proxy?.close();
+      process.off("SIGINT", ignore).off("SIGTERM", forwardSignal).off("SIGHUP", forwardSignal);
     }
   };
 }
@@ -64,28 +66,28 @@ export function psqlOf(environment: NodeJS.ProcessEnv): RunPsql {
 interface Login {
   readonly uri: string;
   readonly variables: Readonly<Record<string, string>>;
-  readonly gate: Gate | null;
+  readonly proxy: ScramProxy | null;
 }
 
 /**
  * Restricts psql to SCRAM, which never reveals the password, because another process could be listening at the address.
  */
-async function provenLogin(
-  program: string,
+async function scramOnlyLogin(
+  binary: string,
   uri: string,
   password: string,
   { PGSSLMODE = "" }: NodeJS.ProcessEnv,
 ): Promise<Login> {
   const variables = { PGPASSWORD: password, PGREQUIREAUTH: "scram-sha-256,none" };
-  if ((await majorOf(program)) >= REQUIRES_AUTH_FROM) return { uri, variables, gate: null };
+  if ((await psqlMajorVersion(binary)) >= REQUIRE_AUTH_MIN_VERSION) return { uri, variables, proxy: null };
   // The proxy would hide the server certificate from psql, so let psql prompt for the password instead.
-  if (ENCRYPTS.test(PGSSLMODE)) return { uri, variables: {}, gate: null };
-  const gate = await openGate(uri);
-  return { uri: gate.uri, variables, gate };
+  if (TLS_REQUIRED_MODES.test(PGSSLMODE)) return { uri, variables: {}, proxy: null };
+  const proxy = await startScramProxy(uri);
+  return { uri: proxy.uri, variables, proxy };
 }
 
 /** The major version of psql, or 0 if unknown. */
-async function majorOf(program: string): Promise<number> {
-  const { stdout } = await promisify(execFile)(program, ["--version"]).catch(() => ({ stdout: "" }));
+async function psqlMajorVersion(binary: string): Promise<number> {
+  const { stdout } = await promisify(execFile)(binary, ["--version"]).catch(() => ({ stdout: "" }));
   return Number(/\b(\d+)(\.|devel|beta|rc)/.exec(stdout)?.[1] ?? 0);
 }

@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 
-const HERE = "127.0.0.1";
-const DIAL_MS = 5_000;
+const LOOPBACK = "127.0.0.1";
+const CONNECT_TIMEOUT_MS = 5_000;
 /** https://www.postgresql.org/docs/current/protocol-message-formats.html */
 const SSL_REQUEST = 80877103;
 const GSS_REQUEST = 80877104;
@@ -18,7 +18,7 @@ const MESSAGE_MAX = 1 << 20;
 const CANNOT_CONNECT_NOW = "57P03";
 const NOT_AUTHORIZED = "28000";
 
-export interface Gate {
+export interface ScramProxy {
   /** The original URI, routed through the proxy. */
   readonly uri: string;
   close(): void;
@@ -28,41 +28,41 @@ export interface Gate {
 const SOCKET = /^%2F/;
 const URI = /^(postgresql:\/\/[^@/]*@)([^/]+)(\/.*)$/;
 
-/** @param uri with the host and port of each node, as built by `uriFor`. */
-export async function openGate(uri: string): Promise<Gate> {
+/** @param uri with the host and port of each node, as built by `clientUri`. */
+export async function startScramProxy(uri: string): Promise<ScramProxy> {
   const [, login = "", hosts = "", database = ""] = URI.exec(uri) ?? [];
   const servers: Server[] = [];
-  const places: string[] = [];
-  for (const place of hosts.split(",")) {
-    if (SOCKET.test(place)) {
-      places.push(place);
+  const addresses: string[] = [];
+  for (const address of hosts.split(",")) {
+    if (SOCKET.test(address)) {
+      addresses.push(address);
       continue;
     }
-    const server = await gateTo(place);
+    const server = await listenFor(address);
     servers.push(server);
-    places.push(`${HERE}:${(server.address() as AddressInfo).port}`);
+    addresses.push(`${LOOPBACK}:${(server.address() as AddressInfo).port}`);
   }
   return {
-    uri: `${login}${places.join(",")}${database}`,
+    uri: `${login}${addresses.join(",")}${database}`,
     close: () => {
       for (const server of servers) server.close();
     },
   };
 }
 
-async function gateTo(place: string): Promise<Server> {
-  const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d+)$/.exec(place) ?? [];
+async function listenFor(address: string): Promise<Server> {
+  const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const server = createServer((psql) => {
     psql.on("error", () => psql.destroy());
-    const passed = passage(psql, place, () => dial(host, Number(port)));
-    passed.catch((error: Error) => psql.end(refusal(CANNOT_CONNECT_NOW, `${place}: ${error.message}`)));
-  }).listen(0, HERE);
+    const proxied = proxyConnection(psql, address, () => dial(host, Number(port)));
+    proxied.catch((error: Error) => psql.end(errorResponse(CANNOT_CONNECT_NOW, `${address}: ${error.message}`)));
+  }).listen(0, LOOPBACK);
   await once(server, "listening");
   return server;
 }
 
-async function passage(psql: Socket, place: string, open: () => Promise<Socket>): Promise<void> {
-  const first = await firstPacket(psql);
+async function proxyConnection(psql: Socket, address: string, open: () => Promise<Socket>): Promise<void> {
+  const first = await readStartupPacket(psql);
   if (first === null) return;
   const postgres = await open();
   const end = () => {
@@ -74,35 +74,35 @@ async function passage(psql: Socket, place: string, open: () => Promise<Socket>)
   postgres.write(first);
   psql.pipe(postgres);
   let received: Buffer = Buffer.alloc(0);
-  const look = (chunk: Buffer): void => {
-    const seen = login(Buffer.concat([received, chunk]));
-    received = seen.rest;
-    psql.write(seen.passes);
-    if (seen.state === "pending") return;
-    postgres.off("data", look);
-    if (seen.state === "in") {
+  const onServerData = (chunk: Buffer): void => {
+    const result = login(Buffer.concat([received, chunk]));
+    received = result.rest;
+    psql.write(result.forward);
+    if (result.state === "pending") return;
+    postgres.off("data", onServerData);
+    if (result.state === "in") {
       psql.write(received);
       postgres.pipe(psql);
       return;
     }
     psql.unpipe(postgres);
     postgres.destroy();
-    const advice = "only SCRAM is allowed. Hint: check the address, or use scram-sha-256 in that server's pg_hba.conf.";
+    const hint = "only SCRAM is allowed. Hint: check the address, or use scram-sha-256 in that server's pg_hba.conf.";
     psql.end(
-      refusal(
+      errorResponse(
         NOT_AUTHORIZED,
-        `server ${place} requested a cleartext password or another weak authentication method: ${advice}`,
+        `server ${address} requested a cleartext password or another weak authentication method: ${hint}`,
       ),
     );
   };
-  postgres.on("data", look);
+  postgres.on("data", onServerData);
 }
 
 /**
  * Reads psql's startup packet. Declines encryption requests, because the proxy negotiates TLS itself. Null if psql
  * disconnected.
  */
-async function firstPacket(psql: Socket): Promise<Buffer | null> {
+async function readStartupPacket(psql: Socket): Promise<Buffer | null> {
   let received: Buffer = Buffer.alloc(0);
   for await (const chunk of psql.iterator({ destroyOnReturn: false })) {
     received = Buffer.concat([received, chunk as Buffer]);
@@ -119,7 +119,7 @@ async function firstPacket(psql: Socket): Promise<Buffer | null> {
  * Connects with TLS if the server supports it, without verifying the certificate, like psql's default sslmode=prefer.
  */
 async function dial(host: string, port: number): Promise<Socket> {
-  const signal = AbortSignal.timeout(DIAL_MS);
+  const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
   const socket = connect({ host, port });
   try {
     await once(socket, "connect", { signal });
@@ -127,8 +127,8 @@ async function dial(host: string, port: number): Promise<Socket> {
     request.writeInt32BE(8, 0);
     request.writeInt32BE(SSL_REQUEST, 4);
     socket.write(request);
-    const [answer] = (await once(socket, "data", { signal })) as [Buffer];
-    if (answer.toString("latin1") !== "S") return socket;
+    const [response] = (await once(socket, "data", { signal })) as [Buffer];
+    if (response.toString("latin1") !== "S") return socket;
     const encrypted = connectTls({ socket, rejectUnauthorized: false });
     await once(encrypted, "secureConnect", { signal });
     return encrypted;
@@ -138,35 +138,35 @@ async function dial(host: string, port: number): Promise<Socket> {
   }
 }
 
-interface Seen {
+interface AuthProgress {
   /** The messages to forward to psql. */
-  readonly passes: Buffer;
+  readonly forward: Buffer;
   /** An incomplete message, or the data that follows authentication. */
   readonly rest: Buffer;
   readonly state: "pending" | "in" | "refused";
 }
 
 /** Inspects the server's messages until authentication completes. */
-export function login(received: Buffer): Seen {
-  const passes: Buffer[] = [];
+export function login(received: Buffer): AuthProgress {
+  const forward: Buffer[] = [];
   for (let rest = received; ; ) {
     const size = rest.length < 5 ? 0 : 1 + rest.readInt32BE(1);
-    const seen = (state: Seen["state"]): Seen => ({ passes: Buffer.concat(passes), rest, state });
-    if (size > MESSAGE_MAX) return seen("refused");
-    if (size === 0 || rest.length < size) return seen("pending");
+    const result = (state: AuthProgress["state"]): AuthProgress => ({ forward: Buffer.concat(forward), rest, state });
+    if (size > MESSAGE_MAX) return result("refused");
+    if (size === 0 || rest.length < size) return result("pending");
     const message = rest.subarray(0, size);
-    const asked = message[0] === 0x52 /* R */ && size >= 9 ? message.readInt32BE(5) : null;
-    if (asked !== null && !Object.values(AUTHENTICATION).includes(asked)) return seen("refused");
-    passes.push(asked === AUTHENTICATION.sasl ? SCRAM_ALONE : message);
+    const authType = message[0] === 0x52 /* R */ && size >= 9 ? message.readInt32BE(5) : null;
+    if (authType !== null && !Object.values(AUTHENTICATION).includes(authType)) return result("refused");
+    forward.push(authType === AUTHENTICATION.sasl ? SCRAM_ONLY_MESSAGE : message);
     rest = rest.subarray(size);
-    if (asked === AUTHENTICATION.ok) return { passes: Buffer.concat(passes), rest, state: "in" };
+    if (authType === AUTHENTICATION.ok) return { forward: Buffer.concat(forward), rest, state: "in" };
   }
 }
 
 /** Offers SCRAM without channel binding, because the connection between psql and the proxy is not encrypted. */
-const SCRAM_ALONE = message("R", Buffer.from([0, 0, 0, AUTHENTICATION.sasl]), Buffer.from("SCRAM-SHA-256\0\0"));
+const SCRAM_ONLY_MESSAGE = message("R", Buffer.from([0, 0, 0, AUTHENTICATION.sasl]), Buffer.from("SCRAM-SHA-256\0\0"));
 
-function refusal(code: string, text: string): Buffer {
+function errorResponse(code: string, text: string): Buffer {
   return message("E", Buffer.from(`SFATAL\0VFATAL\0C${code}\0M${text}\0\0`));
 }
 

@@ -4,19 +4,19 @@ import type { AdoptJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { AdoptionPlan, AdoptRequest, AdoptResult } from "../../core/messages/operators.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { giveOrder, ORDERS, type OrderReply } from "../../transport/order_client.js";
-import { type AdminContext, type Answerer, type Cluster, type Person, writeLines } from "../context.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/order_client.js";
+import { type AdminContext, type Cluster, type Prompter, type UserTerminal, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
-import { causeOf, orderTo } from "../sidecars/requests.js";
-import { ask } from "../sidecars/status_query.js";
-import { outcomeOf, whoLeadsNow } from "./handover.js";
+import { sendInterruptibly } from "../sidecars/cancellation.js";
+import { requestCause, requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses } from "../sidecars/status_query.js";
+import { handoverOutcome, outcomeFromStatus } from "./handover.js";
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
-const ANSWER_MARGIN_MS = 30_000;
-const PLAN_WITHIN_MS = 10_000;
+const RESPONSE_MARGIN_MS = 30_000;
+const PLAN_TIMEOUT_MS = 10_000;
 
-interface AdoptionAsked {
+interface AdoptionOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly emptyUnlogged?: boolean;
@@ -31,106 +31,116 @@ interface AdoptionAsked {
 export async function adopt(
   context: AdminContext,
   { config, tls }: Cluster,
-  options: AdoptionAsked,
-  person: Person,
+  options: AdoptionOptions,
+  terminal: UserTerminal,
 ): Promise<AdoptJson | null> {
   const { deadlineMs } = options;
-  const answers = await ask(config, tls);
-  const there = answers.filter(({ status }) => status !== null).map(({ id }) => id);
-  if (there.length === 0)
+  const responses = await fetchAllStatuses(config, tls);
+  const reachable = responses.filter(({ status }) => status !== null).map(({ id }) => id);
+  if (reachable.length === 0)
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `could not reach any sidecar: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}. Hint: ` +
+      `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}. Hint: ` +
         "start quorate run on every node first.",
     );
-  const cause = causeOf(context, options.reason);
+  const cause = requestCause(context, options.reason);
   const accepted = { emptyUnlogged: options.emptyUnlogged === true, waitForClones: options.waitForClones === true };
   const request = { ...accepted, deadlineMs, cause };
-  const asked = await planned(config, tls, there, { ...request, dryRun: true });
+  const planResult = await requestPlan(config, tls, reachable, { ...request, dryRun: true });
   const head = { schema: "quorate.adopt/1" as const, dry_run: options.dryRun === true, took_ms: 0 };
-  const { plan } = asked;
+  const { plan } = planResult;
   if (plan !== null) options.showPlan(plan);
-  const told = { ...head, plan: plan === null ? null : jsonOf(plan) };
-  if (asked.kind === "answered") return { ...told, ...asked.outcome };
-  const { node } = asked;
-  if (head.dry_run) return { ...told, ...NOTHING, ok: true };
-  await mustAgree(options, person.answerer);
-  const to = { ...orderTo(config, node, tls), deadlineMs: deadlineMs + ANSWER_MARGIN_MS };
+  const common = { ...head, plan: plan === null ? null : planToJson(plan) };
+  if (planResult.kind === "answered") return { ...common, ...planResult.outcome };
+  const { node } = planResult;
+  if (head.dry_run) return { ...common, ...EMPTY_OUTCOME, ok: true };
+  await requireConfirmation(options, terminal.prompter);
+  const to = { ...requestTarget(config, node, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
   writeLines(context.stderr, `stopping PostgreSQL on ${node.id} and restarting it as the leader`);
   const startedMs = performance.now();
-  const reply = await replyUnlessInterrupted({
+  const reply = await sendInterruptibly({
     context,
-    interrupts: person.interrupts,
+    interrupts: terminal.interrupts,
     to,
     cause,
-    order: (signal) => giveOrder(to, ORDERS.adopt, { ...request, dryRun: false }, signal),
+    send: (signal) => sendAdminRequest(to, ADMIN_CALLS.adopt, { ...request, dryRun: false }, signal),
   });
   if (reply === null) return null;
-  const outcome = reply.ok ? adopted(reply.result) : await whoLeadsNow(config, tls, node.id, reply);
-  return { ...told, ...outcome, took_ms: Math.round(performance.now() - startedMs) };
+  const outcome = reply.ok ? toOutcome(reply.result) : await outcomeFromStatus(config, tls, node.id, reply);
+  return { ...common, ...outcome, took_ms: Math.round(performance.now() - startedMs) };
 }
 
-const NOTHING = { ok: false, leader: null, term: null, refusal: null, reason: null };
+const EMPTY_OUTCOME = { ok: false, leader: null, term: null, refusal: null, reason: null };
 
-const adopted = (result: AdoptResult) =>
+const toOutcome = (result: AdoptResult) =>
   result.kind === "planned"
-    ? { ...NOTHING, reason: "nothing was changed: the sidecar responded with a dry-run plan" }
-    : outcomeOf(result);
+    ? { ...EMPTY_OUTCOME, reason: "nothing was changed: the sidecar responded with a dry-run plan" }
+    : handoverOutcome(result);
 
-type Planned =
+type PlanResult =
   | { readonly kind: "planned"; readonly plan: AdoptionPlan; readonly node: NodeConfig }
   /** Includes the plan if resolving the blockers would not change it. */
   | {
       readonly kind: "answered";
-      readonly outcome: ReturnType<typeof outcomeOf>;
+      readonly outcome: ReturnType<typeof handoverOutcome>;
       readonly plan: AdoptionPlan | null;
     };
 
 /** Requests the plan from the node that runs the primary. Any other node redirects to that one. */
-async function planned(
+async function requestPlan(
   config: ClusterConfig,
   tls: TlsMaterial | null,
-  there: readonly string[],
+  reachable: readonly string[],
   request: AdoptRequest,
-): Promise<Planned> {
-  let last: OrderReply<AdoptResult> = { ok: false, reason: "the request was not sent to any node" };
-  const waiting = [...there];
-  const done = new Set<string>();
-  for (let id = waiting.shift(); id !== undefined; id = waiting.shift()) {
+): Promise<PlanResult> {
+  let last: AdminRequestReply<AdoptResult> = { ok: false, reason: "the request was not sent to any node" };
+  const queue = [...reachable];
+  const visited = new Set<string>();
+  for (let id = queue.shift(); id !== undefined; id = queue.shift()) {
     const node = config.nodes.find((n) => n.id === id);
-    if (node === undefined || done.has(id)) continue;
-    done.add(id);
-    last = await giveOrder({ ...orderTo(config, node, tls), deadlineMs: PLAN_WITHIN_MS }, ORDERS.adopt, request);
+    if (node === undefined || visited.has(id)) continue;
+    visited.add(id);
+    last = await sendAdminRequest(
+      { ...requestTarget(config, node, tls), deadlineMs: PLAN_TIMEOUT_MS },
+      ADMIN_CALLS.adopt,
+      request,
+    );
     if (!last.ok) continue;
     if (last.result.kind === "planned") return { kind: "planned", plan: last.result.plan, node };
     if (last.result.kind !== "refused" || last.result.refusal.code !== "not_here") break;
-    waiting.unshift(...last.result.refusal.missing);
+    queue.unshift(...last.result.refusal.missing);
   }
   if (last.ok) {
     const plan = last.result.kind === "refused" ? (last.result.plan ?? null) : null;
-    return { kind: "answered", outcome: adopted(last.result), plan };
+    return { kind: "answered", outcome: toOutcome(last.result), plan };
   }
   const reason = last.unimplemented
     ? "the sidecars run an older version of Quorate that does not support adoption. Hint: upgrade them."
     : last.reason;
-  return { kind: "answered", outcome: { ...NOTHING, reason: `nothing was changed: ${reason}` }, plan: null };
+  return { kind: "answered", outcome: { ...EMPTY_OUTCOME, reason: `nothing was changed: ${reason}` }, plan: null };
 }
 
-function jsonOf({ leader, systemIdentifier, term, nodes, toDo = [] }: AdoptionPlan): NonNullable<AdoptJson["plan"]> {
+function planToJson({
+  leader,
+  systemIdentifier,
+  term,
+  nodes,
+  toDo = [],
+}: AdoptionPlan): NonNullable<AdoptJson["plan"]> {
   const to_do = toDo.map(({ reason, nextStep }) => ({ reason, next_step: nextStep }));
   return { leader, system_identifier: systemIdentifier, term: Number(term), nodes: [...nodes], to_do };
 }
 
 /** @throws unless the user confirms or has passed --yes. */
-async function mustAgree({ yes }: AdoptionAsked, answerer: Answerer): Promise<void> {
+async function requireConfirmation({ yes }: AdoptionOptions, prompter: Prompter): Promise<void> {
   if (yes === true) return;
-  if (!answerer.isTty)
+  if (!prompter.isTty)
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
       "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  if (await answerer.yes("stop this PostgreSQL server now and restart it as the leader of the cluster?")) return;
+  if (await prompter.confirm("stop this PostgreSQL server now and restart it as the leader of the cluster?")) return;
   throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }

@@ -7,18 +7,18 @@ import type { HandoverResult } from "../../core/messages/operators.js";
 import type { LeaderTransfer } from "../../core/state/orders.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { giveOrder, ORDERS, type OrderReply } from "../../transport/order_client.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/order_client.js";
 import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
-import { causeOf, orderTo, refusalJson, withNextStep } from "../sidecars/requests.js";
-import { type Answer, ask, askNode, best } from "../sidecars/status_query.js";
+import { sendInterruptibly } from "../sidecars/cancellation.js";
+import { refusalJson, requestCause, requestTarget, withHint } from "../sidecars/requests.js";
+import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** Does not cover a clone, which takes too long to wait for. */
-const WITHIN_MS = 15_000;
+const SETTLE_TIMEOUT_MS = 15_000;
 
-export interface Changed {
+export interface LeaderChange {
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
   readonly before: StatusJson;
@@ -32,33 +32,36 @@ export interface Changed {
  * another failover.
  * @returns what is still in progress, or null if nothing is.
  */
-export async function settled(changed: Changed, withinMs = WITHIN_MS): Promise<string | null> {
-  const deadline = deadlineAfter(withinMs);
+export async function waitUntilSettled(change: LeaderChange, timeoutMs = SETTLE_TIMEOUT_MS): Promise<string | null> {
+  const deadline = deadlineAfter(timeoutMs);
   for (;;) {
-    const under = underWay(changed, best(await ask(changed.config, changed.tls)));
-    if (under === null || deadline.hasPassed()) return under;
-    await sleep(LOOK_EVERY_MS);
+    const pending = describeUnsettled(change, mostCurrentStatus(await fetchAllStatuses(change.config, change.tls)));
+    if (pending === null || deadline.hasPassed()) return pending;
+    await sleep(POLL_INTERVAL_MS);
   }
 }
 
-export function underWay({ before, leader, term }: Omit<Changed, "config" | "tls">, now: StatusJson | null) {
+export function describeUnsettled(
+  { before, leader, term }: Omit<LeaderChange, "config" | "tls">,
+  now: StatusJson | null,
+) {
   if (now === null) return "no sidecar is reachable";
   if ((now.term ?? 0) > term)
     return `a newer term has begun: term ${now.term}, leader ${now.leader ?? "not elected yet"}`;
   if (now.leader !== leader || !now.established) return `not all nodes recognize ${leader} as the leader yet`;
   if (now.ruleset?.decided === false) return "the ruleset is not decided in the new term yet";
-  const late = serving(before).filter((id) => !serving(now).includes(id));
+  const late = quorumNodes(before).filter((id) => !quorumNodes(now).includes(id));
   return late.length === 0 ? null : `${late.join(" and ")} ${late.length > 1 ? "are" : "is"} not streaming yet`;
 }
 
 /** The nodes that currently count toward the quorum. */
-function serving({ nodes, leader }: StatusJson): string[] {
-  const there = nodes.filter((n) => n.reachable && n.voter && (n.id === leader || n.streaming === true));
-  return there.map(({ id }) => id);
+function quorumNodes({ nodes, leader }: StatusJson): string[] {
+  const active = nodes.filter((n) => n.reachable && n.voter && (n.id === leader || n.streaming === true));
+  return active.map(({ id }) => id);
 }
 
 /** Warns that the leader's unlogged tables will be lost: they are not replicated, and every start empties them. */
-export function tellOfUnlogged({ stderr }: AdminContext, { nodes, leader }: StatusJson): void {
+export function warnOfUnloggedTables({ stderr }: AdminContext, { nodes, leader }: StatusJson): void {
   const tables = nodes.find(({ id }) => id === leader)?.unlogged_tables ?? 0;
   if (tables === 0) return;
   const what = tables === 1 ? "1 unlogged table" : `${tables} unlogged tables`;
@@ -66,13 +69,13 @@ export function tellOfUnlogged({ stderr }: AdminContext, { nodes, leader }: Stat
 }
 
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
-const ANSWER_MARGIN_MS = 30_000;
-const LOOK_AGAIN_MS = 200;
-const WHO_LEADS_MS = 10_000;
+const RESPONSE_MARGIN_MS = 30_000;
+const LEADER_POLL_INTERVAL_MS = 200;
+const LEADER_TIMEOUT_MS = 10_000;
 /** A node that did not respond to a request may be down, so do not wait long for its status. */
 const SUSPECT_STATUS_MS = 500;
 
-interface HandoverAsked {
+interface HandoverOptions {
   readonly kind: LeaderTransfer["kind"];
   readonly to?: string;
   /** The node that coordinates a failover. */
@@ -83,31 +86,32 @@ interface HandoverAsked {
 }
 
 /** Returns null if interrupted by Ctrl-C. */
-export async function handOver(
+export async function transferLeadership(
   context: AdminContext,
   { config, tls }: Cluster,
-  options: HandoverAsked,
+  options: HandoverOptions,
   interrupts: Interrupts,
 ): Promise<HandoverJson | null> {
   const { kind, deadlineMs } = options;
-  const answers = await ask(config, tls);
-  const before = best(answers);
-  if (before === null) throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", silent(answers));
-  const asked = whomToAsk(config, options, answers, before);
+  const responses = await fetchAllStatuses(config, tls);
+  const before = mostCurrentStatus(responses);
+  if (before === null)
+    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", unreachableMessage(responses));
+  const recipient = selectRecipient(config, options, responses, before);
   const goal = options.to ?? "the best candidate";
-  context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${asked.id}\n`);
-  tellOfUnlogged(context, before);
+  context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${recipient.id}\n`);
+  warnOfUnloggedTables(context, before);
   const startedMs = performance.now();
-  const { id } = asked;
-  const to = { ...orderTo(config, asked, tls), deadlineMs: deadlineMs + ANSWER_MARGIN_MS };
+  const { id } = recipient;
+  const to = { ...requestTarget(config, recipient, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
   const force = options.force === true ? { force: true } : {};
-  const request = { to: options.to ?? null, deadlineMs, cause: causeOf(context, options.reason), ...force };
-  const reply = await replyUnlessInterrupted({
+  const request = { to: options.to ?? null, deadlineMs, cause: requestCause(context, options.reason), ...force };
+  const reply = await sendInterruptibly({
     context,
     interrupts,
     to,
     cause: request.cause,
-    order: (signal) => giveOrder(to, ORDERS[kind], request, signal),
+    send: (signal) => sendAdminRequest(to, ADMIN_CALLS[kind], request, signal),
   });
   if (reply === null) return null;
   const head = {
@@ -116,46 +120,46 @@ export async function handOver(
     asked: id,
     took_ms: Math.round(performance.now() - startedMs),
   };
-  const outcome = reply.ok ? outcomeOf(reply.result) : await whoLeadsNow(config, tls, id, reply);
+  const outcome = reply.ok ? handoverOutcome(reply.result) : await outcomeFromStatus(config, tls, id, reply);
   const { leader, term } = outcome;
   const known = outcome.ok && leader !== null && term !== null;
-  const waits = known ? await settled({ config, tls, before, leader, term }) : null;
-  return { ...head, ...outcome, ...(known ? { under_way: waits } : {}) };
+  const unsettled = known ? await waitUntilSettled({ config, tls, before, leader, term }) : null;
+  return { ...head, ...outcome, ...(known ? { under_way: unsettled } : {}) };
 }
 
 /** A switchover is sent to the leader. A failover is sent to another node, preferably the target. */
-function whomToAsk(
+function selectRecipient(
   config: ClusterConfig,
-  { kind, to, node }: HandoverAsked,
-  answers: readonly Answer[],
+  { kind, to, node }: HandoverOptions,
+  responses: readonly StatusResponse[],
   { leader, term }: StatusJson,
 ): NodeConfig {
-  const answering = answers.filter(({ status }) => status !== null).map(({ id }) => id);
-  const others = answering.filter((id) => id !== leader);
-  const wanted =
+  const reachable = responses.filter(({ status }) => status !== null).map(({ id }) => id);
+  const others = reachable.filter((id) => id !== leader);
+  const recipientId =
     kind === "switchover"
       ? leader
-      : (node ?? [to, ...others, ...answering].find((id) => id !== undefined && answering.includes(id)));
-  if (wanted == null)
+      : (node ?? [to, ...others, ...reachable].find((id) => id !== undefined && reachable.includes(id)));
+  if (recipientId == null)
     throw new CommandFailed(
       EXIT.refused,
       "no_leader",
       `cannot switch over: there is no leader${term === null ? "" : ` in term ${term}`}. Hint: run quorate ` +
         "explain to see why, or quorate failover to elect one.",
     );
-  const found = config.nodes.find(({ id }) => id === wanted);
-  if (found === undefined)
+  const recipient = config.nodes.find(({ id }) => id === recipientId);
+  if (recipient === undefined)
     throw new CommandFailed(
       EXIT.failed,
       "leader_not_in_config",
-      `leader ${wanted} is not listed in ${config.file}. Hint: add it to the file.`,
+      `leader ${recipientId} is not listed in ${config.file}. Hint: add it to the file.`,
     );
-  return found;
+  return recipient;
 }
 
 type Outcome = Pick<HandoverJson, "ok" | "leader" | "term" | "refusal" | "reason">;
 
-export function outcomeOf(result: HandoverResult): Outcome {
+export function handoverOutcome(result: HandoverResult): Outcome {
   const noLeader = { ok: false, leader: null, term: null, refusal: null, reason: null };
   switch (result.kind) {
     case "done":
@@ -163,7 +167,7 @@ export function outcomeOf(result: HandoverResult): Outcome {
     case "failed":
       return { ...noLeader, leader: result.leader, term: Number(result.term), reason: result.reason };
     case "unknown":
-      return { ...noLeader, reason: withNextStep(result) };
+      return { ...noLeader, reason: withHint(result) };
     case "refused":
       return { ...noLeader, refusal: refusalJson(result.refusal) };
   }
@@ -172,31 +176,33 @@ export function outcomeOf(result: HandoverResult): Outcome {
 /**
  * Determines the outcome from the status of all nodes, after the sidecar that received the request failed to respond.
  */
-export async function whoLeadsNow(
+export async function outcomeFromStatus(
   config: ClusterConfig,
   tls: TlsMaterial | null,
-  asked: string,
-  reply: OrderReply<never> & { ok: false },
+  recipient: string,
+  reply: AdminRequestReply<never> & { ok: false },
 ): Promise<Outcome> {
-  const deadline = deadlineAfter(WHO_LEADS_MS);
-  let seen: StatusJson | null = null;
+  const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
+  let observed: StatusJson | null = null;
   for (;;) {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       config.nodes.map((node) =>
-        askNode(config, node, tls, undefined, node.id === asked ? SUSPECT_STATUS_MS : undefined),
+        fetchNodeStatus(config, node, tls, undefined, node.id === recipient ? SUSPECT_STATUS_MS : undefined),
       ),
     );
-    seen = best(answers);
+    observed = mostCurrentStatus(responses);
     // The other nodes keep reporting a failed leader until their own timeout expires.
-    if (seen?.leader === asked && !answers.some(({ id, status }) => id === asked && status !== null)) seen = null;
-    if ((seen?.leader != null && seen.established) || deadline.hasPassed()) break;
-    await sleep(LOOK_AGAIN_MS);
+    if (observed?.leader === recipient && !responses.some(({ id, status }) => id === recipient && status !== null))
+      observed = null;
+    if ((observed?.leader != null && observed.established) || deadline.hasPassed()) break;
+    await sleep(LEADER_POLL_INTERVAL_MS);
   }
-  const reason = `${asked} did not report the outcome: ${reply.reason}`;
-  const known = seen?.established === true ? { leader: seen.leader, term: seen.term } : { leader: null, term: null };
+  const reason = `${recipient} did not report the outcome: ${reply.reason}`;
+  const known =
+    observed?.established === true ? { leader: observed.leader, term: observed.term } : { leader: null, term: null };
   return { ok: false, ...known, refusal: null, reason };
 }
 
-function silent(answers: readonly Answer[]): string {
-  return `could not reach any sidecar: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`;
+function unreachableMessage(responses: readonly StatusResponse[]): string {
+  return `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`;
 }

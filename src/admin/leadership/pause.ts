@@ -5,22 +5,22 @@ import type { PauseJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { giveOrder, ORDERS } from "../../transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { requireMaterial } from "../sidecars/certificates.js";
-import { orderTo } from "../sidecars/requests.js";
-import { type Answer, ask } from "../sidecars/status_query.js";
+import { requireClientTls } from "../sidecars/certificates.js";
+import { requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses, type StatusResponse } from "../sidecars/status_query.js";
 
-const ORDER_MS = 5000;
+const REQUEST_TIMEOUT_MS = 5000;
 /** Longer than the pause state needs to reach all nodes and be persisted. */
-const SPREAD_MS = 5000;
-const LOOK_AGAIN_MS = 100;
+const PROPAGATION_TIMEOUT_MS = 5000;
+const POLL_INTERVAL_MS = 100;
 /**
  * After this time, send the request to each node directly. It has propagated by then unless the first recipient is not
  * a member, because members accept the pause state only from members.
  */
-const TELL_EACH_MS = 2000;
+const SEND_TO_EACH_AFTER_MS = 2000;
 
 export async function setPause(
   context: AdminContext,
@@ -28,41 +28,41 @@ export async function setPause(
   paused: boolean,
   node: string | undefined,
 ): Promise<PauseJson> {
-  const tls = await requireMaterial(context, config, node);
-  const number = await give(context, config, tls, paused, node);
-  const deadline = deadlineAfter(SPREAD_MS);
-  let tellEachMs = TELL_EACH_MS;
+  const tls = await requireClientTls(context, config, node);
+  const number = await sendPauseRequest(context, config, tls, paused, node);
+  const deadline = deadlineAfter(PROPAGATION_TIMEOUT_MS);
+  let sendToEachAfterMs = SEND_TO_EACH_AFTER_MS;
   for (;;) {
-    const answers = await ask(config, tls);
-    const kept = answers.filter(({ status }) => status?.paused === paused);
-    const behind = answers.filter(({ status }) => status !== null && status.paused !== paused);
+    const responses = await fetchAllStatuses(config, tls);
+    const applied = responses.filter(({ status }) => status?.paused === paused);
+    const behind = responses.filter(({ status }) => status !== null && status.paused !== paused);
     if (behind.length === 0 || deadline.hasPassed()) {
-      const missing = answers.filter((a) => !kept.includes(a));
-      const ok = behind.length === 0 && kept.length > 0;
-      return { schema: "quorate.pause/1", ok, paused, number, kept_by: idsOf(kept), missing: idsOf(missing) };
+      const missing = responses.filter((a) => !applied.includes(a));
+      const ok = behind.length === 0 && applied.length > 0;
+      return { schema: "quorate.pause/1", ok, paused, number, kept_by: idsOf(applied), missing: idsOf(missing) };
     }
-    if (deadline.elapsedMs() > tellEachMs) {
-      tellEachMs = Number.POSITIVE_INFINITY;
-      for (const id of idsOf(behind)) await give(context, config, tls, paused, id);
+    if (deadline.elapsedMs() > sendToEachAfterMs) {
+      sendToEachAfterMs = Number.POSITIVE_INFINITY;
+      for (const id of idsOf(behind)) await sendPauseRequest(context, config, tls, paused, id);
     }
-    await sleep(LOOK_AGAIN_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }
 
 /** Sends the request to the first sidecar that accepts it. The sidecars propagate it to each other. */
-async function give(
+async function sendPauseRequest(
   context: AdminContext,
   config: ClusterConfig,
   tls: TlsMaterial | null,
   paused: boolean,
   first: string | undefined,
 ): Promise<number> {
-  const order = [...config.nodes].sort((a, b) => Number(b.id === first) - Number(a.id === first));
+  const recipients = [...config.nodes].sort((a, b) => Number(b.id === first) - Number(a.id === first));
   const reasons: string[] = [];
-  for (const node of order) {
+  for (const node of recipients) {
     const { id } = node;
-    const to = { ...orderTo(config, node, tls), deadlineMs: ORDER_MS };
-    const reply = await giveOrder(to, ORDERS.setPause, paused);
+    const to = { ...requestTarget(config, node, tls), deadlineMs: REQUEST_TIMEOUT_MS };
+    const reply = await sendAdminRequest(to, ADMIN_CALLS.setPause, paused);
     if (reply.ok) {
       context.stderr.write(
         `${id} stored the request (no. ${reply.result.pause.number}) and is propagating it to the other nodes\n`,
@@ -78,6 +78,6 @@ async function give(
   );
 }
 
-function idsOf(answers: readonly Answer[]): string[] {
-  return answers.map(({ id }) => id);
+function idsOf(responses: readonly StatusResponse[]): string[] {
+  return responses.map(({ id }) => id);
 }

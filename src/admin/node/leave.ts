@@ -5,13 +5,13 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import type { AdminContext } from "../context.js";
-import { type Answerer, writeLines } from "../context.js";
-import { CommandFailed, codeOf, EXIT } from "../errors.js";
-import { requireMaterial } from "../sidecars/certificates.js";
-import { type Answer, ask, best } from "../sidecars/status_query.js";
+import { type Prompter, writeLines } from "../context.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../errors.js";
+import { requireClientTls } from "../sidecars/certificates.js";
+import { fetchAllStatuses, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
 
 /** The part of another sidecar's status that the safety check needs. */
-interface Heard {
+interface PeerState {
   readonly id: string;
   readonly member: boolean;
   readonly paused: boolean;
@@ -19,11 +19,11 @@ interface Heard {
   readonly position: Position | null;
 }
 
-type As =
-  | { readonly kind: "primary"; readonly heard: readonly Heard[] }
+type TargetRole =
+  | { readonly kind: "primary"; readonly heard: readonly PeerState[] }
   | { readonly kind: "standby"; readonly conninfo: string | null };
 
-interface Refused {
+interface LeaveRefusal {
   readonly code: string;
   readonly reason: string;
   readonly missing: readonly string[];
@@ -31,10 +31,10 @@ interface Refused {
 }
 
 /** The PostgreSQL operation behind the command. Injected by main.ts. */
-export type LeaveCluster = (order: {
+export type LeaveCluster = (request: {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
-  readonly as: As;
+  readonly as: TargetRole;
   readonly dryRun: boolean;
   readonly warn: (text: string) => void;
 }) => Promise<
@@ -46,7 +46,7 @@ export type LeaveCluster = (order: {
       };
       readonly refusal: null;
     }
-  | { readonly left: null; readonly refusal: Refused }
+  | { readonly left: null; readonly refusal: LeaveRefusal }
   /** The result of a dry run. */
   | { readonly left: null; readonly refusal: null; readonly would: readonly string[] }
 >;
@@ -58,7 +58,7 @@ export interface LeaveSettings {
   readonly yes?: boolean;
 }
 
-interface LeaveAsked {
+interface LeaveRequest {
   readonly context: AdminContext;
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
@@ -67,8 +67,8 @@ interface LeaveAsked {
 }
 
 export async function leaveNode(
-  { context, config, node, options, leave }: LeaveAsked,
-  answerer: Answerer,
+  { context, config, node, options, leave }: LeaveRequest,
+  prompter: Prompter,
 ): Promise<LeaveJson> {
   if (node.witness)
     throw new CommandFailed(
@@ -77,50 +77,50 @@ export async function leaveNode(
       `cannot convert ${node.id} to a standalone server: a witness has no data; nothing was changed. Hint: stop ` +
         "its sidecar after the other nodes have left.",
     );
-  const tls = await requireMaterial(context, config, node.id);
-  const others = (await ask({ ...config, nodes: config.nodes.filter(({ id }) => id !== node.id) }, tls)).filter(
-    ({ status }) => status !== null,
-  );
+  const tls = await requireClientTls(context, config, node.id);
+  const others = (
+    await fetchAllStatuses({ ...config, nodes: config.nodes.filter(({ id }) => id !== node.id) }, tls)
+  ).filter(({ status }) => status !== null);
   const startedMs = performance.now();
-  const as = asOf(options, others);
+  const as = targetRole(options, others);
   const dryRun = options.dryRun === true;
   const common = { schema: "quorate.leave/1" as const, node: node.id, as: as.kind, dry_run: dryRun, plan: null };
-  const refusal = as.kind === "standby" ? stillNeeded(others, node.id) : null;
-  if (refusal !== null) return { ...common, ...nothing(refusal), took_ms: 0 };
-  if (!dryRun) await mustAgree(options, answerer, node, as.kind);
+  const refusal = as.kind === "standby" ? refuseIfNeeded(others, node.id) : null;
+  if (refusal !== null) return { ...common, ...refusedOutcome(refusal), took_ms: 0 };
+  if (!dryRun) await requireConfirmation(options, prompter, node, as.kind);
   const warn = (text: string) => writeLines(context.stderr, text);
   const outcome = await leave({ config, node, as, dryRun, warn }).catch((error: Error) => {
     throw new CommandFailed(
       EXIT.failed,
-      codeOf(error, "leave_failed"),
+      errorCodeOf(error, "leave_failed"),
       `${error.message}. Hint: fix the error and run the command again.`,
     );
   });
-  return { ...common, ...toldOf(outcome), took_ms: Math.round(performance.now() - startedMs) };
+  return { ...common, ...outcomeToJson(outcome), took_ms: Math.round(performance.now() - startedMs) };
 }
 
-function asOf({ standby }: LeaveSettings, others: readonly Answer[]): As {
-  if (standby === undefined) return { kind: "primary", heard: others.flatMap(heardOf) };
+function targetRole({ standby }: LeaveSettings, others: readonly StatusResponse[]): TargetRole {
+  if (standby === undefined) return { kind: "primary", heard: others.flatMap(peerState) };
   return { kind: "standby", conninfo: standby === true ? null : standby };
 }
 
-function heardOf({ id, status }: Answer): Heard[] {
-  const own = status?.nodes.find((node) => node.id === id);
-  if (status === null || own === undefined) return [];
-  const { timeline, flush_lsn: lsn, promise, member } = own;
+function peerState({ id, status }: StatusResponse): PeerState[] {
+  const self = status?.nodes.find((node) => node.id === id);
+  if (status === null || self === undefined) return [];
+  const { timeline, flush_lsn: lsn, promise, member } = self;
   const position = timeline === null || lsn === null ? null : { timeline: BigInt(timeline), lsn: parseLsn(lsn) };
   // A node without a position or a promise cannot contribute to the safety check.
-  const proves = member !== false && position !== null && promise !== null;
-  return [{ id, member: proves, paused: status.paused, promise: BigInt(promise ?? 0), position }];
+  const counts = member !== false && position !== null && promise !== null;
+  return [{ id, member: counts, paused: status.paused, promise: BigInt(promise ?? 0), position }];
 }
 
 /** Refuses if the cluster still needs the node for its commit quorum or for an election. */
-function stillNeeded(others: readonly Answer[], node: string): Refused | null {
-  const status = best(others);
+function refuseIfNeeded(others: readonly StatusResponse[], node: string): LeaveRefusal | null {
+  const status = mostCurrentStatus(others);
   if (status === null) return null;
   const { leader, established, paused, ruleset } = status;
-  const leads = leader !== null && others.some((other) => other.id === leader && other.status?.leader === leader);
-  if (leads && established && ruleset?.cohort.includes(node) !== false)
+  const hasLeader = leader !== null && others.some((other) => other.id === leader && other.status?.leader === leader);
+  if (hasLeader && established && ruleset?.cohort.includes(node) !== false)
     return {
       code: "member",
       missing: [],
@@ -129,7 +129,7 @@ function stillNeeded(others: readonly Answer[], node: string): Refused | null {
         `to keep the cluster running without ${node}, run quorate remove ${node}. To dissolve the cluster, start ` +
         `with ${leader}; see docs/installation/uninstall.md`,
     };
-  if (leads || paused) return null;
+  if (hasLeader || paused) return null;
   return {
     code: "not_paused",
     missing: [],
@@ -138,33 +138,34 @@ function stillNeeded(others: readonly Answer[], node: string): Refused | null {
   };
 }
 
-function toldOf(outcome: Awaited<ReturnType<LeaveCluster>>) {
-  if ("would" in outcome) return { ...NOTHING, ok: true, plan: [...outcome.would] };
-  if (outcome.left === null) return nothing(outcome.refusal);
+function outcomeToJson(outcome: Awaited<ReturnType<LeaveCluster>>) {
+  if ("would" in outcome) return { ...EMPTY_OUTCOME, ok: true, plan: [...outcome.would] };
+  if (outcome.left === null) return refusedOutcome(outcome.refusal);
   const { timeline, kept, next } = outcome.left;
   return { ok: true, timeline: Number(timeline), refusal: null, kept: [...kept], next_steps: [...next] };
 }
 
-const NOTHING = { ok: false, timeline: null, kept: [], next_steps: [], refusal: null };
+const EMPTY_OUTCOME = { ok: false, timeline: null, kept: [], next_steps: [], refusal: null };
 
-function nothing(refusal: Refused): Pick<LeaveJson, "ok" | "timeline" | "kept" | "next_steps" | "refusal"> {
-  return { ...NOTHING, refusal: { ...refusal, missing: [...refusal.missing] } };
+function refusedOutcome(refusal: LeaveRefusal): Pick<LeaveJson, "ok" | "timeline" | "kept" | "next_steps" | "refusal"> {
+  return { ...EMPTY_OUTCOME, refusal: { ...refusal, missing: [...refusal.missing] } };
 }
 
-async function mustAgree(
+async function requireConfirmation(
   { yes }: LeaveSettings,
-  answerer: Answerer,
+  prompter: Prompter,
   { id }: NodeConfig,
-  kind: As["kind"],
+  kind: TargetRole["kind"],
 ): Promise<void> {
   if (yes === true) return;
-  if (!answerer.isTty)
+  if (!prompter.isTty)
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
       "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  const end = kind === "primary" ? "This dissolves the cluster" : "The node will no longer take part in elections";
-  if (await answerer.yes(`convert ${id} to a standalone ${kind}? ${end}.`)) return;
+  const consequence =
+    kind === "primary" ? "This dissolves the cluster" : "The node will no longer take part in elections";
+  if (await prompter.confirm(`convert ${id} to a standalone ${kind}? ${consequence}.`)) return;
   throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }

@@ -3,49 +3,49 @@
 import type { Refusal } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { whatIf } from "../analysis/what_if.js";
-import type { Answer } from "../sidecars/status_query.js";
-import { best } from "../sidecars/status_query.js";
+import type { StatusResponse } from "../sidecars/status_query.js";
+import { mostCurrentStatus } from "../sidecars/status_query.js";
 
 /** If another node has one of these problems, the data to be removed may be the better copy. */
-const DOUBTFUL: readonly unknown[] = ["corrupt_pages", "corrupt_source", "disk_missing", "would_not_start"];
+const DATA_RISK_CODES: readonly unknown[] = ["corrupt_pages", "corrupt_source", "disk_missing", "would_not_start"];
 
-export type Removable = { readonly leader: string; readonly refusal: null } | { readonly refusal: Refusal };
+export type RemovalSafety = { readonly leader: string; readonly refusal: null } | { readonly refusal: Refusal };
 
 /**
  * Removal is safe only if the leader itself confirms its leadership and every other member is streaming from it. The
  * other nodes then have every acknowledged commit, and writes continue without this node.
  */
-export function mayRemoveData(answers: readonly Answer[], node: string): Removable {
-  const status = best(answers.filter(({ id }) => id !== node));
-  const no = (code: string, reason: string, next_step: string, missing: readonly string[] = []): Removable => ({
+export function checkDataRemoval(responses: readonly StatusResponse[], node: string): RemovalSafety {
+  const status = mostCurrentStatus(responses.filter(({ id }) => id !== node));
+  const refuse = (code: string, reason: string, next_step: string, missing: readonly string[] = []): RemovalSafety => ({
     refusal: { code, reason, missing: [...missing], next_step },
   });
   const leader = status?.leader ?? null;
   if (status === null || leader === null || !status.established)
-    return no(
+    return refuse(
       "no_leader",
       `no leader is accepting writes, so ${node} may have the only copy of the data`,
       "run quorate explain to see why",
     );
-  if (leader === node) return no("leads", `${node} is the leader`, "run quorate switchover first");
-  const itself = answers.find(({ id }) => id === leader)?.status;
-  if (itself?.leader !== leader || itself.term !== status.term)
-    return no("leader_silent", `leader ${leader} did not respond to this command`, "run quorate status", [leader]);
+  if (leader === node) return refuse("leads", `${node} is the leader`, "run quorate switchover first");
+  const leaderStatus = responses.find(({ id }) => id === leader)?.status;
+  if (leaderStatus?.leader !== leader || leaderStatus.term !== status.term)
+    return refuse("leader_silent", `leader ${leader} did not respond to this command`, "run quorate status", [leader]);
   const { ruleset } = status;
   if (ruleset === null || !ruleset.decided || status.change != null)
-    return no(
+    return refuse(
       "rules_change",
       "a membership or policy change is in progress",
       "wait until quorate status shows the ruleset as decided",
     );
-  if (status.paused) return no("paused", "automatic failover is paused", "run quorate resume, then try again");
+  if (status.paused) return refuse("paused", "automatic failover is paused", "run quorate resume, then try again");
   const others = ruleset.cohort.filter((id) => id !== node);
   for (const id of others) {
-    const why = whyDoubted(status, id);
-    if (why !== null)
-      return no(
+    const defect = describeUnhealthy(status, id);
+    if (defect !== null)
+      return refuse(
         "others_amiss",
-        `${id} ${why}, so the data on ${node} may be needed`,
+        `${id} ${defect}, so the data on ${node} may be needed`,
         `repair ${id} first; see quorate status`,
         [id],
       );
@@ -54,18 +54,18 @@ export function mayRemoveData(answers: readonly Answer[], node: string): Removab
   const without = whatIf(status, [{ node }]);
   if (without.ok && without.answer.writes === "go_on") return { leader, refusal: null };
   const reason = without.ok ? without.answer.says : without.reason;
-  return no(
+  return refuse(
     "needed",
     `the node is needed for the quorum (${reason})`,
     "add another node first, or change the durability policy",
   );
 }
 
-function whyDoubted({ nodes, leader, term }: StatusJson, id: string): string | null {
+function describeUnhealthy({ nodes, leader, term }: StatusJson, id: string): string | null {
   const node = nodes.find((each) => each.id === id);
   if (node === undefined || !node.reachable) return "is unreachable";
   if (!node.voter || node.postgres !== "running") return `is not ready (${node.why_not ?? "not a voter yet"})`;
-  const trouble = (node.troubles ?? []).find(({ code }) => DOUBTFUL.includes(code));
-  if (trouble !== undefined) return `has a problem (${trouble.text})`;
+  const problem = (node.troubles ?? []).find(({ code }) => DATA_RISK_CODES.includes(code));
+  if (problem !== undefined) return `has a problem (${problem.text})`;
   return id === leader || (node.term === term && node.streaming === true) ? null : `is not streaming from ${leader}`;
 }

@@ -3,21 +3,21 @@ import { access, mkdir, readdir } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { shellWord } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_word.js";
 
 /**
  * Other users may traverse but not list the directory, because PostgreSQL runs as another user if the sidecar is root.
  */
-const PASSABLE = 0o711;
+const TRAVERSE_ONLY_MODE = 0o711;
 
 /**
  * Creates the node's `data_dir` and its state directory. Returns null if they are writable, otherwise an error message
  * with the command that fixes it. The default is under /var/lib, where only root can create directories.
  */
-export async function dataDirTrouble({ id, data_dir }: NodeConfig, file: string): Promise<string | null> {
+export async function prepareDataDir({ id, data_dir }: NodeConfig, file: string): Promise<string | null> {
   try {
     const state = join(data_dir, "state");
-    await mkdir(state, { recursive: true, mode: PASSABLE });
+    await mkdir(state, { recursive: true, mode: TRAVERSE_ONLY_MODE });
     for (const path of [data_dir, state]) await access(path, constants.W_OK | constants.X_OK);
     return null;
   } catch (error) {
@@ -27,19 +27,19 @@ export async function dataDirTrouble({ id, data_dir }: NodeConfig, file: string)
         `data_dir: could not use ${data_dir} for ${id}: ${message}; set data_dir of ${id} to another directory in ` +
         `${file}`
       );
-    const { name, uid } = whoRuns();
-    const what = `data_dir: could not create or write to ${data_dir} for ${id} as user ${name} (UID ${uid})`;
-    const another = `set data_dir of ${id} in ${file} to a directory owned by ${name}`;
-    if (await holdsSomething(data_dir))
+    const { name, uid } = currentUser();
+    const failure = `data_dir: could not create or write to ${data_dir} for ${id} as user ${name} (UID ${uid})`;
+    const alternative = `set data_dir of ${id} in ${file} to a directory owned by ${name}`;
+    if (await isNonEmpty(data_dir))
       return (
-        `${what}, and the directory is not empty or not readable; run as its owner, change the owner to ${name} ` +
-        `with \`sudo chown -R ${name} ${shellWord(data_dir)}\`, or ${another}`
+        `${failure}, and the directory is not empty or not readable; run as its owner, change the owner to ${name} ` +
+        `with \`sudo chown -R ${name} ${shellQuote(data_dir)}\`, or ${alternative}`
       );
-    return `${what}; create it with \`sudo install -d -o ${name} ${shellWord(data_dir)}\`, or ${another}`;
+    return `${failure}; create it with \`sudo install -d -o ${name} ${shellQuote(data_dir)}\`, or ${alternative}`;
   }
 }
 
-function whoRuns(): { readonly name: string; readonly uid: number } {
+function currentUser(): { readonly name: string; readonly uid: number } {
   const uid = process.geteuid?.() ?? -1;
   try {
     return { name: userInfo().username, uid };
@@ -50,7 +50,7 @@ function whoRuns(): { readonly name: string; readonly uid: number } {
 }
 
 /** An unreadable directory counts as not empty, so that the hint does not suggest creating it. */
-async function holdsSomething(path: string): Promise<boolean> {
+async function isNonEmpty(path: string): Promise<boolean> {
   return readdir(path).then(
     (entries) => entries.length > 0,
     ({ code }: NodeJS.ErrnoException) => code !== "ENOENT" && code !== "ENOTDIR",
@@ -61,7 +61,7 @@ async function holdsSomething(path: string): Promise<boolean> {
  * Container init processes, which only forward signals and exit with their child. There can be two: Docker's and the
  * image's.
  */
-const INITS: readonly string[] = ["tini", "docker-init", "dumb-init", "catatonit"];
+const INIT_PROCESSES: readonly string[] = ["tini", "docker-init", "dumb-init", "catatonit"];
 
 export interface Parent {
   readonly name: string;
@@ -70,10 +70,10 @@ export interface Parent {
 }
 
 /** Whether this is the main process of a container, so that its exit kills all other processes there. */
-export function endsItsContainer(ppid = process.ppid, parentWith = readParent): boolean {
+export function isContainerMainProcess(ppid = process.ppid, readProcess = readParent): boolean {
   for (let pid = ppid; pid !== 0; ) {
-    const parent = parentWith(pid);
-    if (parent === null || !INITS.includes(parent.name)) return false;
+    const parent = readProcess(pid);
+    if (parent === null || !INIT_PROCESSES.includes(parent.name)) return false;
     pid = parent.ppid;
   }
   return true;

@@ -29,35 +29,35 @@ export class SidecarUnit {
       script: SCRIPT,
       args: [name],
       env: process.env,
-      ended: "the helper process that runs systemctl has exited. Hint: run the command again.",
+      exitMessage: "the helper process that runs systemctl has exited. Hint: run the command again.",
     });
   }
 
   /** The main PID of the unit, or null if it is not running or systemd is not available. */
   async pid(): Promise<number | null> {
-    const pid = Number(await this.order("pid").catch(() => ""));
+    const pid = Number(await this.run("pid").catch(() => ""));
     return Number.isInteger(pid) && pid > 0 ? pid : null;
   }
 
   /** Stops the sidecar and shuts PostgreSQL down cleanly. */
   async stop(): Promise<void> {
-    await this.order("stop");
+    await this.run("stop");
   }
 
   /** Restarts the sidecar. PostgreSQL keeps running. */
   async restart(): Promise<void> {
-    await this.order("restart");
+    await this.run("restart");
   }
 
   async start(): Promise<void> {
-    await this.order("start");
+    await this.run("start");
   }
 
-  private async order(word: "pid" | "stop" | "restart" | "start"): Promise<string> {
-    const answer = await this.shell.ask(word);
-    const end = answer.lastIndexOf("\n");
-    const said = answer.slice(0, end).trim();
-    if (answer.slice(end + 1) === "0") return said;
-    throw new Error(`could not run systemctl action "${word}" for unit ${this.name}: ${said}`);
+  private async run(action: "pid" | "stop" | "restart" | "start"): Promise<string> {
+    const response = await this.shell.request(action);
+    const end = response.lastIndexOf("\n");
+    const output = response.slice(0, end).trim();
+    if (response.slice(end + 1) === "0") return output;
+    throw new Error(`could not run systemctl action "${action}" for unit ${this.name}: ${output}`);
   }
 }

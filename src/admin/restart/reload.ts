@@ -5,20 +5,20 @@ import type { Refusal, ReloadJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { formatProblem } from "../../config/problems.js";
-import { whyNotReload } from "../../core/status/reload_refusal.js";
+import { checkReloadSafety } from "../../core/status/reload_refusal.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { pendingOf } from "../analysis/pending_settings.js";
-import { refusedByPostgres } from "../configuration/checks.js";
+import { pendingSettings } from "../analysis/pending_settings.js";
+import { validateWithPostgres } from "../configuration/checks.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import type { SidecarUnit } from "../node/systemd_unit.js";
 import { refusalJson } from "../sidecars/requests.js";
-import { type Answer, ask, askNode, best } from "../sidecars/status_query.js";
+import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus, type StatusResponse } from "../sidecars/status_query.js";
 
 type NodeJson = StatusJson["nodes"][number];
 
-interface Asked {
+interface ReloadRequest {
   readonly options: { readonly force?: boolean; readonly unit: string };
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
@@ -27,8 +27,12 @@ interface Asked {
 }
 
 /** Has PostgreSQL validate its parameters. If run as root, the process switches to the PostgreSQL user. */
-export async function mustBeTaken(context: AdminContext, config: ClusterConfig, node: NodeConfig): Promise<void> {
-  const problems = await refusedByPostgres(context, config, node);
+export async function requireValidConfig(
+  context: AdminContext,
+  config: ClusterConfig,
+  node: NodeConfig,
+): Promise<void> {
+  const problems = await validateWithPostgres(context, config, node);
   if (problems.length === 0) return;
   throw new CommandFailed(
     EXIT.configuration,
@@ -38,12 +42,12 @@ export async function mustBeTaken(context: AdminContext, config: ClusterConfig, 
 }
 
 export async function reload(
-  asked: Asked,
-  whyStartsAnew: (node: NodeConfig) => Promise<string | null>,
+  request: ReloadRequest,
+  postgresRestartReason: (node: NodeConfig) => Promise<string | null>,
 ): Promise<ReloadJson> {
-  const { config, node, tls, options, unit } = asked;
-  const answers = await ask(config, tls);
-  const before = rowOf(answers, node.id);
+  const { config, node, tls, options, unit } = request;
+  const responses = await fetchAllStatuses(config, tls);
+  const before = nodeEntry(responses, node.id);
   if (before === undefined)
     throw new CommandFailed(
       EXIT.nobodyAnswered,
@@ -52,48 +56,52 @@ export async function reload(
         `systemctl start ${options.unit}.`,
     );
   const refusal =
-    (options.force === true ? null : whyNotNow(answers, node.id, await whyStartsAnew(node))) ??
-    (await notOfUnit(before, unit));
+    (options.force === true ? null : reloadRefusal(responses, node.id, await postgresRestartReason(node))) ??
+    (await refuseIfOutsideUnit(before, unit));
   const startedMs = performance.now();
   const head = { schema: "quorate.reload/1" as const, node: node.id };
-  const nothing = { ok: false, pending: [], postgres_restarted: false, leader: null, took_ms: 0 };
-  if (refusal !== null) return { ...head, ...nothing, refusal, reason: null };
+  const unchanged = { ok: false, pending: [], postgres_restarted: false, leader: null, took_ms: 0 };
+  if (refusal !== null) return { ...head, ...unchanged, refusal, reason: null };
   await unit.restart();
-  const after = await servesAgain(
+  const after = await waitForSidecarRestart(
     config,
     node,
     tls,
-    answers.find(({ id }) => id === node.id)?.status ?? null,
+    responses.find(({ id }) => id === node.id)?.status ?? null,
     (row) => row.sidecar_pid !== before.sidecar_pid,
   );
   const { row } = after;
   return {
     ...head,
     ok: row !== null,
-    pending: row === null ? [] : [...pendingOf(row)],
+    pending: row === null ? [] : [...pendingSettings(row)],
     postgres_restarted: row !== null && row.postmaster_pid !== before.postmaster_pid,
     leader: after.leader,
     took_ms: Math.round(performance.now() - startedMs),
     refusal: null,
     reason:
       row === null
-        ? `${node.id} did not become ready within ${BACK_WITHIN_MS / 1000} s. Hint: run quorate status.`
+        ? `${node.id} did not become ready within ${SIDECAR_RESTART_TIMEOUT_MS / 1000} s. Hint: run quorate status.`
         : null,
   };
 }
 
-function rowOf(answers: readonly Answer[], id: string): NodeJson | undefined {
-  return answers.find((answer) => answer.id === id)?.status?.nodes.find((node) => node.id === id);
+function nodeEntry(responses: readonly StatusResponse[], id: string): NodeJson | undefined {
+  return responses.find((response) => response.id === id)?.status?.nodes.find((node) => node.id === id);
 }
 
 /** Only restarting the leader's sidecar can interrupt writes. */
-export function whyNotNow(answers: readonly Answer[], id: string, anew: string | null): Refusal | null {
-  const status = best(answers);
-  const refusal = status === null ? null : whyNotReload(status, id, anew);
+export function reloadRefusal(
+  responses: readonly StatusResponse[],
+  id: string,
+  restartReason: string | null,
+): Refusal | null {
+  const status = mostCurrentStatus(responses);
+  const refusal = status === null ? null : checkReloadSafety(status, id, restartReason);
   return refusal === null ? null : refusalJson(refusal);
 }
 
-async function notOfUnit({ id, sidecar_pid }: NodeJson, unit: SidecarUnit): Promise<Refusal | null> {
+async function refuseIfOutsideUnit({ id, sidecar_pid }: NodeJson, unit: SidecarUnit): Promise<Refusal | null> {
   if (sidecar_pid !== null && sidecar_pid === (await unit.pid())) return null;
   return {
     code: "not_the_unit",
@@ -105,12 +113,12 @@ async function notOfUnit({ id, sidecar_pid }: NodeJson, unit: SidecarUnit): Prom
   };
 }
 
-export const BACK_WITHIN_MS = 60_000;
-const LOOK_EVERY_MS = 300;
+export const SIDECAR_RESTART_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 300;
 /** A sidecar checks the PostgreSQL parameters every two seconds. */
-const LOOKED_WITHIN_MS = 5_000;
+const SETTINGS_CHECK_WAIT_MS = 5_000;
 
-export interface ServesAgain {
+export interface RestartedSidecar {
   /** Null on timeout. */
   readonly row: NodeJson | null;
   readonly leader: string | null;
@@ -121,29 +129,30 @@ export interface ServesAgain {
  * @param before the status before the restart.
  * @param isNext whether a status comes from the new sidecar process.
  */
-export async function servesAgain(
+export async function waitForSidecarRestart(
   config: ClusterConfig,
   node: NodeConfig,
   tls: TlsMaterial | null,
   before: StatusJson | null,
-  isNext: (row: NodeJson) => boolean | Promise<boolean>,
-): Promise<ServesAgain> {
-  const deadline = deadlineAfter(BACK_WITHIN_MS);
-  let servesSinceMs: number | null = null;
+  isNewProcess: (row: NodeJson) => boolean | Promise<boolean>,
+): Promise<RestartedSidecar> {
+  const deadline = deadlineAfter(SIDECAR_RESTART_TIMEOUT_MS);
+  let readySinceMs: number | null = null;
   for (;;) {
-    const { status } = await askNode(config, node, tls);
+    const { status } = await fetchNodeStatus(config, node, tls);
     const row = status?.nodes.find(({ id }) => id === node.id);
-    const leads = status?.leader === node.id && status.established;
-    const serves = row?.postgres === "running" && (leads || row.streaming === true);
+    const isLeader = status?.leader === node.id && status.established;
+    const isReady = row?.postgres === "running" && (isLeader || row.streaming === true);
     const leader = status?.leader ?? null;
     // The node manages no PostgreSQL server yet, as before an adoption, so there is nothing to wait for.
-    if (row !== undefined && before?.ruleset === null && (await isNext(row))) return { row, leader };
-    if (row !== undefined && serves && (await isNext(row))) {
-      servesSinceMs ??= performance.now();
+    if (row !== undefined && before?.ruleset === null && (await isNewProcess(row))) return { row, leader };
+    if (row !== undefined && isReady && (await isNewProcess(row))) {
+      readySinceMs ??= performance.now();
       // The status does not distinguish "no pending restart" from "not checked yet".
-      if (pendingOf(row).length > 0 || performance.now() - servesSinceMs > LOOKED_WITHIN_MS) return { row, leader };
+      if (pendingSettings(row).length > 0 || performance.now() - readySinceMs > SETTINGS_CHECK_WAIT_MS)
+        return { row, leader };
     }
     if (deadline.hasPassed()) return { row: null, leader };
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }

@@ -4,22 +4,22 @@ import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { giveOrder, SIDECAR_ORDERS } from "../../transport/order_client.js";
-import { awayIn, pendingOf } from "../analysis/pending_settings.js";
-import { differencesOf } from "../configuration/differences.js";
-import { configurationOf } from "../configuration/running_config.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { pendingSettings, unavailableMembers } from "../analysis/pending_settings.js";
+import { diffConfigs } from "../configuration/differences.js";
+import { fetchRunningConfig } from "../configuration/running_config.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { orderTo, refusalJson } from "../sidecars/requests.js";
-import { ask, askNode, best } from "../sidecars/status_query.js";
-import { BACK_WITHIN_MS, servesAgain } from "./reload.js";
+import { refusalJson, requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus } from "../sidecars/status_query.js";
+import { SIDECAR_RESTART_TIMEOUT_MS, waitForSidecarRestart } from "./reload.js";
 
 /** The sidecar responds only after PostgreSQL has validated all parameters. */
-const ANSWER_WITHIN_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 /** How long to wait for the followers to stream again before reloading the leader. */
 const SETTLE_MS = 20_000;
-const LOOK_EVERY_MS = 300;
+const POLL_INTERVAL_MS = 300;
 
-export interface ReloadAsked {
+export interface RollingReloadOptions {
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
   /** Null for all nodes. */
@@ -27,72 +27,80 @@ export interface ReloadAsked {
   readonly force: boolean;
   readonly cause: string;
   /** Prints a progress message. */
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
 }
 
-export type Reloaded = ReloadAllJson["nodes"][number];
+export type NodeReloadResult = ReloadAllJson["nodes"][number];
 
 /** The leader goes last, because it depends on the followers while its sidecar restarts. */
-export async function reloadAll(asked: ReloadAsked): Promise<ReloadAllJson> {
-  const { config, tls, tell } = asked;
-  const answers = await ask(config, tls);
-  const status = best(answers);
+export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAllJson> {
+  const { config, tls, report } = options;
+  const responses = await fetchAllStatuses(config, tls);
+  const status = mostCurrentStatus(responses);
   if (status === null) {
-    const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+    const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
     throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
   }
   const isLeader = ({ id }: NodeConfig) => id === status.leader;
-  const nodes: Reloaded[] = [];
-  const named = config.nodes.filter(({ id }) => asked.only === null || id === asked.only);
-  for (const node of [...named.filter((one) => !isLeader(one)), ...named.filter(isLeader)]) {
-    const silence = answers.find(({ id }) => id === node.id)?.reason ?? null;
-    if (isLeader(node) && awayIn(status).length === 0) await othersStream(asked);
-    if (silence === null) tell(`${node.id}: reading and validating the configuration file`);
-    nodes.push(silence === null ? await reloadOne(asked, node) : { ...nothing(node), reason: silence });
+  const nodes: NodeReloadResult[] = [];
+  const selected = config.nodes.filter(({ id }) => options.only === null || id === options.only);
+  for (const node of [...selected.filter((entry) => !isLeader(entry)), ...selected.filter(isLeader)]) {
+    const unreachableReason = responses.find(({ id }) => id === node.id)?.reason ?? null;
+    if (isLeader(node) && unavailableMembers(status).length === 0) await waitForFollowers(options);
+    if (unreachableReason === null) report(`${node.id}: reading and validating the configuration file`);
+    nodes.push(
+      unreachableReason === null
+        ? await reloadNode(options, node)
+        : { ...emptyResult(node), reason: unreachableReason },
+    );
   }
   return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
 }
 
-async function othersStream({ config, tls, tell }: ReloadAsked): Promise<void> {
-  tell("waiting for the followers to stream again: the leader needs them while its sidecar restarts");
-  await pollUntil(deadlineAfter(SETTLE_MS), LOOK_EVERY_MS, async () => {
-    const status = best(await ask(config, tls));
-    return status !== null && awayIn(status).length === 0;
+async function waitForFollowers({ config, tls, report }: RollingReloadOptions): Promise<void> {
+  report("waiting for the followers to stream again: the leader needs them while its sidecar restarts");
+  await pollUntil(deadlineAfter(SETTLE_MS), POLL_INTERVAL_MS, async () => {
+    const status = mostCurrentStatus(await fetchAllStatuses(config, tls));
+    return status !== null && unavailableMembers(status).length === 0;
   });
 }
 
-function nothing({ id }: NodeConfig): Reloaded {
+function emptyResult({ id }: NodeConfig): NodeReloadResult {
   return { node: id, ok: false, changed: [], pending: [], postgres_restarted: false, refusal: null, reason: null };
 }
 
-async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node: NodeConfig): Promise<Reloaded> {
+async function reloadNode(
+  { config, tls, force, cause, report }: RollingReloadOptions,
+  node: NodeConfig,
+): Promise<NodeReloadResult> {
   const { id } = node;
-  const before = await configurationOf(config, node, tls);
-  const { status } = await askNode(config, node, tls);
-  const pidBefore = status?.nodes.find((one) => one.id === id)?.postmaster_pid ?? null;
-  const to = { ...orderTo(config, node, tls), deadlineMs: ANSWER_WITHIN_MS };
-  const reply = await giveOrder(to, SIDECAR_ORDERS.reload, { force, cause });
-  if (!reply.ok) return { ...nothing(node), reason: reply.unimplemented ? older(node) : reply.reason };
-  if (reply.result.kind === "refused") return { ...nothing(node), refusal: refusalJson(reply.result.refusal) };
-  if (!before.ok) return { ...nothing(node), reason: before.reason };
-  tell(`${id}: configuration accepted; restarting the sidecar while PostgreSQL keeps running`);
-  const { read_at, reload_failed, values } = before.told;
-  let after = before.told;
-  const { row } = await servesAgain(config, node, tls, status, async () => {
-    const now = await configurationOf(config, node, tls);
-    if (now.ok) after = now.told;
+  const before = await fetchRunningConfig(config, node, tls);
+  const { status } = await fetchNodeStatus(config, node, tls);
+  const pidBefore = status?.nodes.find((entry) => entry.id === id)?.postmaster_pid ?? null;
+  const to = { ...requestTarget(config, node, tls), deadlineMs: RESPONSE_TIMEOUT_MS };
+  const reply = await sendAdminRequest(to, SIDECAR_CALLS.reload, { force, cause });
+  if (!reply.ok)
+    return { ...emptyResult(node), reason: reply.unimplemented ? unsupportedVersionMessage(node) : reply.reason };
+  if (reply.result.kind === "refused") return { ...emptyResult(node), refusal: refusalJson(reply.result.refusal) };
+  if (!before.ok) return { ...emptyResult(node), reason: before.reason };
+  report(`${id}: configuration accepted; restarting the sidecar while PostgreSQL keeps running`);
+  const { read_at, reload_failed, values } = before.running;
+  let after = before.running;
+  const { row } = await waitForSidecarRestart(config, node, tls, status, async () => {
+    const now = await fetchRunningConfig(config, node, tls);
+    if (now.ok) after = now.running;
     return after.read_at !== read_at || after.reload_failed?.at !== reload_failed?.at;
   });
   if (row === null)
     return {
-      ...nothing(node),
-      reason: `${id} did not become ready within ${BACK_WITHIN_MS / 1000} s. Hint: run quorate status.`,
+      ...emptyResult(node),
+      reason: `${id} did not become ready within ${SIDECAR_RESTART_TIMEOUT_MS / 1000} s. Hint: run quorate status.`,
     };
-  const pending = [...pendingOf(row)];
-  const waits = new Set(pending.map(({ name }) => `postgres.settings.${name}`));
-  const changed = differencesOf(after.values, values)
+  const pending = [...pendingSettings(row)];
+  const pendingPaths = new Set(pending.map(({ name }) => `postgres.settings.${name}`));
+  const changed = diffConfigs(after.values, values)
     .map(({ path, in_force, file }) => ({ path: path.replace(`nodes.${id}.`, ""), from: in_force, to: file }))
-    .filter(({ path }) => !waits.has(path));
+    .filter(({ path }) => !pendingPaths.has(path));
   const failed = after.read_at === read_at ? (after.reload_failed?.reason ?? null) : null;
   return {
     node: id,
@@ -106,7 +114,7 @@ async function reloadOne({ config, tls, force, cause, tell }: ReloadAsked, node:
   };
 }
 
-function older({ id, host }: NodeConfig): string {
+function unsupportedVersionMessage({ id, host }: NodeConfig): string {
   return (
     `the sidecar runs an older version of Quorate that can only be reloaded locally. Hint: on ${host}, run sudo ` +
     `quorate reload --node ${id}`

@@ -1,84 +1,85 @@
 /** Sends a ruleset change to the leader, prints its progress, and returns the outcome. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { CohortJson } from "../../api/ruleset_schemas.js";
+import type { MembershipJson } from "../../api/ruleset_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import type { ChangeResult, RulesPlan } from "../../core/messages/operators.js";
+import type { ChangeResult, RulesetChangePlan } from "../../core/messages/operators.js";
 import { deadlineAfter } from "../../platform/polling.js";
-import type { OrderReply, OrderTo } from "../../transport/order_client.js";
-import { rejoinShown } from "../analysis/rejoin_progress.js";
+import type { AdminRequestReply, AdminRequestTarget } from "../../transport/order_client.js";
+import { rejoinProgress } from "../analysis/rejoin_progress.js";
 import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { replyUnlessInterrupted } from "../sidecars/cancellation.js";
-import { orderTo, refusalJson, refusedText, withNextStep } from "../sidecars/requests.js";
-import { pause } from "../sidecars/status_polling.js";
-import { ask, best } from "../sidecars/status_query.js";
+import { sendInterruptibly } from "../sidecars/cancellation.js";
+import { formatRefusal, refusalJson, requestTarget, withHint } from "../sidecars/requests.js";
+import { abortableSleep } from "../sidecars/status_polling.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
 
 /** Longer than a leader needs to finish a change that can no longer be rolled back. */
-const ANSWER_MARGIN_MS = 120_000;
-const LEADER_WITHIN_MS = 10_000;
-const LOOK_AGAIN_MS = 500;
+const RESPONSE_MARGIN_MS = 120_000;
+const LEADER_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 500;
 
-export interface RulesAsked extends Cluster {
+export interface RulesetChangeOptions extends Cluster {
   /** Describes the change in the progress message. Null suppresses the message. */
-  readonly what: string | null;
+  readonly description: string | null;
   readonly waitMs: number;
   readonly cause: string;
   /** The joining node, whose clone progress is printed. */
-  readonly joins: string | null;
-  readonly order: (to: OrderTo, signal: AbortSignal) => Promise<OrderReply<ChangeResult>>;
+  readonly joiningNode: string | null;
+  readonly send: (to: AdminRequestTarget, signal: AbortSignal) => Promise<AdminRequestReply<ChangeResult>>;
 }
 
-export type Outcome = Pick<CohortJson, "ok" | "asked" | "number" | "took_ms" | "refusal" | "reason">;
+export type Outcome = Pick<MembershipJson, "ok" | "asked" | "number" | "took_ms" | "refusal" | "reason">;
 
-interface Ordered {
+interface ChangeResponse {
   readonly outcome: Outcome;
   /** The result of a dry run. */
-  readonly plan: RulesPlan | null;
+  readonly plan: RulesetChangePlan | null;
 }
 
 /**
  * Sends the request to the leader. A node that lost leadership in the meantime changes nothing, so the request is
  * retried on its successor. Returns null if interrupted by Ctrl-C.
  */
-export async function askLeader(
+export async function requestRulesetChange(
   context: AdminContext,
-  asked: RulesAsked,
+  options: RulesetChangeOptions,
   interrupts: Interrupts,
-): Promise<Ordered | null> {
+): Promise<ChangeResponse | null> {
   const startedMs = performance.now();
   for (;;) {
-    const { leader } = await findLeader(asked);
-    if (asked.what !== null) context.stderr.write(`requesting leader ${leader.id} to ${asked.what}\n`);
-    const reply = await watched(context, asked, leader, interrupts);
+    const { leader } = await findLeader(options);
+    if (options.description !== null)
+      context.stderr.write(`requesting leader ${leader.id} to ${options.description}\n`);
+    const reply = await sendWithProgress(context, options, leader, interrupts);
     if (reply === null) return null;
-    const moved = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
+    const leaderChanged = reply.ok && reply.result.kind === "refused" && reply.result.refusal.code === "not_leader";
     const took_ms = Math.round(performance.now() - startedMs);
-    if (!moved || took_ms > LEADER_WITHIN_MS) {
+    if (!leaderChanged || took_ms > LEADER_TIMEOUT_MS) {
       const plan = reply.ok && reply.result.kind === "planned" ? reply.result.plan : null;
       return { outcome: { asked: leader.id, took_ms, ...outcomeOf(reply) }, plan };
     }
-    await sleep(LOOK_AGAIN_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }
 
 export async function findLeader({ config, tls }: Cluster): Promise<{ leader: NodeConfig; status: StatusJson }> {
-  const deadline = deadlineAfter(LEADER_WITHIN_MS);
+  const deadline = deadlineAfter(LEADER_TIMEOUT_MS);
   for (;;) {
-    const answers = await ask(config, tls);
-    const seen = best(answers);
-    if (seen === null) {
-      const reasons = answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
+    const responses = await fetchAllStatuses(config, tls);
+    const observed = mostCurrentStatus(responses);
+    if (observed === null) {
+      const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
       throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
     }
-    if (seen.leader !== null && seen.established) {
-      const found = config.nodes.find(({ id }) => id === seen.leader);
-      if (found !== undefined) return { leader: found, status: seen };
+    if (observed.leader !== null && observed.established) {
+      const leaderNode = config.nodes.find(({ id }) => id === observed.leader);
+      if (leaderNode !== undefined) return { leader: leaderNode, status: observed };
       throw new CommandFailed(
         EXIT.failed,
         "leader_not_in_config",
-        `leader ${seen.leader} is not listed in ${config.file}. Hint: add it to the file.`,
+        `leader ${observed.leader} is not listed in ${config.file}. Hint: add it to the file.`,
       );
     }
     if (deadline.hasPassed())
@@ -87,7 +88,7 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
         "no_leader",
         "cannot change the members or the policy: there is no leader. Hint: run quorate explain to see why.",
       );
-    await sleep(LOOK_AGAIN_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }
 
@@ -95,51 +96,58 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
  * Waits for the leader's response and prints the progress of the change to stderr. Returns null if interrupted by
  * Ctrl-C.
  */
-async function watched(
+async function sendWithProgress(
   context: AdminContext,
-  { config, tls, waitMs, cause, joins, order }: RulesAsked,
+  { config, tls, waitMs, cause, joiningNode, send }: RulesetChangeOptions,
   leader: NodeConfig,
   interrupts: Interrupts,
-): Promise<OrderReply<ChangeResult> | null> {
-  const to = orderTo(config, leader, tls);
-  const over = new AbortController();
-  const reply = replyUnlessInterrupted({
+): Promise<AdminRequestReply<ChangeResult> | null> {
+  const to = requestTarget(config, leader, tls);
+  const finished = new AbortController();
+  const reply = sendInterruptibly({
     context,
     interrupts,
     to,
     cause,
-    order: (signal) => order({ ...to, deadlineMs: waitMs + ANSWER_MARGIN_MS }, signal),
-  }).finally(() => over.abort());
-  let said = "";
-  while (!over.signal.aborted) {
-    await pause(LOOK_AGAIN_MS, over.signal);
-    const status = over.signal.aborted ? null : best(await ask(config, tls, over.signal));
-    const text = over.signal.aborted ? "" : progressOf(status, joins);
-    if (text !== "" && text !== said) context.stderr.write(`${text}\n`);
-    said = text;
+    send: (signal) => send({ ...to, deadlineMs: waitMs + RESPONSE_MARGIN_MS }, signal),
+  }).finally(() => finished.abort());
+  let lastPrinted = "";
+  while (!finished.signal.aborted) {
+    await abortableSleep(POLL_INTERVAL_MS, finished.signal);
+    const status = finished.signal.aborted
+      ? null
+      : mostCurrentStatus(await fetchAllStatuses(config, tls, finished.signal));
+    const text = finished.signal.aborted ? "" : formatProgress(status, joiningNode);
+    if (text !== "" && text !== lastPrinted) context.stderr.write(`${text}\n`);
+    lastPrinted = text;
   }
   return reply;
 }
 
-function progressOf(status: StatusJson | null, joins: string | null): string {
+function formatProgress(status: StatusJson | null, joiningNode: string | null): string {
   const change = status?.change;
   if (change == null) return "";
-  const { line } = rejoinShown(status?.nodes.find(({ id }) => id === joins)?.rejoin);
+  const { line } = rejoinProgress(status?.nodes.find(({ id }) => id === joiningNode)?.rejoin);
   return [`${change.stage}${change.waits_for === null ? "" : `: ${change.waits_for}`}`, line]
     .filter((part) => part !== null)
     .join("; ");
 }
 
-export const NOTHING = { ok: false, number: null, refusal: null, reason: null };
+export const EMPTY_CHANGE_OUTCOME = { ok: false, number: null, refusal: null, reason: null };
 
-function outcomeOf(reply: OrderReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
-  const refusal = reply.ok ? null : refusedByEarlier(reply);
-  if (refusal !== null) return { ...NOTHING, refusal };
-  if (!reply.ok) return { ...NOTHING, reason: `the leader did not report the outcome: ${reply.reason}. ${LOOK}` };
-  return { ...NOTHING, ...resultOf(reply.result) };
+function outcomeOf(reply: AdminRequestReply<ChangeResult>): Omit<Outcome, "asked" | "took_ms"> {
+  const refusal = reply.ok ? null : olderLeaderRefusal(reply);
+  if (refusal !== null) return { ...EMPTY_CHANGE_OUTCOME, refusal };
+  if (!reply.ok)
+    return {
+      ...EMPTY_CHANGE_OUTCOME,
+      reason: `the leader did not report the outcome: ${reply.reason}. ${CHECK_STATUS_HINT}`,
+    };
+  return { ...EMPTY_CHANGE_OUTCOME, ...resultOf(reply.result) };
 }
 
-const LOOK = "Hint: check with quorate status whether the change was applied, and run the command again if not.";
+const CHECK_STATUS_HINT =
+  "Hint: check with quorate status whether the change was applied, and run the command again if not.";
 
 function resultOf(result: ChangeResult): Partial<Outcome> {
   switch (result.kind) {
@@ -148,9 +156,9 @@ function resultOf(result: ChangeResult): Partial<Outcome> {
     case "refused":
       return { refusal: refusalJson(result.refusal) };
     case "voided":
-      return { reason: withNextStep(result.refusal) };
+      return { reason: withHint(result.refusal) };
     case "unknown":
-      return { reason: withNextStep(result) };
+      return { reason: withHint(result) };
     case "planned": {
       const { refusal } = result.plan;
       return refusal === null ? { ok: true } : { refusal: refusalJson(refusal) };
@@ -159,18 +167,18 @@ function resultOf(result: ChangeResult): Partial<Outcome> {
 }
 
 /** Describes a change that was refused, failed, or has an unknown outcome. */
-export function whyNotDone({ refusal, reason }: Pick<Outcome, "refusal" | "reason">): string {
-  return refusal === null ? (reason ?? "") : refusedText(refusal, "nothing was changed");
+export function describeChangeFailure({ refusal, reason }: Pick<Outcome, "refusal" | "reason">): string {
+  return refusal === null ? (reason ?? "") : formatRefusal(refusal, "nothing was changed");
 }
 
 /**
  * Recognizes the errors of a leader that runs an older version: it does not implement policy changes, and it rejects
  * node names that only newer versions allow. The command has already validated the name, so there is no other cause.
  */
-export function refusedByEarlier({
+export function olderLeaderRefusal({
   reason,
   unimplemented,
-}: Extract<OrderReply<never>, { ok: false }>): CohortJson["refusal"] {
+}: Extract<AdminRequestReply<never>, { ok: false }>): MembershipJson["refusal"] {
   if (unimplemented)
     return {
       code: "earlier_version",

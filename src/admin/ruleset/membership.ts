@@ -1,23 +1,23 @@
 /** Adds or removes a member, after checking its name and the consequences. */
 
-import type { CohortJson } from "../../api/ruleset_schemas.js";
+import type { MembershipJson } from "../../api/ruleset_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { faultOfRules } from "../../core/quorum/fault_of_rules.js";
+import { validateRuleset } from "../../core/quorum/fault_of_rules.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
-import { outlookText, rulesShown } from "../../core/status/outlook.js";
-import { giveOrder, ORDERS } from "../../transport/order_client.js";
-import { FOUNDED_ADVICE } from "../analysis/warnings.js";
-import type { AdminContext, Cluster, Interrupts, Person } from "../context.js";
+import { describeFaultTolerance, rulesetFromStatus } from "../../core/status/outlook.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { BOOTSTRAPPED_HINT } from "../analysis/warnings.js";
+import type { AdminContext, Cluster, Interrupts, UserTerminal } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { ask, best } from "../sidecars/status_query.js";
-import { askLeader, findLeader, NOTHING, type Outcome } from "./change.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
+import { EMPTY_CHANGE_OUTCOME, findLeader, type Outcome, requestRulesetChange } from "./change.js";
 
 /**
  * Refuses a name that is neither configured nor known to any node. It is probably a typo, and waiting for it would
  * block other requests.
  */
-function unknownNode(config: ClusterConfig, status: StatusJson, id: string): CohortJson["refusal"] {
+function refuseUnknownNode(config: ClusterConfig, status: StatusJson, id: string): MembershipJson["refusal"] {
   const known = [...new Set([...status.nodes, ...config.nodes].map((node) => node.id))].sort();
   if (known.includes(id)) return null;
   return {
@@ -33,7 +33,11 @@ function unknownNode(config: ClusterConfig, status: StatusJson, id: string): Coh
 }
 
 /** @throws with exit code 64 for the first name that is neither configured nor known to any node. */
-export function mustBeKnown(config: ClusterConfig, statuses: readonly StatusJson[], ids: readonly string[]): void {
+export function requireKnownNodes(
+  config: ClusterConfig,
+  statuses: readonly StatusJson[],
+  ids: readonly string[],
+): void {
   const nodes = [...config.nodes, ...statuses.flatMap((status) => status.nodes)];
   const known = [...new Set(nodes.map(({ id }) => id))].sort();
   const unknown = ids.find((id) => !known.includes(id));
@@ -50,14 +54,17 @@ export function mustBeKnown(config: ClusterConfig, statuses: readonly StatusJson
 function consequencesOfRemoval(status: StatusJson, id: string): string[] {
   const { ruleset, leader } = status;
   if (ruleset === null || !ruleset.cohort.includes(id)) return [];
-  const left = ruleset.cohort.filter((member) => member !== id);
-  const rules = rulesShown(status, id);
-  const outlook = rules === null ? null : (faultOfRules(rules)?.reason ?? outlookText(rules));
-  const leaves =
+  const remaining = ruleset.cohort.filter((member) => member !== id);
+  const resultingRuleset = rulesetFromStatus(status, id);
+  const forecast =
+    resultingRuleset === null
+      ? null
+      : (validateRuleset(resultingRuleset)?.reason ?? describeFaultTolerance(resultingRuleset));
+  const leaderWarning =
     id === leader ? [`${id} is the leader: its clients will be disconnected and another member will be elected`] : [];
   return [
-    ...leaves,
-    `${left.join(" and ")} ${left.length === 1 ? "remains" : "remain"}${outlook === null ? "" : `: ${outlook}`}`,
+    ...leaderWarning,
+    `${remaining.join(" and ")} ${remaining.length === 1 ? "remains" : "remain"}${forecast === null ? "" : `: ${forecast}`}`,
   ];
 }
 
@@ -65,10 +72,10 @@ export function isMember({ ruleset }: StatusJson, id: string): boolean {
   return ruleset?.cohort.includes(id) ?? false;
 }
 
-export type Verb = "join" | "remove";
+export type MembershipAction = "join" | "remove";
 
-export interface Asked extends Cluster {
-  readonly verb: Verb;
+export interface MembershipChange extends Cluster {
+  readonly verb: MembershipAction;
   readonly node: string;
   readonly waitMs: number;
   readonly cause: string;
@@ -77,18 +84,18 @@ export interface Asked extends Cluster {
 /** Returns null if interrupted by Ctrl-C. */
 export async function changeMembership(
   context: AdminContext,
-  asked: Asked,
+  change: MembershipChange,
   confirmed: boolean,
-  person: Person,
-): Promise<Reported | null> {
-  const { config, verb, node } = asked;
-  const { leader, status } = await findLeader(asked);
-  const unknown = unknownNode(config, status, node);
-  const nothing = { ...NOTHING, asked: leader.id, took_ms: 0, next_step: null };
+  terminal: UserTerminal,
+): Promise<MembershipOutcome | null> {
+  const { config, verb, node } = change;
+  const { leader, status } = await findLeader(change);
+  const unknown = refuseUnknownNode(config, status, node);
+  const nothing = { ...EMPTY_CHANGE_OUTCOME, asked: leader.id, took_ms: 0, next_step: null };
   if (unknown !== null) return { ...nothing, refusal: unknown };
-  const agreed = verb === "join" || confirmed || (await mayRemove(person, status, node));
+  const agreed = verb === "join" || confirmed || (await confirmRemoval(terminal, status, node));
   if (!agreed) throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
-  const outcome = await orderCohortOf(context, asked, person.interrupts);
+  const outcome = await requestMembershipChange(context, change, terminal.interrupts);
   if (outcome === null) return null;
   if (verb === "remove" && outcome.ok && !isMember(status, node))
     context.stderr.write(`${node} was not a member; nothing was changed\n`);
@@ -96,39 +103,43 @@ export async function changeMembership(
 }
 
 /** Without a terminal, as in a script, no confirmation is required. */
-async function mayRemove({ answerer }: Person, status: StatusJson, node: string): Promise<boolean> {
-  if (!answerer.isTty || !isMember(status, node)) return true;
-  return answerer.yes([...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n"));
+async function confirmRemoval({ prompter }: UserTerminal, status: StatusJson, node: string): Promise<boolean> {
+  if (!prompter.isTty || !isMember(status, node)) return true;
+  return prompter.confirm([...consequencesOfRemoval(status, node), `remove ${node} from the cluster?`].join("\n"));
 }
 
-export type Reported = Outcome & Pick<CohortJson, "next_step">;
+export type MembershipOutcome = Outcome & Pick<MembershipJson, "next_step">;
 
 /** Returns null if interrupted by Ctrl-C. */
-async function orderCohortOf(context: AdminContext, asked: Asked, interrupts: Interrupts): Promise<Reported | null> {
-  const { verb, node, waitMs, cause } = asked;
+async function requestMembershipChange(
+  context: AdminContext,
+  change: MembershipChange,
+  interrupts: Interrupts,
+): Promise<MembershipOutcome | null> {
+  const { verb, node, waitMs, cause } = change;
   const request = { join: [], remove: [], [verb]: [node], waitMs, cause };
-  const ordered = await askLeader(
+  const changeResponse = await requestRulesetChange(
     context,
     {
-      ...asked,
-      what: `${verb === "join" ? "add" : "remove"} ${node}`,
-      joins: node,
-      order: (to, signal) => giveOrder(to, ORDERS.changeCohort, request, signal),
+      ...change,
+      description: `${verb === "join" ? "add" : "remove"} ${node}`,
+      joiningNode: node,
+      send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeCohort, request, signal),
     },
     interrupts,
   );
-  if (ordered === null) return null;
-  const { outcome } = ordered;
-  return { ...outcome, next_step: outcome.ok ? await whatToWrite(asked) : null };
+  if (changeResponse === null) return null;
+  const { outcome } = changeResponse;
+  return { ...outcome, next_step: outcome.ok ? await configUpdateHint(change) : null };
 }
 
 /** Sidecars never edit configuration files, and wiped nodes with stale files could bootstrap a second cluster. */
-async function whatToWrite({ config, tls }: Asked): Promise<string> {
-  const status = best(await ask(config, tls));
-  const cohort = status?.ruleset?.cohort ?? [];
-  const places = cohort.map((id) => {
-    const node = status?.nodes.find((one) => one.id === id);
+async function configUpdateHint({ config, tls }: MembershipChange): Promise<string> {
+  const status = mostCurrentStatus(await fetchAllStatuses(config, tls));
+  const memberIds = status?.ruleset?.cohort ?? [];
+  const entries = memberIds.map((id) => {
+    const node = status?.nodes.find((entry) => entry.id === id);
     return node === undefined ? id : `${id} (${node.host}${hasPostgres(node) ? "" : ", witness: true"})`;
   });
-  return `${FOUNDED_ADVICE}${places.length === 0 ? "" : `: ${places.join(", ")}`}`;
+  return `${BOOTSTRAPPED_HINT}${entries.length === 0 ? "" : `: ${entries.join(", ")}`}`;
 }

@@ -4,12 +4,12 @@
  */
 
 import type { StatusJson } from "../../api/schemas.js";
-import type { RulesOrder } from "../../core/messages/operators.js";
-import { giveOrder, ORDERS } from "../../transport/order_client.js";
+import type { RulesetChangeRequest } from "../../core/messages/operators.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
 import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { causeOf } from "../sidecars/requests.js";
-import { askLeader, findLeader, whyNotDone } from "./change.js";
+import { requestCause } from "../sidecars/requests.js";
+import { describeChangeFailure, findLeader, requestRulesetChange } from "./change.js";
 
 const WAIT_MS = 10_000;
 
@@ -19,37 +19,45 @@ function membersAmong(nodes: readonly string[], { ruleset }: StatusJson): readon
 }
 
 /** The members that could replace the current leader. */
-export async function successors(cluster: Cluster): Promise<readonly string[]> {
+export async function eligibleSuccessors(cluster: Cluster): Promise<readonly string[]> {
   const { leader, status } = await findLeader(cluster);
   const others = status.nodes.filter(({ id, eligible }) => id !== leader.id && eligible).map(({ id }) => id);
   return membersAmong(others, status);
 }
 
-export async function letLead(
+export async function setLeaderEligibility(
   context: AdminContext,
   cluster: Cluster,
-  named: readonly string[],
+  nodeIds: readonly string[],
   eligible: boolean,
 ): Promise<void> {
-  const nodes = named.length === 0 ? [] : membersAmong(named, (await findLeader(cluster)).status);
+  const nodes = nodeIds.length === 0 ? [] : membersAmong(nodeIds, (await findLeader(cluster)).status);
   if (nodes.length === 0) return;
   const members = nodes.map((id) => ({ id, eligible, labels: null, priority: null }));
-  const cause = causeOf(context, eligible ? "online migration finished" : "online migration started");
-  const request: RulesOrder = { policy: null, members, join: [], remove: [], waitMs: WAIT_MS, cause, dryRun: false };
+  const cause = requestCause(context, eligible ? "online migration finished" : "online migration started");
+  const request: RulesetChangeRequest = {
+    policy: null,
+    members,
+    join: [],
+    remove: [],
+    waitMs: WAIT_MS,
+    cause,
+    dryRun: false,
+  };
   const what =
     `make ${nodes.join(" and ")} ` +
     `${eligible ? "eligible as leader again" : "ineligible as leader until the migration ends"}`;
-  const asked = { ...cluster, what, cause, waitMs: WAIT_MS, joins: null };
-  const ordered = await askLeader(
+  const options = { ...cluster, description: what, cause, waitMs: WAIT_MS, joiningNode: null };
+  const changeResponse = await requestRulesetChange(
     context,
-    { ...asked, order: (to, signal) => giveOrder(to, ORDERS.changeRules, request, signal) },
+    { ...options, send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, request, signal) },
     process,
   );
-  if (ordered === null) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted");
-  if (!ordered.outcome.ok)
+  if (changeResponse === null) throw new CommandFailed(EXIT.interrupted, "interrupted", "interrupted");
+  if (!changeResponse.outcome.ok)
     throw new CommandFailed(
       EXIT.failed,
-      ordered.outcome.refusal?.code ?? "ruleset_change_failed",
-      whyNotDone(ordered.outcome),
+      changeResponse.outcome.refusal?.code ?? "ruleset_change_failed",
+      describeChangeFailure(changeResponse.outcome),
     );
 }

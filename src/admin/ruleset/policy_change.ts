@@ -1,14 +1,14 @@
 /** Changes the durability policy, optionally together with the members. */
 
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
-import type { MemberOrder, RulesOrder, RulesPlan } from "../../core/messages/operators.js";
-import { giveOrder, ORDERS } from "../../transport/order_client.js";
+import type { MemberUpdate, RulesetChangePlan, RulesetChangeRequest } from "../../core/messages/operators.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
 import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../context.js";
-import { causeOf } from "../sidecars/requests.js";
-import { askLeader, findLeader, type Outcome, type RulesAsked } from "./change.js";
-import { mustBeKnown } from "./membership.js";
+import { requestCause } from "../sidecars/requests.js";
+import { findLeader, type Outcome, type RulesetChangeOptions, requestRulesetChange } from "./change.js";
+import { requireKnownNodes } from "./membership.js";
 
-interface PolicyChange extends Pick<RulesOrder, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
+interface PolicyChange extends Pick<RulesetChangeRequest, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
   /** The configuration file that supplies the member settings. */
   readonly file: ClusterConfig | null;
   /** The policy or file name as the user typed it, for messages and the history. */
@@ -22,54 +22,56 @@ export async function setPolicy(
   { config, tls }: Cluster,
   change: PolicyChange,
   interrupts: Interrupts,
-): Promise<{ outcome: Outcome; plan: RulesPlan | null } | null> {
+): Promise<{ outcome: Outcome; plan: RulesetChangePlan | null } | null> {
   const { policy, file, argument, join, remove, waitMs, reason, dryRun } = change;
   const { status } = await findLeader({ config, tls });
-  mustBeKnown(config, [status], remove);
-  const cohort = [...(status.ruleset?.cohort ?? []).filter((id) => !remove.includes(id)), ...join];
-  if (file !== null) for (const line of nodesThatDiffer(file, cohort)) writeLines(context.stderr, line);
-  const cause = `policy set ${argument}: ${causeOf(context, reason)}`;
-  const request: RulesOrder = {
+  requireKnownNodes(config, [status], remove);
+  const memberIds = [...(status.ruleset?.cohort ?? []).filter((id) => !remove.includes(id)), ...join];
+  if (file !== null) for (const line of membershipWarnings(file, memberIds)) writeLines(context.stderr, line);
+  const cause = `policy set ${argument}: ${requestCause(context, reason)}`;
+  const request: RulesetChangeRequest = {
     policy,
-    members: file === null ? [] : membersIn(file, cohort),
+    members: file === null ? [] : memberSettings(file, memberIds),
     join,
     remove,
     waitMs,
     cause,
     dryRun,
   };
-  const order = (what: string | null, sent: RulesOrder): RulesAsked => ({
+  const order = (what: string | null, sent: RulesetChangeRequest): RulesetChangeOptions => ({
     config,
     tls,
-    what,
+    description: what,
     waitMs: sent.waitMs,
     cause,
-    joins: join[0] ?? null,
-    order: (to, signal) => giveOrder(to, ORDERS.changeRules, sent, signal),
+    joiningNode: join[0] ?? null,
+    send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, sent, signal),
   });
-  const planned = await askLeader(context, order(null, { ...request, dryRun: true, waitMs: 0 }), interrupts);
-  const ordered =
-    dryRun || planned === null ? planned : await askLeader(context, order(`apply ${argument}`, request), interrupts);
-  if (planned === null || ordered === null) return null;
-  return { outcome: ordered.outcome, plan: planned.plan };
+  const planned = await requestRulesetChange(context, order(null, { ...request, dryRun: true, waitMs: 0 }), interrupts);
+  const changeResponse =
+    dryRun || planned === null
+      ? planned
+      : await requestRulesetChange(context, order(`apply ${argument}`, request), interrupts);
+  if (planned === null || changeResponse === null) return null;
+  return { outcome: changeResponse.outcome, plan: planned.plan };
 }
 
-function membersIn(file: ClusterConfig, cohort: readonly string[]): MemberOrder[] {
+function memberSettings(file: ClusterConfig, memberIds: readonly string[]): MemberUpdate[] {
   return membersOf(file.nodes)
-    .filter(({ id }) => cohort.includes(id))
+    .filter(({ id }) => memberIds.includes(id))
     .map(({ id, labels, lead, priority }) => ({ id, labels, eligible: lead, priority }));
 }
 
 /** Membership changes must be explicit: omitting a node from the file must not remove it. */
-function nodesThatDiffer({ file, nodes }: ClusterConfig, cohort: readonly string[]): string[] {
-  const named = membersOf(nodes).map(({ id }) => id);
-  const extra = named.filter((id) => !cohort.includes(id));
-  const unnamed = cohort.filter((id) => !named.includes(id));
+function membershipWarnings({ file, nodes }: ClusterConfig, memberIds: readonly string[]): string[] {
+  const listed = membersOf(nodes).map(({ id }) => id);
+  const extra = listed.filter((id) => !memberIds.includes(id));
+  const unlisted = memberIds.filter((id) => !listed.includes(id));
   return [
     ...extra.map(
       (id) => `${file} lists ${id}, which is not a member and will not be added. Hint: use --join ${id} to add it.`,
     ),
-    ...unnamed.map(
+    ...unlisted.map(
       (id) => `${file} does not list ${id}, which will remain a member. Hint: use --remove ${id} to remove it.`,
     ),
   ];

@@ -3,34 +3,39 @@
 import type { CancelJson } from "../../api/operation_schemas.js";
 import type { CancelResult } from "../../core/messages/operators.js";
 import { withTimeout } from "../../platform/polling.js";
-import { giveOrder, ORDERS, type OrderReply, type OrderTo } from "../../transport/order_client.js";
+import {
+  ADMIN_CALLS,
+  type AdminRequestReply,
+  type AdminRequestTarget,
+  sendAdminRequest,
+} from "../../transport/order_client.js";
 import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { orderTo } from "./requests.js";
-import { type Answer, ask } from "./status_query.js";
+import { requestTarget } from "./requests.js";
+import { fetchAllStatuses, type StatusResponse } from "./status_query.js";
 
-const TAKEN_BACK_WITHIN_MS = 5000;
+const CANCEL_TIMEOUT_MS = 5000;
 /**
  * After a cancellation the node still responds to the original request. Rolling back a ruleset change takes a moment.
  */
-const ANSWERED_WITHIN_MS = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
 
 /** A request that Ctrl-C can cancel. */
-export interface Given<T> {
+export interface InterruptibleRequest<T> {
   readonly context: AdminContext;
   readonly interrupts: Interrupts;
-  readonly to: Omit<OrderTo, "deadlineMs">;
+  readonly to: Omit<AdminRequestTarget, "deadlineMs">;
   /** The cause sent with the request, which distinguishes it from other users' requests. */
   readonly cause: string;
   /** Sends the request. The signal stops waiting for the response. */
-  readonly order: (signal: AbortSignal) => Promise<OrderReply<T>>;
+  readonly send: (signal: AbortSignal) => Promise<AdminRequestReply<T>>;
 }
 
 /** Returns null on Ctrl-C, after printing the result of the cancellation. A second Ctrl-C exits immediately. */
-export async function replyUnlessInterrupted<T>(given: Given<T>): Promise<OrderReply<T> | null> {
-  const { interrupts, order } = given;
-  const over = new AbortController();
-  const reply = order(over.signal);
+export async function sendInterruptibly<T>(request: InterruptibleRequest<T>): Promise<AdminRequestReply<T> | null> {
+  const { interrupts, send } = request;
+  const finished = new AbortController();
+  const reply = send(finished.signal);
   let stop: () => void = () => undefined;
   const interrupted = new Promise<null>((resolve) => {
     stop = () => resolve(null);
@@ -38,48 +43,55 @@ export async function replyUnlessInterrupted<T>(given: Given<T>): Promise<OrderR
   });
   const first = await Promise.race([reply, interrupted]);
   interrupts.off("SIGINT", stop);
-  if (first === null) await takeBack(given, reply);
-  over.abort();
+  if (first === null) await cancelRequest(request, reply);
+  finished.abort();
   return first;
 }
 
-async function takeBack<T>({ context, to, cause }: Given<T>, reply: Promise<OrderReply<T>>): Promise<void> {
-  const said = await giveOrder({ ...to, deadlineMs: TAKEN_BACK_WITHIN_MS }, ORDERS.cancelOrder, { cause });
-  const goesOn = whyItGoesOn(said);
-  if (goesOn === null) {
-    const ended = (await withTimeout(reply, ANSWERED_WITHIN_MS, () => null, { ref: false })) !== null;
-    const now = ended ? "nothing was changed" : "its changes are being rolled back. Hint: run quorate status.";
-    context.stderr.write(`interrupted: the request was canceled; ${now}\n`);
+async function cancelRequest<T>(
+  { context, to, cause }: InterruptibleRequest<T>,
+  reply: Promise<AdminRequestReply<T>>,
+): Promise<void> {
+  const cancelReply = await sendAdminRequest({ ...to, deadlineMs: CANCEL_TIMEOUT_MS }, ADMIN_CALLS.cancelOrder, {
+    cause,
+  });
+  const notCanceled = describeNotCanceled(cancelReply);
+  if (notCanceled === null) {
+    const ended = (await withTimeout(reply, RESPONSE_TIMEOUT_MS, () => null, { ref: false })) !== null;
+    const state = ended ? "nothing was changed" : "its changes are being rolled back. Hint: run quorate status.";
+    context.stderr.write(`interrupted: the request was canceled; ${state}\n`);
     return;
   }
-  context.stderr.write(`interrupted: ${to.id} is still executing the request${goesOn}. Hint: run quorate status.\n`);
+  context.stderr.write(
+    `interrupted: ${to.id} is still executing the request${notCanceled}. Hint: run quorate status.\n`,
+  );
 }
 
-function whyItGoesOn(said: OrderReply<CancelResult>): string | null {
-  if (!said.ok) return ` (could not cancel it: ${said.reason})`;
-  const [order] = said.result.orders;
-  if (order === undefined) return " or has already completed it";
-  return order.takenBack ? null : `: ${order.reason}`;
+function describeNotCanceled(cancelReply: AdminRequestReply<CancelResult>): string | null {
+  if (!cancelReply.ok) return ` (could not cancel it: ${cancelReply.reason})`;
+  const [request] = cancelReply.result.orders;
+  if (request === undefined) return " or has already completed it";
+  return request.takenBack ? null : `: ${request.reason}`;
 }
 
 const DEADLINE_MS = 5000;
 
 /** @param only one node, or undefined for all nodes. */
-export async function cancelOrders({ config, tls }: Cluster, only: string | undefined): Promise<CancelJson> {
-  const answers = await ask(config, tls);
-  if (answers.every(({ status }) => status === null))
+export async function cancelAdminRequests({ config, tls }: Cluster, only: string | undefined): Promise<CancelJson> {
+  const responses = await fetchAllStatuses(config, tls);
+  if (responses.every(({ status }) => status === null))
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
-      `could not reach any sidecar: ${answers.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
+      `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
     );
-  const asked = config.nodes.filter(
-    ({ id }) => (only ?? id) === id && mayHaveOrders(answers.find((answer) => answer.id === id)),
+  const recipients = config.nodes.filter(
+    ({ id }) => (only ?? id) === id && mayHaveRequests(responses.find((response) => response.id === id)),
   );
   const replies = await Promise.all(
-    asked.map(async (node) => {
-      const to = { ...orderTo(config, node, tls), deadlineMs: DEADLINE_MS };
-      return { id: node.id, reply: await giveOrder(to, ORDERS.cancelOrder, { cause: null }) };
+    recipients.map(async (node) => {
+      const to = { ...requestTarget(config, node, tls), deadlineMs: DEADLINE_MS };
+      return { id: node.id, reply: await sendAdminRequest(to, ADMIN_CALLS.cancelOrder, { cause: null }) };
     }),
   );
   const orders = replies.flatMap(({ id, reply }) =>
@@ -97,8 +109,10 @@ export async function cancelOrders({ config, tls }: Cluster, only: string | unde
 }
 
 /** An older sidecar neither reports nor cancels requests. It is contacted anyway if it is changing the membership. */
-function mayHaveOrders(answer: Answer | undefined): boolean {
-  const status = answer?.status;
+function mayHaveRequests(response: StatusResponse | undefined): boolean {
+  const status = response?.status;
   if (status == null) return false;
-  return status.orders === undefined ? status.leader === answer?.id && status.change != null : status.orders.length > 0;
+  return status.orders === undefined
+    ? status.leader === response?.id && status.change != null
+    : status.orders.length > 0;
 }

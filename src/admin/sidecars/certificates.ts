@@ -2,7 +2,7 @@ import { dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import { readMaterial, type TlsMaterial, type TlsPaths } from "../../tls/material.js";
-import { installedInstead, nodeNamed } from "../configuration/lookup.js";
+import { otherInstalledConfig, requireNodeByName } from "../configuration/lookup.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
@@ -11,47 +11,47 @@ import { CommandFailed, EXIT } from "../errors.js";
  * Returns null if TLS is not configured.
  * @throws CommandFailed if no certificate is usable.
  */
-export async function requireMaterial(
+export async function requireClientTls(
   context: AdminContext,
   config: ClusterConfig,
   node: string | undefined,
-  needs = "Hint: commands need a client certificate. Run this one as the sidecar's user on a node, or use the `admin` directory that `quorate tls init` creates.",
+  hint = "Hint: commands need a client certificate. Run this one as the sidecar's user on a node, or use the `admin` directory that `quorate tls init` creates.",
 ): Promise<TlsMaterial | null> {
   // A witness certificate cannot run administrative commands, so prefer any other.
-  const named = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;
-  const ofNodes = candidatesOf(config, named, context.hosts);
+  const preferredNode = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;
+  const nodeCertificates = candidateCertificates(config, preferredNode, context.hosts);
   // `quorate tls init` writes the administrator's certificate here. It is preferred because a removed node still has a
   // certificate, but the members reject its requests.
-  const admin = ofNodes.length > 0 ? [pathsIn(join(dirname(config.file), "quorate-tls", "admin"))] : [];
-  const candidates = named === undefined ? [...admin, ...ofNodes] : [...ofNodes, ...admin];
+  const admin = nodeCertificates.length > 0 ? [pathsIn(join(dirname(config.file), "quorate-tls", "admin"))] : [];
+  const candidates = preferredNode === undefined ? [...admin, ...nodeCertificates] : [...nodeCertificates, ...admin];
   let refusal: string | null = null;
   for (const paths of candidates) {
     const read = await readMaterial(paths, { cluster: config.cluster, node: null, nowMs: Date.now() });
     if (read.kind === "read") return read.material;
-    if (ofNodes.includes(paths))
+    if (nodeCertificates.includes(paths))
       refusal ??= read.problems.map(({ file, message }) => `tls.${file}: ${message}`).join("\n");
   }
   if (refusal === null) return null;
-  const installed = installedInstead(config.file);
+  const installed = otherInstalledConfig(config.file);
   if (installed !== null)
     refusal += `\nThe configuration file in use is ${config.file}. This host also has ${installed}; to use it, add -c ${installed}`;
-  throw new CommandFailed(EXIT.configuration, "no_usable_certificate", `${refusal}\n${needs}`);
+  throw new CommandFailed(EXIT.configuration, "no_usable_certificate", `${refusal}\n${hint}`);
 }
 
 /**
- * Like `requireMaterial`, but validates `--node` first. If that node does not exist, the request must not go to another
+ * Like `requireClientTls`, but validates `--node` first. If that node does not exist, the request must not go to another
  * one.
  */
-export async function requireMaterialOf(
+export async function requireClientTlsForNode(
   context: AdminContext,
   config: ClusterConfig,
   flag: string | undefined,
 ): Promise<TlsMaterial | null> {
-  return requireMaterial(context, config, flag === undefined ? undefined : nodeNamed(config, flag).id);
+  return requireClientTls(context, config, flag === undefined ? undefined : requireNodeByName(config, flag).id);
 }
 
 /** The distinct certificates to try, in order: the specified node, local nodes, other nodes, witnesses. */
-function candidatesOf(config: ClusterConfig, node: string | undefined, hosts: readonly string[]): TlsPaths[] {
+function candidateCertificates(config: ClusterConfig, node: string | undefined, hosts: readonly string[]): TlsPaths[] {
   const rank = ({ id, host, witness }: NodeConfig) =>
     id === node ? 0 : witness ? 3 : isOnThisHost(host, hosts) ? 1 : 2;
   const sorted = [...config.nodes].sort((a, b) => rank(a) - rank(b));
@@ -63,18 +63,18 @@ function candidatesOf(config: ClusterConfig, node: string | undefined, hosts: re
   });
 }
 
-function pathsIn(folder: string): TlsPaths {
-  return { ca: join(folder, "ca.crt"), cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
+function pathsIn(directory: string): TlsPaths {
+  return { ca: join(directory, "ca.crt"), cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
 }
 
-/** Like `requireMaterial`, but returns undefined if no certificate is usable. */
-export async function materialIfAny(
+/** Like `requireClientTls`, but returns undefined if no certificate is usable. */
+export async function optionalClientTls(
   context: AdminContext,
   config: ClusterConfig,
   node: string,
 ): Promise<TlsMaterial | null | undefined> {
   try {
-    return await requireMaterial(context, config, node);
+    return await requireClientTls(context, config, node);
   } catch (error) {
     if (error instanceof CommandFailed) return undefined;
     throw error;

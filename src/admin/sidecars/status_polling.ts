@@ -1,23 +1,23 @@
 /** Polls each node independently, so that an unresponsive node does not delay the others. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Answer } from "./status_query.js";
+import type { StatusResponse } from "./status_query.js";
 
 export interface PollingOptions {
   readonly ids: readonly string[];
   /** Must not reject, and must return soon after the signal aborts. */
-  readonly ask: (id: string, signal: AbortSignal) => Promise<Answer>;
-  readonly everyMs: number;
+  readonly fetchNode: (id: string, signal: AbortSignal) => Promise<StatusResponse>;
+  readonly intervalMs: number;
   readonly signal: AbortSignal;
 }
 
 /** A node's last response stays valid until the next one is overdue by this much. */
-const LATE_MS = 1000;
+const OVERDUE_MS = 1000;
 
-export class Polling {
+export class StatusPoller {
   /** Resolves when every node has responded or failed once. */
   readonly complete: Promise<unknown>;
   private readonly options: PollingOptions;
-  private readonly latest = new Map<string, { readonly answer: Answer; readonly atMs: number }>();
+  private readonly latest = new Map<string, { readonly answer: StatusResponse; readonly atMs: number }>();
 
   constructor(options: PollingOptions) {
     this.options = options;
@@ -25,32 +25,32 @@ export class Polling {
   }
 
   /** The latest response of each node. */
-  answers(): Answer[] {
+  answers(): StatusResponse[] {
     const nowMs = performance.now();
     return this.options.ids.map((id) => {
-      const known = this.latest.get(id);
-      if (known === undefined) return { id, status: null, reason: "no response yet", certificateUntilMs: null };
-      const silentMs = nowMs - known.atMs;
-      if (known.answer.status === null || silentMs < this.options.everyMs + LATE_MS) return known.answer;
-      const reason = `no response for ${Math.round(silentMs / 100) / 10} s`;
+      const last = this.latest.get(id);
+      if (last === undefined) return { id, status: null, reason: "no response yet", certificateUntilMs: null };
+      const ageMs = nowMs - last.atMs;
+      if (last.answer.status === null || ageMs < this.options.intervalMs + OVERDUE_MS) return last.answer;
+      const reason = `no response for ${Math.round(ageMs / 100) / 10} s`;
       return { id, status: null, reason, certificateUntilMs: null };
     });
   }
 
   /** Resolves after the first response. Polling continues until the signal aborts. */
   private async poll(id: string): Promise<void> {
-    const { ask, signal, everyMs } = this.options;
+    const { fetchNode, signal, intervalMs } = this.options;
     const startedMs = performance.now();
-    const answer = await ask(id, signal);
+    const response = await fetchNode(id, signal);
     if (signal.aborted) return;
-    this.latest.set(id, { answer, atMs: performance.now() });
-    const restMs = Math.max(0, everyMs - (performance.now() - startedMs));
-    void pause(restMs, signal).then(() => (signal.aborted ? undefined : this.poll(id)));
+    this.latest.set(id, { answer: response, atMs: performance.now() });
+    const delayMs = Math.max(0, intervalMs - (performance.now() - startedMs));
+    void abortableSleep(delayMs, signal).then(() => (signal.aborted ? undefined : this.poll(id)));
   }
 }
 
 /** Sleeps, and returns early without an error if the signal aborts. */
-export function pause(ms: number, signal: AbortSignal): Promise<void> {
+export function abortableSleep(ms: number, signal: AbortSignal): Promise<void> {
   return sleep(ms, undefined, { signal }).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });

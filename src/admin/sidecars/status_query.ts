@@ -8,7 +8,7 @@ import { parseJson } from "./requests.js";
 
 const DEADLINE_MS = 3000;
 
-export interface Answer {
+export interface StatusResponse {
   readonly id: string;
   readonly status: StatusJson | null;
   readonly reason: string | null;
@@ -18,41 +18,45 @@ export interface Answer {
   readonly certificateUntilMs: number | null;
 }
 
-export function ask(config: ClusterConfig, tls: TlsMaterial | null, signal?: AbortSignal): Promise<Answer[]> {
-  return Promise.all(config.nodes.map((node) => askNode(config, node, tls, signal)));
+export function fetchAllStatuses(
+  config: ClusterConfig,
+  tls: TlsMaterial | null,
+  signal?: AbortSignal,
+): Promise<StatusResponse[]> {
+  return Promise.all(config.nodes.map((node) => fetchNodeStatus(config, node, tls, signal)));
 }
 
-export async function askNode(
+export async function fetchNodeStatus(
   { cluster }: ClusterConfig,
   { id, host, port, data_dir: dataDir }: NodeConfig,
   tls: TlsMaterial | null,
   signal?: AbortSignal,
   deadlineMs = DEADLINE_MS,
-): Promise<Answer> {
-  const question = { node: id, host, port, dataDir, cluster, deadlineMs, tls };
-  const reply = await fetchStatus(signal === undefined ? question : { ...question, signal });
+): Promise<StatusResponse> {
+  const request = { node: id, host, port, dataDir, cluster, deadlineMs, tls };
+  const reply = await fetchStatus(signal === undefined ? request : { ...request, signal });
   if (!reply.ok) return { id, status: null, reason: reply.reason, refused: reply.refused, certificateUntilMs: null };
   const { certificateUntilMs } = reply;
-  const parsed = readAnswer(statusShape, reply.json);
+  const parsed = parseResponse(statusShape, reply.json);
   return parsed.success
     ? { id, status: parsed.data, reason: null, certificateUntilMs }
     : { id, status: null, reason: "unrecognized response format", certificateUntilMs };
 }
 
 /** Returns the status with the highest term. Ties go to the leader's, which is the most complete. */
-export function best(answers: readonly Answer[]): StatusJson | null {
-  const given = answers.filter((a): a is Answer & { readonly status: StatusJson } => a.status !== null);
-  const rank = (a: (typeof given)[number]) =>
+export function mostCurrentStatus(responses: readonly StatusResponse[]): StatusJson | null {
+  const successful = responses.filter((a): a is StatusResponse & { readonly status: StatusJson } => a.status !== null);
+  const rank = (a: (typeof successful)[number]) =>
     [a.status.term ?? 0, Number(a.status.leader === a.id), Number(a.status.established)] as const;
-  given.sort((a, b) => {
+  successful.sort((a, b) => {
     const [ra, rb] = [rank(a), rank(b)];
     return rb[0] - ra[0] || rb[1] - ra[1] || rb[2] - ra[2];
   });
-  return given[0]?.status ?? null;
+  return successful[0]?.status ?? null;
 }
 
 /** A placeholder status, built from the configuration, for when no node responds. */
-export function silence(config: ClusterConfig, answers: readonly Answer[]): StatusJson {
+export function unreachableStatus(config: ClusterConfig, responses: readonly StatusResponse[]): StatusJson {
   return {
     schema: "quorate.status/1",
     cluster: config.cluster,
@@ -84,7 +88,7 @@ export function silence(config: ClusterConfig, answers: readonly Answer[]): Stat
       seen_age_ms: null,
       voter: false,
       eligible: true,
-      why_not: answers.find(({ id }) => id === n.id)?.reason ?? "sidecar is not responding",
+      why_not: responses.find(({ id }) => id === n.id)?.reason ?? "sidecar is not responding",
       sidecar_pid: null,
       postmaster_pid: null,
       data_dir: n.data_dir,
@@ -96,6 +100,9 @@ export function silence(config: ClusterConfig, answers: readonly Answer[]): Stat
 }
 
 /** Parses a sidecar's response. A command parses only a few, so compiling the schema would cost more than it saves. */
-export function readAnswer<Shape extends z.ZodType>(shape: Shape, json: string): z.ZodSafeParseResult<z.output<Shape>> {
+export function parseResponse<Shape extends z.ZodType>(
+  shape: Shape,
+  json: string,
+): z.ZodSafeParseResult<z.output<Shape>> {
   return shape.safeParse(parseJson(json), { jitless: true });
 }

@@ -15,21 +15,21 @@ export interface ArchiveFile {
 
 const BLOCK = 512;
 const PATH_MAX = 100;
-const FOLDER_MAX = 155;
+const PREFIX_MAX = 155;
 
 /** @param folder the top-level directory that contains all files: ASCII, at most 155 characters. */
-export function tarOf(folder: string, files: readonly ArchiveFile[], atMs: number): Buffer {
+export function buildTar(directory: string, files: readonly ArchiveFile[], atMs: number): Buffer {
   const parts = files.flatMap(({ path, text }) => {
     const body = Buffer.from(text);
-    return [headerOf(folder, path, body.length, atMs), body, Buffer.alloc(-body.length & (BLOCK - 1))];
+    return [tarHeader(directory, path, body.length, atMs), body, Buffer.alloc(-body.length & (BLOCK - 1))];
   });
   // Two zero blocks mark the end of the archive.
   return Buffer.concat([...parts, Buffer.alloc(2 * BLOCK)]);
 }
 
-function headerOf(folder: string, path: string, bytes: number, atMs: number): Buffer {
-  if (path.length > PATH_MAX || folder.length > FOLDER_MAX)
-    throw new Error(`path ${folder}/${path} is too long for a tar archive`);
+function tarHeader(directory: string, path: string, bytes: number, atMs: number): Buffer {
+  if (path.length > PATH_MAX || directory.length > PREFIX_MAX)
+    throw new Error(`path ${directory}/${path} is too long for a tar archive`);
   const header = Buffer.alloc(BLOCK);
   const octal = (value: number, digits: number) => `${Math.floor(value).toString(8).padStart(digits, "0")}\0`;
   header.write(path, 0);
@@ -42,20 +42,20 @@ function headerOf(folder: string, path: string, bytes: number, atMs: number): Bu
   header.write("        ", 148);
   header.write("0", 156);
   header.write("ustar\x0000", 257);
-  header.write(folder, 345);
-  const sum = header.reduce((all, byte) => all + byte, 0);
-  header.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148);
+  header.write(directory, 345);
+  const checksum = header.reduce((all, byte) => all + byte, 0);
+  header.write(`${checksum.toString(8).padStart(6, "0")}\0 `, 148);
   return header;
 }
 
 /** The name of the archive and of its top-level directory. */
-export function nameOf(cluster: string | null, atMs: number): string {
+export function bundleName(cluster: string | null, atMs: number): string {
   const date = new Date(atMs).toISOString().slice(0, 19).replace("T", "-").replaceAll(":", "");
   return `quorate-report-${cluster ?? "unknown"}-${date}`;
 }
 
 /** Never follows a symbolic link or overwrites a file, because root may be writing to another user's directory. */
-export async function write(path: string, bytes: Buffer): Promise<void> {
+export async function writeArchive(path: string, bytes: Buffer): Promise<void> {
   const { O_CREAT, O_EXCL, O_WRONLY } = constants;
   try {
     const file = await open(path, O_CREAT | O_EXCL | O_WRONLY, 0o600);
@@ -70,11 +70,11 @@ export async function write(path: string, bytes: Buffer): Promise<void> {
     }
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "EEXIST" ? `${path} already exists` : message;
+    const reason = code === "EEXIST" ? `${path} already exists` : message;
     throw new CommandFailed(
       EXIT.failed,
       code === "EEXIST" ? "file_exists" : "report_not_written",
-      `could not write the support bundle: ${why}. Hint: specify another file with --output FILE.`,
+      `could not write the support bundle: ${reason}. Hint: specify another file with --output FILE.`,
     );
   }
 }

@@ -9,35 +9,35 @@ import { type LogLine, readLine } from "../../telemetry/recent_lines.js";
 const HOUR_MS = 3_600_000;
 /** Enough for an hour, unless a sidecar logs every message. */
 const BYTES_MAX = 8 * 1024 * 1024;
-const JOURNAL_WITHIN_MS = 20_000;
+const JOURNAL_TIMEOUT_MS = 20_000;
 
-export interface OwnLog {
-  readonly lines: readonly OwnLine[];
+export interface LocalLog {
+  readonly lines: readonly LocalLogLine[];
   /** Why the log could not be read. */
   readonly reason: string | null;
 }
 
-export interface OwnLine extends LogLine {
+export interface LocalLogLine extends LogLine {
   /** The node that wrote the line, or null if unknown. */
   readonly node: string | null;
 }
 
-export interface WhereLogged {
+export interface LogSource {
   readonly files: readonly string[];
   /** If undefined, the units are derived from the name of the configuration file. */
   readonly unit: string | undefined;
 }
 
 /** Omits lines from other clusters on this host, because their secrets are unknown and could not be redacted. */
-export async function ownLog(
-  { files, unit }: WhereLogged,
+export async function readLocalLog(
+  { files, unit }: LogSource,
   { cluster, file }: Pick<ClusterConfig, "cluster" | "file">,
   nowMs: number,
-): Promise<OwnLog> {
-  const units = unit === undefined ? unitsOf(file) : [unit];
-  const texts = await Promise.all(files.length > 0 ? files.map(endOf) : units.map(journalOf));
+): Promise<LocalLog> {
+  const units = unit === undefined ? unitsForConfig(file) : [unit];
+  const texts = await Promise.all(files.length > 0 ? files.map(readFileTail) : units.map(readJournal));
   const reasons = texts.flatMap(({ reason }) => reason ?? []);
-  const lines = texts.flatMap(({ text }) => linesOf(text, cluster, nowMs));
+  const lines = texts.flatMap(({ text }) => parseRecentLines(text, cluster, nowMs));
   if (lines.length > 0 || reasons.length > 0) return { lines, reason: reasons.join("; ") || null };
   return {
     lines,
@@ -48,17 +48,17 @@ export async function ownLog(
 }
 
 /** The unit `quorate@NAME` uses `NAME.yaml`. */
-function unitsOf(configFile: string): readonly string[] {
+function unitsForConfig(configFile: string): readonly string[] {
   const { name } = parse(configFile);
   return name !== "quorate" && /^[\w.-]+$/.test(name) ? ["quorate", `quorate@${name}`] : ["quorate"];
 }
 
-interface Read {
+interface ReadResult {
   readonly text: string;
   readonly reason: string | null;
 }
 
-async function endOf(path: string): Promise<Read> {
+async function readFileTail(path: string): Promise<ReadResult> {
   try {
     const file = await open(path);
     try {
@@ -75,15 +75,15 @@ async function endOf(path: string): Promise<Read> {
 }
 
 /** Keeps only the end of a long journal, since the newest lines matter most. */
-function journalOf(unit: string): Promise<Read> {
+function readJournal(unit: string): Promise<ReadResult> {
   const args = ["-u", unit, "--since", "1 hour ago", "-o", "cat", "--no-pager", "-q"];
   const child = spawn("journalctl", args, { stdio: ["ignore", "pipe", "pipe"] });
-  const limit = setTimeout(() => child.kill(), JOURNAL_WITHIN_MS);
-  const [text, errors] = [tailOf(child.stdout), tailOf(child.stderr)];
+  const limit = setTimeout(() => child.kill(), JOURNAL_TIMEOUT_MS);
+  const [text, errors] = [collectTail(child.stdout), collectTail(child.stderr)];
   return new Promise((resolve) => {
-    const end = (why: string | null) => {
+    const end = (failure: string | null) => {
       clearTimeout(limit);
-      resolve({ text: text(), reason: why === null ? null : `journalctl -u ${unit}: ${why}` });
+      resolve({ text: text(), reason: failure === null ? null : `journalctl -u ${unit}: ${failure}` });
     };
     child.once("error", (error: NodeJS.ErrnoException) =>
       end(error.code === "ENOENT" ? "journalctl is not installed on this host" : error.message),
@@ -93,7 +93,7 @@ function journalOf(unit: string): Promise<Read> {
 }
 
 /** Collects the last `BYTES_MAX` of a stream. */
-function tailOf(stream: Readable): () => string {
+function collectTail(stream: Readable): () => string {
   const chunks: Buffer[] = [];
   let bytes = 0;
   stream.on("data", (chunk: Buffer) => {
@@ -105,8 +105,8 @@ function tailOf(stream: Readable): () => string {
 }
 
 /** A line without a cluster name or timestamp, such as a stack trace, belongs to the preceding line. */
-function linesOf(text: string, cluster: string, nowMs: number): OwnLine[] {
-  const lines: OwnLine[] = [];
+function parseRecentLines(text: string, cluster: string, nowMs: number): LocalLogLine[] {
+  const lines: LocalLogLine[] = [];
   let writer = cluster;
   for (const line of text.split("\n")) {
     writer = /"cluster":"([^"]*)"/.exec(line)?.[1] ?? writer;

@@ -1,6 +1,6 @@
 /** Preprocesses the common options before a command is loaded or run. */
 import { Command } from "commander";
-import { findConfig, NAMES } from "../../admin/configuration/lookup.js";
+import { CONFIG_FILE_NAMES, findConfig } from "../../admin/configuration/lookup.js";
 import type { CliContext } from "../context.js";
 
 /** The options that nearly all commands accept. Each takes a value. */
@@ -10,15 +10,15 @@ const COMMON = /^(?:(-[co]|--config|--node|--output)|(?:-[co].+|--(?:config|node
  * Moves leading common options after the command name, so that `quorate -c FILE status` and shell aliases with `-c
  * FILE` work. Options that the command does not accept are dropped: `version` needs no configuration.
  */
-export function commonFirst(argv: readonly string[], program: Command): string[] {
-  const first: string[][] = [];
+export function reorderCommonOptions(argv: readonly string[], program: Command): string[] {
+  const leading: string[][] = [];
   let rest = [...argv];
   for (let match = COMMON.exec(rest[0] ?? ""); match !== null; match = COMMON.exec(rest[0] ?? "")) {
-    const words = match[1] === undefined ? 1 : 2;
+    const count = match[1] === undefined ? 1 : 2;
     // Let commander report the missing value.
-    if (rest.length < words) return [...argv];
-    first.push(rest.slice(0, words));
-    rest = rest.slice(words);
+    if (rest.length < count) return [...argv];
+    leading.push(rest.slice(0, count));
+    rest = rest.slice(count);
   }
   let command = program;
   let depth = 0;
@@ -28,19 +28,19 @@ export function commonFirst(argv: readonly string[], program: Command): string[]
     command = child;
     depth += 1;
   }
-  const known = first.filter(([option = ""]) =>
+  const accepted = leading.filter(([option = ""]) =>
     command.options.some(({ short, long }) => option.split("=")[0] === long || option.slice(0, 2) === short),
   );
-  return [...rest.slice(0, depth), ...known.flat(), ...rest.slice(depth)];
+  return [...rest.slice(0, depth), ...accepted.flat(), ...rest.slice(depth)];
 }
 
 /** Sets `--config` to the default configuration file if the option was not given. */
-export function setConfig(command: Command, { env, stderr }: CliContext): void {
-  const takes = command.options.some(({ long }) => long === "--config");
-  if (!takes || command.getOptionValue("config") !== undefined) return;
-  const found = findConfig(env);
-  // If no file was found, `noConfig` reports it later.
-  command.setOptionValueWithSource("config", found?.file ?? NAMES[0], found?.source ?? "default");
-  if (found?.ignored == null || command.args.length > 0) return;
-  stderr.write(`ignoring ${found.ignored} because ${found.file} also exists; remove one of them (warning)\n`);
+export function applyDefaultConfig(command: Command, { env, stderr }: CliContext): void {
+  const acceptsConfig = command.options.some(({ long }) => long === "--config");
+  if (!acceptsConfig || command.getOptionValue("config") !== undefined) return;
+  const located = findConfig(env);
+  // If no file was found, `missingConfigMessage` reports it later.
+  command.setOptionValueWithSource("config", located?.file ?? CONFIG_FILE_NAMES[0], located?.source ?? "default");
+  if (located?.ignored == null || command.args.length > 0) return;
+  stderr.write(`ignoring ${located.ignored} because ${located.file} also exists; remove one of them (warning)\n`);
 }

@@ -1,26 +1,26 @@
 /** Confirmation prompts for destructive commands. */
 
 import { createInterface } from "node:readline/promises";
-import type { Person, TypedAnswerer } from "../../admin/context.js";
+import type { TextPrompter, UserTerminal } from "../../admin/context.js";
 
-export function terminalAnswerer(): TypedAnswerer {
+export function terminalPrompter(): TextPrompter {
   const { stdin, stderr } = process;
-  const said = async (question: string) => {
+  const readLine = async (question: string) => {
     // Prompt on stderr, because stdout must contain only JSON with `-o json`.
     const lines = createInterface({ input: stdin, output: stderr });
-    const given = new Promise<string>((resolve) => {
+    const reply = new Promise<string>((resolve) => {
       lines.once("close", () => resolve(""));
       lines.question(`${question} `).then(resolve, () => resolve(""));
     });
-    const typed = await given;
+    const typed = await reply;
     lines.close();
     return typed;
   };
   return {
     isTty: stdin.isTTY === true && stderr.isTTY === true,
-    said,
-    yes: async (question) => /^y(es)?$/i.test((await said(`${question} [y/N]`)).trim()),
+    readLine,
+    confirm: async (question) => /^y(es)?$/i.test((await readLine(`${question} [y/N]`)).trim()),
   };
 }
 
-export const PERSON: Person = { interrupts: process, answerer: terminalAnswerer() };
+export const TERMINAL_OPERATOR: UserTerminal = { interrupts: process, prompter: terminalPrompter() };

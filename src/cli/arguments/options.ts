@@ -1,7 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { noConfig, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { CONFIG_OPTION_HELP, missingConfigMessage } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
@@ -24,11 +24,11 @@ export function addOutputOption(command: Command): Command {
     .addOption(new Option("--json", "same as -o json").implies({ output: "json" }));
 }
 
-const WHICH_NODE = "node name (default: QUORATE_NODE, or the node with an address of this host)";
+const NODE_HELP = "node name (default: QUORATE_NODE, or the node with an address of this host)";
 
 /** Adds `--config`, `--node` and `-o`, which every cluster command accepts. */
-export function addCommonOptions(command: Command, node: string = WHICH_NODE): Command {
-  command.option("-c, --config <file>", WHICH_CONFIG);
+export function addCommonOptions(command: Command, node: string = NODE_HELP): Command {
+  command.option("-c, --config <file>", CONFIG_OPTION_HELP);
   command.option("--node <id>", node);
   return addOutputOption(command);
 }
@@ -38,7 +38,7 @@ export function addCommonOptions(command: Command, node: string = WHICH_NODE): C
  * names binaries to run, so a file of another user would let that user run code as root.
  * @param uid the effective user ID of this process.
  */
-export function foreignFile(file: string, uid = process.geteuid?.()): string | null {
+export function untrustedConfigReason(file: string, uid = process.geteuid?.()): string | null {
   if (uid !== 0 || !existsSync(file)) return null;
   const owner = statSync(file).uid;
   if (owner === 0 || statSync(resolve(file, "..")).uid === 0) return null;
@@ -49,8 +49,8 @@ export function foreignFile(file: string, uid = process.geteuid?.()): string | n
 }
 
 /** Loads the configuration. If the file is missing, the problem lists the locations that were searched. */
-export async function loadNamed(context: CliContext, options: LoadOptions): Promise<LoadResult> {
-  const message = noConfig(options.file, context);
+export async function loadCommandConfig(context: CliContext, options: LoadOptions): Promise<LoadResult> {
+  const message = missingConfigMessage(options.file, context);
   if (message === null) return loadConfig(options);
   return { kind: "refused", problems: [{ file: options.file, line: 1, column: 1, path: "", message }] };
 }
@@ -60,7 +60,7 @@ export async function requireConfig(
   context: CliContext,
   options: { readonly config: string; readonly secrets: "read" | "skip"; readonly node?: string | undefined },
 ): Promise<ClusterConfig> {
-  const result = await loadNamed(context, {
+  const result = await loadCommandConfig(context, {
     file: options.config,
     env: context.env,
     secrets: options.secrets,
@@ -74,7 +74,7 @@ export async function requireConfig(
 }
 
 /** Returns the node given as an argument or with --node, if any. Fails if the two differ. */
-export function namedOnce(argument: string | undefined, flag: string | undefined): string | undefined {
+export function nodeArgument(argument: string | undefined, flag: string | undefined): string | undefined {
   if (argument !== undefined && flag !== undefined && argument !== flag)
     throw new CommandFailed(
       EXIT.usage,
@@ -85,9 +85,9 @@ export function namedOnce(argument: string | undefined, flag: string | undefined
 }
 
 /** The help of `--node` for a command that concerns one node but is sent to the leader. */
-export const NODE_OR_CERTIFICATE = "same as the argument; with an argument, the node whose certificate to use";
+export const NODE_OR_CERTIFICATE_HELP = "same as the argument; with an argument, the node whose certificate to use";
 
-export function requireNamed(argument: string | undefined, flag: string | undefined): string {
+export function requireNodeArgument(argument: string | undefined, flag: string | undefined): string {
   const id = argument ?? flag;
   if (id === undefined)
     throw new CommandFailed(
@@ -105,15 +105,15 @@ export const PASSFILE_LINE = "HOST:PORT:*:USER:PASSWORD";
  * Warns if an option value contains a password. The value is still accepted, because scripts rely on it.
  * @param instead advice on where to put the password.
  */
-export function warnOfPassword({ stderr }: CliContext, option: string, value: string, instead: string): void {
+export function warnAboutPassword({ stderr }: CliContext, option: string, value: string, hint: string): void {
   if (redactText(value) === value) return;
   writeLines(
     stderr,
-    `warning: the password in ${option} is visible to all local users in the process list. Hint: ${instead}.`,
+    `warning: the password in ${option} is visible to all local users in the process list. Hint: ${hint}.`,
   );
 }
 
-export const CODES = `
+export const EXIT_CODES_HELP = `
 
 Exit codes: 0 success, 1 change rolled back or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;

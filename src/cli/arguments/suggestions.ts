@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { nearestWord } from "../../core/nearest_word.js";
-import { shellWord } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_word.js";
 
 /** The cluster and node names from the configuration; null and empty without one. */
 export interface KnownNames {
@@ -45,9 +45,9 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["move stat|move progress|move show", "move status"],
   ["v", "version"],
 ];
-/** Options of other tools that name the new leader (`TO`) and the current leader (`FROM`). */
-const TO = new Set(["candidate", "target", "new-leader", "new-primary", "master-candidate"]);
-const FROM = new Set(["master", "leader", "primary", "from", "current-leader"]);
+/** Options of other tools that name the new leader (`NEW_LEADER_OPTIONS`) and the current leader (`CURRENT_LEADER_OPTIONS`). */
+const NEW_LEADER_OPTIONS = new Set(["candidate", "target", "new-leader", "new-primary", "master-candidate"]);
+const CURRENT_LEADER_OPTIONS = new Set(["master", "leader", "primary", "from", "current-leader"]);
 /** Options of other tools, with their equivalents. */
 const RENAMED = new Map([
   ["format", "output"],
@@ -58,58 +58,62 @@ const RENAMED = new Map([
 /**
  * Options to drop. In patronictl, --force skips the prompt, but here it terminates transactions. Commands always wait.
  */
-const LEFT_OUT = new Set(["force", "wait"]);
+const IGNORED_OPTIONS = new Set(["force", "wait"]);
 const TAKES_NODE = new Set(["restart", "reload", "reinit", "remove", "join", "maintenance", "leave", "give-up"]);
 const NODE_BY_OPTION = new Set(["run", "password", "history"]);
-const HANDS_OVER = new Set(["switchover", "failover"]);
+const LEADER_TRANSFERS = new Set(["switchover", "failover"]);
 /**
  * Read-only commands. Only these are suggested despite an unrecognized argument, which could be a misspelled
  * `--dry-run`.
  */
-const ONLY_LOOKS = new Set([
+const READ_ONLY = new Set([
   ...["status", "watch", "history", "explain", "uri", "version"],
   ...["config check", "config check --details", "config diff"],
 ]);
 /** Options that are often typed without dashes. */
-const WORD_FOR = new Map([
+const BARE_OPTIONS = new Map([
   ["all", "all"],
   ["pending", "pending"],
   ...["end", "off", "stop", "disable"].map((word) => [word, "end"] as const),
 ]);
 
 /** Returns the corrected command line, or null if there is no suggestion. */
-export function meantBy(argv: readonly string[], names: KnownNames, program: Command): string | null {
-  const optionsOf = optionsIn(program);
+export function suggestCommand(argv: readonly string[], names: KnownNames, program: Command): string | null {
+  const optionsOf = optionLookup(program);
   const words = argv[0] === "quorate" ? argv.slice(1) : [...argv];
-  const found = commandIn(words, optionsOf);
-  if (found === null) return null;
-  const { command, rest } = found;
+  const match = matchCommand(words, optionsOf);
+  if (match === null) return null;
+  const { command, rest } = match;
   if (rest.includes("help")) return `quorate ${command} --help`;
-  if (command === "psql") return meantOfPsql(words, names);
-  const below = visible(program).find((each) => each.name() === command)?.commands ?? [];
-  if (below.length > 0 && /^\w/.test(rest[0] ?? "")) return meantBelow(command, rest, below);
+  if (command === "psql") return suggestPsql(words, names);
+  const subcommands = visible(program).find((each) => each.name() === command)?.commands ?? [];
+  if (subcommands.length > 0 && /^\w/.test(rest[0] ?? "")) return suggestSubcommand(command, rest, subcommands);
   const known = optionsOf(command.replace(/ (NODE|--).*/, "")) ?? new Map<string, boolean>();
-  const typed = sorted(command === "adopt" ? withPlan(rest) : rest, known, names);
-  if (command === "status" && typed.watches) return "quorate watch";
-  if (typed.strange && !ONLY_LOOKS.has(command)) return null;
-  const options = typed.options.map(shellWord);
-  const lines = linesOf(command, typed, known.has("all"));
+  const parsed = parseArguments(command === "adopt" ? withPlan(rest) : rest, known, names);
+  if (command === "status" && parsed.watches) return "quorate watch";
+  if (parsed.unrecognized && !READ_ONLY.has(command)) return null;
+  const options = parsed.options.map(shellQuote);
+  const lines = commandLines(command, parsed, known.has("all"));
   return lines?.map((line) => ["quorate", line, ...options].join(" ")).join(" && ") ?? null;
 }
 
 /** Returns the commands with their nodes but without options, or null if a given node cannot be passed to them. */
-function linesOf(command: string, { nodes, to, options, ofCluster }: Typed, hasAll: boolean): readonly string[] | null {
-  const named = nodes.map(shellWord);
+function commandLines(
+  command: string,
+  { nodes, to, options, namesCluster }: ParsedArguments,
+  hasAll: boolean,
+): readonly string[] | null {
+  const named = nodes.map(shellQuote);
   const last = named.at(-1);
   if (command.includes("NODE")) return [command.replace("NODE", named[0] ?? "NODE")];
-  if (HANDS_OVER.has(command)) {
-    const next = to === null ? last : shellWord(to);
+  if (LEADER_TRANSFERS.has(command)) {
+    const next = to === null ? last : shellQuote(to);
     return [next === undefined || options.includes("--to") ? command : `${command} --to ${next}`];
   }
   if (last === undefined) {
     if (!TAKES_NODE.has(command)) return [command];
     // Without a node, the command applies to the local node, whereas patronictl applies it to all nodes.
-    if (ofCluster && !options.includes("--all")) return hasAll ? [`${command} --all`] : null;
+    if (namesCluster && !options.includes("--all")) return hasAll ? [`${command} --all`] : null;
     // For `remove`, --node selects a certificate and not the node to remove.
     return command === "remove" ? null : [command];
   }
@@ -118,7 +122,7 @@ function linesOf(command: string, { nodes, to, options, ofCluster }: Typed, hasA
   // Suggest a destructive command for one node only.
   if (TAKES_NODE.has(command)) return [`${command} ${last}`];
   if (NODE_BY_OPTION.has(command)) return [`${command} --node ${last}`];
-  return ONLY_LOOKS.has(command) ? [command] : null;
+  return READ_ONLY.has(command) ? [command] : null;
 }
 
 /** Rewrites `adopt DIRECTORY` and `adopt plan DIRECTORY`, because only --plan takes a directory. */
@@ -129,93 +133,108 @@ function withPlan(rest: readonly string[]): readonly string[] {
 }
 
 /** Corrects a misspelled subcommand. `move end` is never suggested, because it makes rollback impossible. */
-function meantBelow(
+function suggestSubcommand(
   command: string,
   [word = "", ...more]: readonly string[],
-  below: readonly Command[],
+  subcommands: readonly Command[],
 ): string | null {
-  const names = below.map((each) => each.name());
+  const names = subcommands.map((each) => each.name());
   const near = names.includes(word) ? undefined : nearestWord(word.toLowerCase(), names);
-  return near === undefined || near === "end" ? null : ["quorate", command, near, ...more.map(shellWord)].join(" ");
+  return near === undefined || near === "end" ? null : ["quorate", command, near, ...more.map(shellQuote)].join(" ");
 }
 
 /** In psql, -c introduces a statement. Before `--`, quorate reads it as the configuration file. */
-function meantOfPsql(words: readonly string[], names: KnownNames): string | null {
+function suggestPsql(words: readonly string[], names: KnownNames): string | null {
   const at = words.findIndex((word) => word === "-c" || word === "--command");
   const statement = at === -1 ? "" : (words[at + 1] ?? "");
   // If the node were dropped, a statement intended for a standby would run on the primary.
   const node = words.map((word) => nodeOf(word.replace(/^--node=/, ""), names)).find((id) => names.nodes.includes(id));
   if (node === undefined && words.some((word) => word.startsWith("--node"))) return null;
   const where = node === undefined ? "" : ` --node ${node}`;
-  return `quorate psql${where}${/\s/.test(statement) ? ` -- -c ${shellWord(statement)}` : ""}`;
+  return `quorate psql${where}${/\s/.test(statement) ? ` -- -c ${shellQuote(statement)}` : ""}`;
 }
 
-function commandIn(words: readonly string[], optionsOf: KnownOptions) {
+function matchCommand(words: readonly string[], optionsOf: KnownOptions) {
   const bare = (word = "") => word.replace(/^-+/, "").toLowerCase();
   const [first, second] = [bare(words[0]), bare(words[1])];
   if (first === "") return null;
   for (const length of [2, 1]) {
     const typed = length === 2 ? `${first} ${second}` : first;
-    const phrase = PHRASES.find(([alike]) => alike.split("|").includes(typed));
+    const phrase = PHRASES.find(([variants]) => variants.split("|").includes(typed));
     if (phrase !== undefined) return { command: phrase[1], rest: words.slice(length) };
   }
   return optionsOf(first) === null ? null : { command: first, rest: words.slice(1) };
 }
 
 /** The parsed arguments after the command name. */
-interface Typed {
+interface ParsedArguments {
   /** Translated to Quorate's option names, with their values. */
   readonly options: string[];
   readonly nodes: string[];
   to: string | null;
   watches: boolean;
   /** The cluster name was given as an argument. */
-  ofCluster: boolean;
+  namesCluster: boolean;
   /** An argument was not recognized. */
-  strange: boolean;
+  unrecognized: boolean;
 }
 
-type Known = ReadonlyMap<string, boolean>;
+type OptionTable = ReadonlyMap<string, boolean>;
 
-function sorted(rest: readonly string[], known: Known, names: KnownNames): Typed {
-  const typed: Typed = { options: [], nodes: [], to: null, watches: false, ofCluster: false, strange: false };
+function parseArguments(rest: readonly string[], known: OptionTable, names: KnownNames): ParsedArguments {
+  const parsed: ParsedArguments = {
+    options: [],
+    nodes: [],
+    to: null,
+    watches: false,
+    namesCluster: false,
+    unrecognized: false,
+  };
   const words = [...rest];
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    if (word.startsWith("-")) takeOption(typed, word, () => words.shift(), known, names);
-    else takeWord(typed, word, known, names);
+    if (word.startsWith("-")) parseOption(parsed, word, () => words.shift(), known, names);
+    else parseWord(parsed, word, known, names);
   }
-  return typed;
+  return parsed;
 }
 
-function takeWord(typed: Typed, word: string, known: Known, names: KnownNames): void {
-  const [node, option] = [nodeOf(word, names), WORD_FOR.get(word) ?? ""];
-  if (names.nodes.includes(node)) typed.nodes.push(node);
-  else if (word === names.cluster) typed.ofCluster = true;
-  else if (known.has(option)) typed.options.push(`--${option}`);
-  else typed.strange = true;
+function parseWord(parsed: ParsedArguments, word: string, known: OptionTable, names: KnownNames): void {
+  const [node, option] = [nodeOf(word, names), BARE_OPTIONS.get(word) ?? ""];
+  if (names.nodes.includes(node)) parsed.nodes.push(node);
+  else if (word === names.cluster) parsed.namesCluster = true;
+  else if (known.has(option)) parsed.options.push(`--${option}`);
+  else parsed.unrecognized = true;
 }
 
-function takeOption(typed: Typed, word: string, next: () => string | undefined, known: Known, names: KnownNames): void {
-  const [, name = "", written] = /^-+([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+function parseOption(
+  parsed: ParsedArguments,
+  word: string,
+  next: () => string | undefined,
+  known: OptionTable,
+  names: KnownNames,
+): void {
+  const [, name = "", inlineValue] = /^-+([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
   const long = name.toLowerCase();
   const value = () => {
-    const given = written ?? next();
-    if (given === undefined) typed.strange = true;
+    const given = inlineValue ?? next();
+    if (given === undefined) parsed.unrecognized = true;
     return nodeOf(given ?? "", names);
   };
-  const own = optionFor(long, known);
-  if (own !== undefined)
-    typed.options.push(`${own.length === 1 ? "-" : "--"}${own}`, ...(known.get(own) ? [value()] : []));
-  else if (long === "w" || long === "watch") typed.watches = true;
-  else if (TO.has(long)) typed.to = value();
-  else if (FROM.has(long)) value();
-  else if (!LEFT_OUT.has(long)) typed.strange = true;
+  const option = optionFor(long, known);
+  if (option !== undefined)
+    parsed.options.push(`${option.length === 1 ? "-" : "--"}${option}`, ...(known.get(option) ? [value()] : []));
+  else if (long === "w" || long === "watch") parsed.watches = true;
+  else if (NEW_LEADER_OPTIONS.has(long)) parsed.to = value();
+  else if (CURRENT_LEADER_OPTIONS.has(long)) value();
+  else if (!IGNORED_OPTIONS.has(long)) parsed.unrecognized = true;
 }
 
-function optionFor(long: string, known: Known): string | undefined {
+function optionFor(long: string, known: OptionTable): string | undefined {
   const longs = [...known.keys()].filter((name) => name.length > 1);
-  const isOfOthers = [TO, FROM, LEFT_OUT].some((words) => words.has(long));
-  const near = isOfOthers || long.length === 1 ? undefined : nearestWord(long, longs);
+  const isForeignOption = [NEW_LEADER_OPTIONS, CURRENT_LEADER_OPTIONS, IGNORED_OPTIONS].some((words) =>
+    words.has(long),
+  );
+  const near = isForeignOption || long.length === 1 ? undefined : nearestWord(long, longs);
   return [long, RENAMED.get(long), near].find((name) => name !== undefined && name !== "force" && known.has(name));
 }
 
@@ -226,7 +245,7 @@ function nodeOf(word: string, { nodes }: KnownNames): string {
 const visible = (command: Command | undefined) => command?.createHelp().visibleCommands(command) ?? [];
 
 /** Looks up options in the registered commands. */
-function optionsIn(program: Command): KnownOptions {
+function optionLookup(program: Command): KnownOptions {
   return (path) => {
     let command: Command | undefined = program;
     for (const word of path.split(" "))

@@ -23,7 +23,7 @@ const PSQL = "quorate psql opens psql on the primary; quorate uri prints the con
 const CANCEL = "quorate cancel cancels a pending request";
 
 /** Advice by keyword, for commands known from other tools. No entry suggests a destructive command. */
-const MEANT: readonly (readonly [string, string])[] = [
+const ADVICE: readonly (readonly [string, string])[] = [
   ["promote lead leader elect takeover move transfer failback", SWITCHOVER],
   [
     "reinitialize rebuild resync",
@@ -52,10 +52,10 @@ const MEANT: readonly (readonly [string, string])[] = [
 ];
 
 /** Never suggested, however similar the input is, because they remove a node or its data. */
-const UNSAID = new Set(["remove", "reinit", "leave"]);
+const NEVER_SUGGESTED = new Set(["remove", "reinit", "leave"]);
 
 /** Handles the event that commander emits for an unknown command. */
-export function explainUnknownCommands(program: Command): void {
+export function handleUnknownCommands(program: Command): void {
   program.on("command:*", ([typed = ""]: readonly string[]) => {
     const advice = adviceFor(
       typed,
@@ -74,28 +74,29 @@ export function explainUnknownCommands(program: Command): void {
 
 export function adviceFor(typed: string, commands: readonly string[]): string | null {
   const word = typed.toLowerCase();
-  const meant = (said: string | undefined) => MEANT.find(([words]) => words.split(" ").includes(said ?? ""))?.[1];
-  const exactly = meant(word);
-  if (exactly !== undefined) return exactly;
+  const lookUp = (keyword: string | undefined) =>
+    ADVICE.find(([words]) => words.split(" ").includes(keyword ?? ""))?.[1];
+  const exactMatch = lookUp(word);
+  if (exactMatch !== undefined) return exactMatch;
   const near = nearestWord(word, commands);
-  if (near !== undefined) return UNSAID.has(near) ? null : `(Did you mean ${near}?)`;
+  if (near !== undefined) return NEVER_SUGGESTED.has(near) ? null : `(Did you mean ${near}?)`;
   return (
-    meant(
+    lookUp(
       nearestWord(
         word,
-        MEANT.flatMap(([words]) => words.split(" ")),
+        ADVICE.flatMap(([words]) => words.split(" ")),
       ),
     ) ?? null
   );
 }
 
 /** Planned commands, each with a workaround, which is more helpful than "unknown command". */
-const LATER: Readonly<Record<string, string>> = {
+const PLANNED: Readonly<Record<string, string>> = {
   init: "the cluster bootstraps automatically once `quorate run` is running on every node",
 };
 
-export function registerNotYet(program: Command, _context: CliContext): void {
-  for (const [verb, instead] of Object.entries(LATER)) {
+export function registerPlannedCommands(program: Command, _context: CliContext): void {
+  for (const [verb, workaround] of Object.entries(PLANNED)) {
     program
       .command(verb, { hidden: true })
       .argument("[anything...]")
@@ -105,7 +106,7 @@ export function registerNotYet(program: Command, _context: CliContext): void {
         throw new CommandFailed(
           EXIT.usage,
           "not_implemented",
-          `quorate ${verb} is not implemented in this version; ${instead}`,
+          `quorate ${verb} is not implemented in this version; ${workaround}`,
         );
       });
   }

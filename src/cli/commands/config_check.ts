@@ -1,16 +1,16 @@
 import type { Command } from "commander";
-import { differencesHere, refusedByPostgres } from "../../admin/configuration/checks.js";
+import { prepareLocalDriftCheck, validateWithPostgres } from "../../admin/configuration/checks.js";
 import { writeLines } from "../../admin/context.js";
 import { EXIT } from "../../admin/errors.js";
-import { boundsOf } from "../../config/bounds.js";
+import { timingBounds } from "../../config/bounds.js";
 import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../../config/cluster_config.js";
-import { foundingRules, toleranceOf } from "../../config/policy.js";
+import { bootstrapRuleset, faultTolerance } from "../../config/policy.js";
 import { formatProblem, type Problem } from "../../config/problems.js";
 import { selectNode } from "../../config/select_node.js";
-import { kilobytesText } from "../../config/units.js";
-import { lossesOf, survivalOf } from "../../core/quorum/survival.js";
-import { policyWritten } from "../../core/status/configured.js";
-import { addCommonOptions, type CommonOptions, loadNamed } from "../arguments/options.js";
+import { formatKilobytes } from "../../config/units.js";
+import { failureScenarios, faultToleranceOf } from "../../core/quorum/survival.js";
+import { formatPolicyYaml } from "../../core/status/configured.js";
+import { addCommonOptions, type CommonOptions, loadCommandConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { lossLines } from "../output/policy_text.js";
 import { renderFields, renderTable, writeJson } from "../output/render.js";
@@ -44,7 +44,7 @@ export function registerConfigCheck(program: Command, context: CliContext): void
 }
 
 async function checkConfig(context: CliContext, file: string | undefined, options: CheckOptions): Promise<void> {
-  const result = await loadNamed(context, {
+  const result = await loadCommandConfig(context, {
     file: file ?? options.config,
     env: context.env,
     secrets: "read",
@@ -60,7 +60,7 @@ async function checkConfig(context: CliContext, file: string | undefined, option
   }
   const { config, warnings } = result;
   // Read the certificate now: validating the node switches to the PostgreSQL user, who may not have access to it.
-  const askHere = json ? null : await differencesHere(context, config);
+  const fetchLocalDifferences = json ? null : await prepareLocalDriftCheck(context, config);
   if (options.node !== undefined) {
     const selection = selectNode(config, { flag: options.node, hosts: context.hosts });
     if (selection.kind === "refused") {
@@ -70,23 +70,23 @@ async function checkConfig(context: CliContext, file: string | undefined, option
       context.exitWith(EXIT.usage);
       return;
     }
-    if (await isRefused(context, config, selection.node, json)) return;
+    if (await reportPostgresProblems(context, config, selection.node, json)) return;
   }
   if (json) writeJson(context.stdout, describeConfig(config, warnings));
   else writeLines(context.stdout, renderConfig(config, warnings, options.details === true));
-  for (const text of (await askHere?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
+  for (const text of (await fetchLocalDifferences?.()) ?? []) writeLines(context.stdout, `warning: ${text}`);
 }
 
 /**
  * Validates the node's configuration with the local PostgreSQL. Prints any problems and returns true if there are some.
  */
-async function isRefused(
+async function reportPostgresProblems(
   context: CliContext,
   config: ClusterConfig,
   node: NodeConfig,
   json: boolean,
 ): Promise<boolean> {
-  const problems = await refusedByPostgres(context, config, node);
+  const problems = await validateWithPostgres(context, config, node);
   if (problems.length === 0) return false;
   for (const problem of problems) writeLines(context.stderr, formatProblem(problem));
   if (json) writeJson(context.stdout, { schema: "quorate.config/1", ok: false, problems });
@@ -95,25 +95,25 @@ async function isRefused(
 }
 
 function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): object {
-  const rules = foundingRules(config.policy, config.nodes);
+  const ruleset = bootstrapRuleset(config.policy, config.nodes);
   return {
     schema: "quorate.config/1",
     ok: true,
     file: config.file,
     cluster: config.cluster,
     policy: config.policy,
-    tolerance: toleranceOf(rules),
-    losses: lossesOf(rules),
+    tolerance: faultTolerance(ruleset),
+    losses: failureScenarios(ruleset),
     insecure: config.insecure,
     founded: config.founded,
     timings: config.timings,
-    bounds: boundsOf(config.timings.detect_ms, membersOf(config.nodes).length),
+    bounds: timingBounds(config.timings.detect_ms, membersOf(config.nodes).length),
     nodes: config.nodes,
     warnings,
   };
 }
 
-function security({ insecure, nodes }: ClusterConfig): string {
+function describeSecurity({ insecure, nodes }: ClusterConfig): string {
   if (nodes.some(({ tls }) => tls !== null)) return "mutual TLS";
   return insecure ? "no TLS (insecure: true)" : "loopback only, no TLS";
 }
@@ -121,7 +121,7 @@ function security({ insecure, nodes }: ClusterConfig): string {
 /**
  * Describes which nodes may bootstrap. Wiped nodes cannot detect that the cluster exists, so the file must state it.
  */
-function foundingFields({ founded, nodes }: ClusterConfig): [string, string][] {
+function bootstrapFields({ founded, nodes }: ClusterConfig): [string, string][] {
   if (founded) return [["bootstrap", "disabled (`founded: true`): an empty node waits for a node that has data"]];
   const ids = membersOf(nodes)
     .map(({ id }) => id)
@@ -134,7 +134,7 @@ function foundingFields({ founded, nodes }: ClusterConfig): [string, string][] {
 
 function leaseFields({ timings, nodes }: ClusterConfig): [string, string][] {
   const members = membersOf(nodes).length;
-  const bounds = boundsOf(timings.detect_ms, members);
+  const bounds = timingBounds(timings.detect_ms, members);
   const { suspected_ms, last_coordinator_ms, old_lease_over_ms } = bounds;
   const stalled =
     "a leader whose PostgreSQL hangs or whose commits reach no quorum steps down after " +
@@ -177,9 +177,9 @@ function rejoinFields({ nodes }: ClusterConfig): [string, string][] {
 }
 
 function rejoinText({ max_rate_kb_per_s: rate, at_once, keep_wal_kb }: RejoinConfig): string {
-  const pace = rate === null ? "unlimited" : `at most ${kilobytesText(rate)}/s`;
+  const rateLimit = rate === null ? "unlimited" : `at most ${formatKilobytes(rate)}/s`;
   return (
-    `clone rate ${pace}, ${at_once} at a time per source node; at most ${kilobytesText(keep_wal_kb)} of WAL ` +
+    `clone rate ${rateLimit}, ${at_once} at a time per source node; at most ${formatKilobytes(keep_wal_kb)} of WAL ` +
     "retained for a node that is down"
   );
 }
@@ -212,21 +212,21 @@ function witnessFields({ nodes }: ClusterConfig): [string, string][] {
 }
 
 function renderConfig(config: ClusterConfig, warnings: readonly Problem[], details: boolean): string {
-  const rules = foundingRules(config.policy, config.nodes);
-  const { copies } = survivalOf(rules);
-  const members = rules.cohort.length;
-  const begins = `starts ${config.timings.detect_ms} ms after contact with the leader is lost (all timeouts: --details)`;
-  const failover: [string, string] = ["failover", begins];
+  const ruleset = bootstrapRuleset(config.policy, config.nodes);
+  const { copies } = faultToleranceOf(ruleset);
+  const members = ruleset.cohort.length;
+  const failoverText = `starts ${config.timings.detect_ms} ms after contact with the leader is lost (all timeouts: --details)`;
+  const failover: [string, string] = ["failover", failoverText];
   const fields: [string, string][] = [
     ["cluster", config.cluster],
     [
       "policy",
-      `${policyWritten(config.policy)}: a commit is acknowledged once ${copies} of ${members} nodes have flushed it`,
+      `${formatPolicyYaml(config.policy)}: a commit is acknowledged once ${copies} of ${members} nodes have flushed it`,
     ],
-    ...lossLines(lossesOf(rules), members),
+    ...lossLines(failureScenarios(ruleset), members),
     ...witnessFields(config),
-    ...foundingFields(config),
-    ["sidecar traffic", security(config)],
+    ...bootstrapFields(config),
+    ["sidecar traffic", describeSecurity(config)],
     ...(details ? detailFields(config) : [failover]),
   ];
   const rows = config.nodes.map((node) => [

@@ -1,13 +1,13 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import type { Compared } from "../../admin/configuration/running_config.js";
+import type { NodeConfigDiff } from "../../admin/configuration/running_config.js";
 import { writeLines } from "../../admin/context.js";
 import { EXIT } from "../../admin/errors.js";
-import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import type { ConfigDiffJson } from "../../api/inspection_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
-import { shellWord } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_word.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -31,17 +31,17 @@ export function addConfigDiff(config: Command, context: CliContext): void {
     async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions>();
       const file = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const tls = await requireMaterialOf(context, file, options.node);
+      const tls = await requireClientTlsForNode(context, file, options.node);
       // Imported lazily, because `config check` also loads this module and does not need it.
-      const { compareFile } = await import("../../admin/configuration/running_config.js");
-      const nodes = await Promise.all(file.nodes.map((node) => compareFile(context, file, node, tls)));
-      const next = nodes.flatMap((node) => stepFor(context, file, node) ?? []);
+      const { compareWithRunningConfig } = await import("../../admin/configuration/running_config.js");
+      const nodes = await Promise.all(file.nodes.map((node) => compareWithRunningConfig(context, file, node, tls)));
+      const next = nodes.flatMap((node) => applyCommandFor(context, file, node) ?? []);
       const ok = nodes.every(({ reason, differs }) => reason === null && differs.length === 0);
       const json: ConfigDiffJson = { schema: "quorate.config_diff/1", ok, file: file.file, nodes, next };
-      const silent = nodes.every(({ reason }) => reason !== null);
-      context.exitWith(ok ? EXIT.done : silent ? EXIT.nobodyAnswered : EXIT.failed);
+      const noneResponded = nodes.every(({ reason }) => reason !== null);
+      context.exitWith(ok ? EXIT.done : noneResponded ? EXIT.nobodyAnswered : EXIT.failed);
       if (options.output === "json") return writeJson(context.stdout, json);
-      writeLines(context.stdout, textOf(json));
+      writeLines(context.stdout, formatDiff(json));
     },
   );
 }
@@ -50,31 +50,38 @@ export function addConfigDiff(config: Command, context: CliContext): void {
  * Returns the shell command that copies and applies the file. Sidecars never write their own configuration, so that an
  * operator reviews each change.
  */
-function stepFor({ hosts }: CliContext, { file, nodes }: ClusterConfig, { node, file: theirs, differs }: Compared) {
+function applyCommandFor(
+  { hosts }: CliContext,
+  { file, nodes }: ClusterConfig,
+  { node, file: theirs, differs }: NodeConfigDiff,
+) {
   const host = nodes.find(({ id }) => id === node)?.host;
   if (differs.length === 0 || host === undefined || theirs === null) return null;
-  const [own, other] = [shellWord(resolve(file)), shellWord(theirs)];
-  const reload = `sudo quorate reload -c ${other} --node ${node}`;
-  if (isOnThisHost(host, hosts)) return own === other ? reload : `sudo cp ${own} ${other} && ${reload}`;
+  const [localPath, remotePath] = [shellQuote(resolve(file)), shellQuote(theirs)];
+  const reload = `sudo quorate reload -c ${remotePath} --node ${node}`;
+  if (isOnThisHost(host, hosts))
+    return localPath === remotePath ? reload : `sudo cp ${localPath} ${remotePath} && ${reload}`;
   // A user who needs sudo cannot scp to the destination directly. `cp` preserves the owner and mode of the existing
   // file.
-  const put = `sudo cp ${UNDER_WAY} ${other} && rm ${UNDER_WAY} && ${reload}`;
-  return `scp ${own} ${host.includes(":") ? shellWord(`[${host}]`) : host}:${UNDER_WAY} && ssh -t ${host} ${shellWord(put)}`;
+  const install = `sudo cp ${UPLOAD_FILE} ${remotePath} && rm ${UPLOAD_FILE} && ${reload}`;
+  return `scp ${localPath} ${host.includes(":") ? shellQuote(`[${host}]`) : host}:${UPLOAD_FILE} && ssh -t ${host} ${shellQuote(install)}`;
 }
 
 /** Uploaded to the home directory, where a file named quorate.yaml would become the default configuration. */
-const UNDER_WAY = "quorate.yaml.new";
+const UPLOAD_FILE = "quorate.yaml.new";
 
-function textOf({ ok, file, nodes, next }: ConfigDiffJson): string {
+function formatDiff({ ok, file, nodes, next }: ConfigDiffJson): string {
   if (ok) return `the running configuration of ${nodes.map(({ node }) => node).join(", ")} matches ${file}`;
   const lines = nodes.flatMap(({ node, reason, differs, changed_since, file: theirs }) => {
     if (reason !== null) return [`${node}: ${reason}`];
     if (differs.length === 0) return [`${node} matches the local file`];
-    const since = changed_since === true ? ` (${theirs} on that host was modified after the sidecar loaded it)` : "";
-    const told = differs.map(
-      (one) => `  ${one.path}: running ${one.in_force ?? "(not set)"}, local file ${one.file ?? "(not set)"}`,
+    const modifiedNote =
+      changed_since === true ? ` (${theirs} on that host was modified after the sidecar loaded it)` : "";
+    const differences = differs.map(
+      (difference) =>
+        `  ${difference.path}: running ${difference.in_force ?? "(not set)"}, local file ${difference.file ?? "(not set)"}`,
     );
-    return [`${node} differs from the local file${since}:`, ...told];
+    return [`${node} differs from the local file${modifiedNote}:`, ...differences];
   });
   return [
     ...lines,

@@ -1,13 +1,13 @@
 import type { Command } from "commander";
-import { explain } from "../../admin/analysis/explanation.js";
-import { electedOf } from "../../admin/analysis/history.js";
-import { startAdvice } from "../../admin/analysis/warnings.js";
-import { type Lost, whatIf } from "../../admin/analysis/what_if.js";
+import { explainCluster } from "../../admin/analysis/explanation.js";
+import { fetchLeaderElection } from "../../admin/analysis/history.js";
+import { sidecarStartHint } from "../../admin/analysis/warnings.js";
+import { type NodeSelector, whatIf } from "../../admin/analysis/what_if.js";
 import { requireNode } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
-import { ask, best } from "../../admin/sidecars/status_query.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
 import type { WhatIfJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
@@ -15,7 +15,7 @@ import type { CliContext } from "../context.js";
 import { renderExplanation } from "../output/inspection_text.js";
 import { writeJson } from "../output/render.js";
 import { paintFor } from "../output/terminal.js";
-import { EVERY_NODE } from "./status.js";
+import { ALL_NODES_HELP } from "./status.js";
 
 const EXAMPLES = `
 Examples:
@@ -34,23 +34,23 @@ export function registerExplain(program: Command, context: CliContext): void {
     .option(
       "--without <node|label=value>",
       "simulate the loss of this node, or of the nodes with this label; repeatable",
-      oneMore,
+      collect,
     )
-    .option("--without-zone <zone>", "simulate the loss of all nodes in this zone; repeatable", oneMore)
+    .option("--without-zone <zone>", "simulate the loss of all nodes in this zone; repeatable", collect)
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, EVERY_NODE).action(async (_: unknown, self: Command) => {
+  addCommonOptions(command, ALL_NODES_HELP).action(async (_: unknown, self: Command) => {
     const options = self.opts<ExplainOptions>();
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     if (options.node !== undefined) requireNode(context, config, options.node);
-    const tls = await requireMaterial(context, config, options.node);
-    const answers = await ask(config, tls);
-    const start = startAdvice({ config, answers, hosts: context.hosts });
-    const explained = explain({ cluster: config.cluster, answers, start });
-    const lost = lostBy(options);
+    const tls = await requireClientTls(context, config, options.node);
+    const answers = await fetchAllStatuses(config, tls);
+    const start = sidecarStartHint({ config, answers, hosts: context.hosts });
+    const explained = explainCluster({ cluster: config.cluster, answers, startHint: start });
+    const lost = simulatedLosses(options);
     const explanation =
       lost.length === 0
-        ? { ...explained, elected: await electedOf(config, explained, tls) }
-        : { ...explained, what_if: answerTo(best(answers), lost) };
+        ? { ...explained, elected: await fetchLeaderElection(config, explained, tls) }
+        : { ...explained, what_if: simulateLoss(mostCurrentStatus(answers), lost) };
     if (options.output === "json") writeJson(context.stdout, explanation);
     else
       writeLines(context.stdout, renderExplanation(explanation, paintFor(context.env, process.stdout.isTTY === true)));
@@ -63,13 +63,13 @@ interface ExplainOptions extends CommonOptions {
   readonly withoutZone?: readonly string[];
 }
 
-function oneMore(value: string, before: readonly string[] = []): readonly string[] {
+function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
-function lostBy({ without = [], withoutZone = [] }: ExplainOptions): Lost[] {
+function simulatedLosses({ without = [], withoutZone = [] }: ExplainOptions): NodeSelector[] {
   return [
-    ...without.map((text): Lost => {
+    ...without.map((text): NodeSelector => {
       const [, label, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
       return label === undefined || value === undefined ? { node: text } : { label, value };
     }),
@@ -77,14 +77,14 @@ function lostBy({ without = [], withoutZone = [] }: ExplainOptions): Lost[] {
   ];
 }
 
-function answerTo(status: StatusJson | null, lost: readonly Lost[]): WhatIfJson {
+function simulateLoss(status: StatusJson | null, lost: readonly NodeSelector[]): WhatIfJson {
   if (status === null)
     throw new CommandFailed(
       EXIT.nobodyAnswered,
       "no_sidecar_answered",
       "could not read the ruleset: no sidecar responded",
     );
-  const found = whatIf(status, lost);
-  if (!found.ok) throw new CommandFailed(EXIT.usage, "invalid_argument", found.reason);
-  return found.answer;
+  const result = whatIf(status, lost);
+  if (!result.ok) throw new CommandFailed(EXIT.usage, "invalid_argument", result.reason);
+  return result.answer;
 }

@@ -1,17 +1,17 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { type Command, Option } from "commander";
-import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
-import { requireClusterUri, uriFor } from "../../admin/connection/client_uri.js";
-import { passwordHere, replicationPasswordHere } from "../../admin/connection/passwords.js";
+import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
+import { clientUri, requireClusterUri } from "../../admin/connection/client_uri.js";
+import { localReplicationPassword, localSuperuserPassword } from "../../admin/connection/passwords.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import type { Feed, FeedFailure, FeedOptions } from "../../feed/api.js";
 import type { Login, Logins } from "../../feed/login.js";
-import { requireConfig, warnOfPassword } from "../arguments/options.js";
+import { requireConfig, warnAboutPassword } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 import { beginLine, ChangeLines, commitLine, FeedOutput, type FeedStdout, kindOfOutput } from "../output/cdc_output.js";
-import { ANEW, FeedReport, serveMetrics } from "../output/cdc_report.js";
+import { CLEAR_LINE, FeedReport, serveMetrics } from "../output/cdc_report.js";
 import type { StopReason, Terminal } from "../output/terminal.js";
 
 const EXAMPLES = `
@@ -49,20 +49,20 @@ export interface FeedProcess {
   /** Shows progress, if it is a terminal and stdout is not. */
   readonly stderr: Writable & { readonly isTTY?: boolean };
   /** Makes the process exit when the command ends, even if a stalled consumer has not read all output. */
-  readonly leaveReader: () => void;
+  readonly abandonReader: () => void;
   /** The original environment, including PGPASSWORD and the other libpq variables. */
   readonly environment: NodeJS.ProcessEnv;
   /** Returns the login of the role that the leader creates for CDC streams. */
   readonly roleOf: (credentials: { readonly replicationPassword: string }) => Login;
 }
 
-export function registerFeed(own: FeedProcess): RegisterCommand {
+export function registerFeed(feedProcess: FeedProcess): RegisterCommand {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("feed")
       .description("stream a publication as JSON lines across failovers (change data capture, CDC)")
       .argument("<publication...>", "publications to stream")
-      .option("-c, --config <file>", WHICH_CONFIG)
+      .option("-c, --config <file>", CONFIG_OPTION_HELP)
       .option("-U, --user <name>", "database user name; needs the REPLICATION attribute (default: quorate_feed)")
       .option("-d, --database <name>", "database name", "postgres")
       .addOption(
@@ -89,53 +89,58 @@ export function registerFeed(own: FeedProcess): RegisterCommand {
       .addHelpText("after", EXAMPLES);
     command.action(async (publication: readonly string[], _: unknown, self: Command) => {
       const options = self.opts<FeedCommandOptions>();
-      const { uri, logins } = await addressFor(context, own, options);
+      const { uri, logins } = await resolveConnection(context, feedProcess, options);
       const start: FeedOptions["start"] =
         options.snapshot === true ? "snapshot" : options.now === true ? "now" : "resume";
       const { after } = options;
-      const given = { uri, publication, start, slot: options.slot ?? publication.join("_") };
-      const wanted = after === undefined ? given : { ...given, after };
-      const how = { ack: ackOf(own, options), metrics: options.metrics ?? null, logins };
-      const reason = await print(context, own, how, wanted).catch(explained);
+      const baseOptions = { uri, publication, start, slot: options.slot ?? publication.join("_") };
+      const feedOptions = after === undefined ? baseOptions : { ...baseOptions, after };
+      const settings = { ack: ackMode(feedProcess, options), metrics: options.metrics ?? null, logins };
+      const reason = await streamChanges(context, feedProcess, settings, feedOptions).catch(throwCommandError);
       context.exitWith(reason === "SIGINT" ? EXIT.interrupted : EXIT.done);
     });
   };
 }
 
-interface Way {
+interface Connection {
   readonly uri: string;
   /** Null if the user specified the role or its password. */
   readonly logins: Logins | null;
 }
 
 /** Restores the PG* variables that `main.ts` removed, because `pg` reads the password and other settings from them. */
-async function addressFor(context: CliContext, own: FeedProcess, options: FeedCommandOptions): Promise<Way> {
-  for (const [name, value] of Object.entries(own.environment)) if (name.startsWith("PG")) process.env[name] = value;
+async function resolveConnection(
+  context: CliContext,
+  feedProcess: FeedProcess,
+  options: FeedCommandOptions,
+): Promise<Connection> {
+  for (const [name, value] of Object.entries(feedProcess.environment))
+    if (name.startsWith("PG")) process.env[name] = value;
   if (options.uri !== undefined) {
-    warnOfPassword(context, "--uri", options.uri, "set PGPASSWORD, or use ~/.pgpass (mode 600)");
+    warnAboutPassword(context, "--uri", options.uri, "set PGPASSWORD, or use ~/.pgpass (mode 600)");
     return { uri: options.uri, logins: null };
   }
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
   const { user, database } = options;
   const client = { database, preferStandby: false, ...(user === undefined ? {} : { user }) };
-  const uri = uriFor(await requireClusterUri(context, config, undefined), client);
-  const ownLogin = user === undefined && process.env.PGPASSWORD === undefined;
-  return { uri, logins: ownLogin ? () => loginsHere(context, config, own) : null };
+  const uri = clientUri(await requireClusterUri(context, config, undefined), client);
+  const useLocalLogins = user === undefined && process.env.PGPASSWORD === undefined;
+  return { uri, logins: useLocalLogins ? () => localLogins(context, config, feedProcess) : null };
 }
 
 /** Falls back to the superuser if an older leader has not created the CDC role, or `postgres.hba` rejects it. */
-async function loginsHere(
+async function localLogins(
   context: CliContext,
   config: ClusterConfig,
   { roleOf }: FeedProcess,
 ): Promise<readonly Login[]> {
-  const replicationPassword = await replicationPasswordHere(context, config);
-  const superuser = { user: null, password: await passwordHere(context, config) };
+  const replicationPassword = await localReplicationPassword(context, config);
+  const superuser = { user: null, password: await localSuperuserPassword(context, config) };
   return replicationPassword === null ? [superuser] : [roleOf({ replicationPassword }), superuser];
 }
 
 /** A consumer that crashes loses the output that it has read but not processed, so a pipe requires an explicit mode. */
-function ackOf({ stdout }: FeedProcess, { ack }: FeedCommandOptions): "written" | "stdin" {
+function ackMode({ stdout }: FeedProcess, { ack }: FeedCommandOptions): "written" | "stdin" {
   if (ack !== undefined) return ack;
   if (kindOfOutput(stdout) !== "program") return "written";
   throw new CommandFailed(
@@ -147,16 +152,16 @@ function ackOf({ stdout }: FeedProcess, { ack }: FeedCommandOptions): "written" 
   );
 }
 
-interface How {
+interface StreamSettings {
   readonly ack: "written" | "stdin";
   readonly metrics: string | null;
   readonly logins: Logins | null;
 }
 
-async function print(
+async function streamChanges(
   context: CliContext,
-  { stdin, stdout, stderr, terminal, leaveReader }: FeedProcess,
-  { ack, metrics, logins }: How,
+  { stdin, stdout, stderr, terminal, abandonReader }: FeedProcess,
+  { ack, metrics, logins }: StreamSettings,
   options: FeedOptions,
 ): Promise<StopReason | "read"> {
   const { RunningFeed } = await import("../../feed/running_feed.js");
@@ -164,55 +169,57 @@ async function print(
   const { signal } = stop;
   let reason: StopReason | "read" | null = null;
   let failure: unknown = null;
-  const draws = stderr.isTTY === true && !terminal.isTty;
-  const note = (text: string) => {
-    if (draws) stderr.write(ANEW);
+  const showsProgress = stderr.isTTY === true && !terminal.isTty;
+  const printNotice = (text: string) => {
+    if (showsProgress) stderr.write(CLEAR_LINE);
     context.stderr.write(`${text}\n`);
   };
-  const source = new RunningFeed({ ...options, signal, onNote: note }, logins);
+  const source = new RunningFeed({ ...options, signal, onNote: printNotice }, logins);
   const failed = (error: unknown) => {
     failure ??= error;
     stop.abort();
   };
   const written = (lsn: string) => (ack === "written" ? source.ack(lsn) : undefined);
   const output = new FeedOutput({ stdout, written, failed, signal });
-  const end = (why: StopReason | "read") => {
-    reason ??= why;
+  const end = (stopReason: StopReason | "read") => {
+    reason ??= stopReason;
     // Acknowledge the written output first, so that it is not delivered again.
     void output.end().finally(() => stop.abort());
   };
   const report = new FeedReport(source, options.slot);
   const server = metrics === null ? null : await serveMetrics(context, report, metrics);
   const stopListening = terminal.onStop(end);
-  const answers = ack === "stdin" ? acknowledge(source, stdin, () => end("read"), failed) : null;
-  const stopDrawing = draws ? report.draw((text) => void stderr.write(text)) : null;
+  const ackReader = ack === "stdin" ? acknowledge(source, stdin, () => end("read"), failed) : null;
+  const stopDrawing = showsProgress ? report.draw((text) => void stderr.write(text)) : null;
   try {
-    await copy({ source, output, report, signal, ends: () => reason !== null }).catch((error: unknown) => {
-      // Stopping interrupts the current transaction, which is delivered again later.
-      if (!signal.aborted) throw error;
-    });
+    await writeChanges({ source, output, report, signal, shouldStop: () => reason !== null }).catch(
+      (error: unknown) => {
+        // Stopping interrupts the current transaction, which is delivered again later.
+        if (!signal.aborted) throw error;
+      },
+    );
     if (failure !== null) throw failure;
     return reason ?? "read";
   } finally {
     stopDrawing?.();
     stopListening();
-    answers?.close();
+    ackReader?.close();
     server?.close();
     server?.closeAllConnections();
-    if (stdout.writableLength > 0 && !(await output.end())) leaveReader();
+    if (stdout.writableLength > 0 && !(await output.end())) abandonReader();
   }
 }
 
-interface Copy {
+interface WriteChangesOptions {
   readonly source: Feed;
   readonly output: FeedOutput;
   readonly report: FeedReport;
   readonly signal: AbortSignal;
   /** Whether to stop after the current transaction. */
-  readonly ends: () => boolean;
+  readonly shouldStop: () => boolean;
 }
 
-async function copy({ source, output, report, signal, ends }: Copy): Promise<void> {
+async function writeChanges({ source, output, report, signal, shouldStop }: WriteChangesOptions): Promise<void> {
   const lines = new ChangeLines();
   for await (const transaction of source) {
     let full = output.write(beginLine(transaction));
@@ -227,7 +234,7 @@ async function copy({ source, output, report, signal, ends }: Copy): Promise<voi
     full = output.commit(commitLine(transaction), transaction.lsn);
     report.transactions += 1;
     if (full !== null) await full;
-    if (!ends()) continue;
+    if (!shouldStop()) continue;
     await output.end();
     break;
   }
@@ -253,7 +260,7 @@ function acknowledge(source: Feed, stdin: Readable, ended: () => void, failed: (
   return lines;
 }
 
-function explained(error: unknown): never {
+function throwCommandError(error: unknown): never {
   if (!(error instanceof Error && error.name === "FeedError")) throw error;
   throw new CommandFailed(
     (error as FeedFailure).code === "place_lost" ? EXIT.placeLost : EXIT.failed,

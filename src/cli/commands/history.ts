@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import { askHistory } from "../../admin/analysis/history.js";
+import { fetchClusterHistory } from "../../admin/analysis/history.js";
 import { requireNode } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { renderHistory } from "../output/inspection_text.js";
@@ -22,7 +22,7 @@ the leader failed before recording them.
 
 Exit codes: 0 success, 1 no sidecar could read the history, 3 no sidecar responded.`;
 
-const ONE_NODE = "query only this node (default: query all, and show the most recent history)";
+const NODE_HELP = "query only this node (default: query all, and show the most recent history)";
 
 interface HistoryOptions extends CommonOptions {
   readonly last?: string;
@@ -34,20 +34,20 @@ export function registerHistory(program: Command, context: CliContext): void {
     .description("show the history of failovers, switchovers and timelines, with causes and durations")
     .option("-n, --last <count>", "show only this number of most recent terms")
     .addHelpText("after", EXAMPLES);
-  addCommonOptions(command, ONE_NODE).action(async (_: unknown, self: Command) => {
+  addCommonOptions(command, NODE_HELP).action(async (_: unknown, self: Command) => {
     const options = self.opts<HistoryOptions>();
-    const last = countOf(options.last);
+    const last = parseCount(options.last);
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     const only = options.node === undefined ? null : requireNode(context, config, options.node).id;
-    const tls = await requireMaterial(context, config, options.node);
-    const history = await askHistory(config, only, tls);
-    const shown = { ...history, terms: history.terms.slice(-last) };
-    if (options.output === "json") writeJson(context.stdout, shown);
-    else writeLines(context.stdout, renderHistory(shown));
+    const tls = await requireClientTls(context, config, options.node);
+    const history = await fetchClusterHistory(config, only, tls);
+    const recent = { ...history, terms: history.terms.slice(-last) };
+    if (options.output === "json") writeJson(context.stdout, recent);
+    else writeLines(context.stdout, renderHistory(recent));
   });
 }
 
-function countOf(text: string | undefined): number {
+function parseCount(text: string | undefined): number {
   if (text === undefined) return Number.MAX_SAFE_INTEGER;
   if (!/^[1-9]\d{0,8}$/.test(text))
     throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --last ${text}: expected a positive integer`);

@@ -1,17 +1,17 @@
 import type { Command } from "commander";
-import { requireNode, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
-import { type Answerer, writeLines } from "../../admin/context.js";
+import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
+import { type Prompter, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { type LeaveCluster, type LeaveSettings, leaveNode } from "../../admin/node/leave.js";
 import type { LeaveJson } from "../../api/operation_schemas.js";
-import { terminalAnswerer } from "../arguments/confirmation.js";
+import { terminalPrompter } from "../arguments/confirmation.js";
 import {
   addOutputOption,
   type CommonOptions,
-  namedOnce,
+  nodeArgument,
   PASSFILE_LINE,
   requireConfig,
-  warnOfPassword,
+  warnAboutPassword,
 } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -35,11 +35,11 @@ With --dry-run, a stopped primary is briefly started, rejecting client connectio
 
 Exit codes: 0 success, 1 failure (see the message), 4 refused with no changes.`;
 
-const PASSFILE = `use passfile=FILE, where FILE is owned by the PostgreSQL user, has mode 600 and contains ${PASSFILE_LINE}`;
+const PASSFILE_HINT = `use passfile=FILE, where FILE is owned by the PostgreSQL user, has mode 600 and contains ${PASSFILE_LINE}`;
 
 type LeaveOptions = CommonOptions & LeaveSettings;
 
-export function registerLeave(leave: LeaveCluster, answerer: Answerer = terminalAnswerer()) {
+export function registerLeave(leave: LeaveCluster, answerer: Prompter = terminalPrompter()) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("leave")
@@ -48,15 +48,15 @@ export function registerLeave(leave: LeaveCluster, answerer: Answerer = terminal
       .option("--standby [conninfo]", "configure a standby, using this connection string as primary_conninfo")
       .option("--dry-run", "show the plan without converting the node")
       .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
-      .option("-c, --config <file>", WHICH_CONFIG)
+      .option("-c, --config <file>", CONFIG_OPTION_HELP)
       .option("--node <id>", "same as the argument")
       .addHelpText("after", EXAMPLES);
-    addOutputOption(command).action(async (named: string | undefined, _: unknown, self: Command) => {
+    addOutputOption(command).action(async (nodeName: string | undefined, _: unknown, self: Command) => {
       const options = self.opts<LeaveOptions>();
       requireConninfo(options);
-      if (typeof options.standby === "string") warnOfPassword(context, "--standby", options.standby, PASSFILE);
+      if (typeof options.standby === "string") warnAboutPassword(context, "--standby", options.standby, PASSFILE_HINT);
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const node = requireNode(context, config, namedOnce(named, options.node));
+      const node = requireNode(context, config, nodeArgument(nodeName, options.node));
       report(context, options, await leaveNode({ context, config, node, options, leave }, answerer));
     });
   };
@@ -77,7 +77,7 @@ function report(context: CliContext, { output }: LeaveOptions, json: LeaveJson):
   const { ok, node, as, timeline, kept, next_steps, refusal, plan } = json;
   context.exitWith(ok ? EXIT.done : EXIT.refused);
   if (output === "json") writeJson(context.stdout, json);
-  const said =
+  const message =
     refusal !== null
       ? `refused, ${node} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
       : plan !== null
@@ -92,7 +92,7 @@ function report(context: CliContext, { output }: LeaveOptions, json: LeaveJson):
             "next:",
             ...numbered(next_steps),
           ].join("\n");
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, said);
+  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
 }
 
 function numbered(steps: readonly string[]): readonly string[] {

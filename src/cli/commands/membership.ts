@@ -1,20 +1,25 @@
 import type { Command } from "commander";
-import { type Person, writeLines } from "../../admin/context.js";
+import { type UserTerminal, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { whyNotDone } from "../../admin/ruleset/change.js";
-import { type Asked, changeMembership, type Reported, type Verb } from "../../admin/ruleset/membership.js";
-import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
-import { causeOf, exitCodeOf, NO_REASON } from "../../admin/sidecars/requests.js";
+import { describeChangeFailure } from "../../admin/ruleset/change.js";
+import {
+  changeMembership,
+  type MembershipAction,
+  type MembershipChange,
+  type MembershipOutcome,
+} from "../../admin/ruleset/membership.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
+import { DEFAULT_REASON, exitCodeOf, requestCause } from "../../admin/sidecars/requests.js";
 import { parseDuration } from "../../config/units.js";
-import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
-import { PERSON } from "../arguments/confirmation.js";
+import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
+import { TERMINAL_OPERATOR } from "../arguments/confirmation.js";
 import {
   addCommonOptions,
-  CODES,
   type CommonOptions,
-  NODE_OR_CERTIFICATE,
+  EXIT_CODES_HELP,
+  NODE_OR_CERTIFICATE_HELP,
   requireConfig,
-  requireNamed,
+  requireNodeArgument,
 } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -45,34 +50,41 @@ A removed node no longer receives WAL; stop its sidecar. A removed leader steps 
   wait: "10s",
 };
 
-interface CohortOptions extends CommonOptions {
+interface MembershipOptions extends CommonOptions {
   readonly wait: string;
   readonly reason: string;
   readonly yes?: boolean;
 }
 
-export function registerJoin(program: Command, context: CliContext, person = PERSON): void {
+export function registerJoin(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
   register(program, context, "join", JOIN, person);
 }
 
-export function registerRemove(program: Command, context: CliContext, person = PERSON): void {
+export function registerRemove(program: Command, context: CliContext, person = TERMINAL_OPERATOR): void {
   register(program, context, "remove", REMOVE, person);
 }
 
-function register(program: Command, context: CliContext, verb: Verb, help: typeof JOIN, person: Person): void {
+function register(
+  program: Command,
+  context: CliContext,
+  verb: MembershipAction,
+  help: typeof JOIN,
+  person: UserTerminal,
+): void {
   const command = program
     .command(verb)
     .argument(verb === "join" ? "[node]" : "<node>", "node name")
     .description(help.description)
     .option("--wait <duration>", "time to wait for the nodes that the change requires", help.wait)
-    .option("--reason <text>", "reason to record in the history", NO_REASON)
-    .addHelpText("after", `${help.text}${CODES}`);
+    .option("--reason <text>", "reason to record in the history", DEFAULT_REASON)
+    .addHelpText("after", `${help.text}${EXIT_CODES_HELP}`);
   if (verb === "remove") command.option("-y, --yes", "skip the confirmation prompt, which appears only on a terminal");
   // For `remove`, --node never names the node to remove: `quorate remove $EMPTY --node n1` must not remove n1.
-  const flag = verb === "join" ? NODE_OR_CERTIFICATE : "node whose certificate to use; the request goes to the leader";
-  addCommonOptions(command, flag).action(async (argument: string | undefined, _: unknown, self: Command) => {
-    const options = self.opts<CohortOptions>();
-    const node = requireNamed(argument, options.node);
+  const nodeHelp =
+    verb === "join" ? NODE_OR_CERTIFICATE_HELP : "node whose certificate to use; the request goes to the leader";
+  addCommonOptions(command, nodeHelp).action(async (argument: string | undefined, _: unknown, self: Command) => {
+    const options = self.opts<MembershipOptions>();
+    const node = requireNodeArgument(argument, options.node);
     const waitMs = parseDuration(options.wait);
     if (waitMs === undefined)
       throw new CommandFailed(
@@ -84,23 +96,28 @@ function register(program: Command, context: CliContext, verb: Verb, help: typeo
       throw new CommandFailed(
         EXIT.usage,
         "invalid_node_id",
-        `invalid node name ${node}: expected a name such as n4; ${NAME_RULE}`,
+        `invalid node name ${node}: expected a name such as n4; ${NODE_NAME_HINT}`,
       );
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-    const tls = await requireMaterialOf(context, config, options.node === node ? undefined : options.node);
-    const cause = `${verb} ${node}: ${causeOf(context, options.reason)}`;
-    const asked = { config, tls, verb, node, waitMs, cause };
-    const outcome = await changeMembership(context, asked, options.yes === true, person);
+    const tls = await requireClientTlsForNode(context, config, options.node === node ? undefined : options.node);
+    const cause = `${verb} ${node}: ${requestCause(context, options.reason)}`;
+    const request = { config, tls, verb, node, waitMs, cause };
+    const outcome = await changeMembership(context, request, options.yes === true, person);
     if (outcome === null) return context.exitWith(EXIT.interrupted);
-    report(context, options, asked, outcome);
+    report(context, options, request, outcome);
   });
 }
 
-function report(context: CliContext, { output }: CohortOptions, { verb, node }: Asked, outcome: Reported): void {
+function report(
+  context: CliContext,
+  { output }: MembershipOptions,
+  { verb, node }: MembershipChange,
+  outcome: MembershipOutcome,
+): void {
   const { ok, took_ms, next_step } = outcome;
   context.exitWith(outcome.refusal?.code === "member_unknown" ? EXIT.usage : exitCodeOf(outcome));
   if (output === "json") writeJson(context.stdout, { schema: `quorate.${verb}/1`, node, ...outcome });
   const done = verb === "join" ? `${node} is now a member` : `${node} is no longer a member`;
-  const said = ok ? `${done} (took ${took_ms} ms)\nnext: ${next_step}` : whyNotDone(outcome);
-  writeLines(output === "json" || !ok ? context.stderr : context.stdout, said);
+  const message = ok ? `${done} (took ${took_ms} ms)\nnext: ${next_step}` : describeChangeFailure(outcome);
+  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
 }

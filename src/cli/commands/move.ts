@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
-import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
-import { addCommonOptions, warnOfPassword } from "../arguments/options.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
+import { addCommonOptions, warnAboutPassword } from "../arguments/options.js";
 import type { RegisterCommand } from "../context.js";
 import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "../migration/actions.js";
 import { type Action, endpointsOf, type MoveOptions, type MoveParts, reportingWaits } from "../migration/invocation.js";
@@ -36,7 +36,7 @@ export function registerMove(parts: MoveParts): RegisterCommand {
           for (const [name_, value] of Object.entries(parts.environment))
             if (name_.startsWith("PG")) process.env[name_] = value;
           if (address !== undefined)
-            warnOfPassword(
+            warnAboutPassword(
               context,
               "the source connection string",
               address,
@@ -100,12 +100,12 @@ export function registerMove(parts: MoveParts): RegisterCommand {
 
 function fail(parts: MoveParts, error: unknown): never {
   if (error instanceof parts.MigrationRefused)
-    throw new CommandFailed(EXIT.refused, codeOf(error, "refused"), `refused: ${error.message}`);
+    throw new CommandFailed(EXIT.refused, errorCodeOf(error, "refused"), `refused: ${error.message}`);
   // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.
   if (!(error instanceof Error) || error instanceof TypeError || error instanceof CommandFailed) throw error;
   throw new CommandFailed(
     EXIT.failed,
-    codeOf(error, "migration_failed"),
+    errorCodeOf(error, "migration_failed"),
     `failed: ${error.message}. Hint: fix the cause and repeat the command`,
   );
 }

@@ -1,6 +1,11 @@
 import type { Command } from "commander";
 import { requireNode } from "../../admin/configuration/lookup.js";
-import { passwordOf, restore, type SuperuserLogin, warnIfRefused } from "../../admin/connection/passwords.js";
+import {
+  readSuperuserPassword,
+  restoreSuperuserPassword,
+  type SuperuserLogin,
+  warnIfPasswordRejected,
+} from "../../admin/connection/passwords.js";
 import { writeLines } from "../../admin/context.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
@@ -31,9 +36,9 @@ export function registerPassword(login: SuperuserLogin): RegisterCommand {
       const options = self.opts<PasswordOptions>();
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       const node = nodeFor(context, config, options);
-      const password = await passwordOf(context, node);
-      if (options.restore) await restore(login, node, password);
-      else await warnIfRefused(context, login, node, password);
+      const password = await readSuperuserPassword(context, node);
+      if (options.restore) await restoreSuperuserPassword(login, node, password);
+      else await warnIfPasswordRejected(context, login, node, password);
       const user = node.postgres.superuser.user;
       if (options.output === "json") writeJson(context.stdout, { schema: "quorate.password/1", user, password });
       else writeLines(context.stdout, password);
@@ -45,8 +50,8 @@ export function registerPassword(login: SuperuserLogin): RegisterCommand {
  * All nodes store the same password, so any local node will do, except for --restore, which modifies a specific server.
  */
 function nodeFor(context: CliContext, config: ClusterConfig, { node, restore }: PasswordOptions): NodeConfig {
-  const here = config.nodes.filter(({ host }) => isOnThisHost(host, context.hosts));
-  const [first, another] = here;
+  const localNodes = config.nodes.filter(({ host }) => isOnThisHost(host, context.hosts));
+  const [first, another] = localNodes;
   const isNamed = node !== undefined || (context.env.QUORATE_NODE ?? "") !== "";
   return isNamed || restore || first === undefined || another === undefined
     ? requireNode(context, config, node)

@@ -1,10 +1,10 @@
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { noConfig } from "../../admin/configuration/lookup.js";
+import { missingConfigMessage } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -36,12 +36,12 @@ With TLS, configure the certificate from \`quorate tls init --pooler\`, which ca
 On SIGTERM or Ctrl-C, the agent resumes the clients and exits.`;
 
 /** The interval at which the configuration and certificates are reloaded. */
-const READ_EVERY_MS = 60_000;
-const CERTIFICATE =
+const RELOAD_INTERVAL_MS = 60_000;
+const CERTIFICATE_HINT =
   "This command needs the certificate from `quorate tls init --pooler`, readable by the current user.";
 
-export interface PoolerAsked {
-  readonly console: { readonly folder: string; readonly port: number };
+export interface PoolerSettings {
+  readonly console: { readonly directory: string; readonly port: number };
   readonly file: string;
   readonly holdMs: number;
   readonly databases: string | undefined;
@@ -56,7 +56,7 @@ export interface Finding {
   readonly next: string;
 }
 
-export interface Checked {
+export interface PoolerCheckResult {
   readonly version: string;
   readonly findings: readonly Finding[];
   /** The databases whose address the agent does not control. */
@@ -65,19 +65,21 @@ export interface Checked {
 
 /** The adapters that main.ts injects. */
 export interface PoolerParts {
-  readonly check: (asked: PoolerAsked & { readonly clusters: readonly ClusterConfig[] }) => Promise<Checked>;
+  readonly check: (
+    settings: PoolerSettings & { readonly clusters: readonly ClusterConfig[] },
+  ) => Promise<PoolerCheckResult>;
   readonly start: (
-    asked: PoolerAsked & {
+    settings: PoolerSettings & {
       readonly config: ClusterConfig;
       readonly name: string;
       readonly reads: readonly { readonly name: string; readonly database: string }[];
       readonly tls: () => TlsMaterial | null;
-      readonly also: { readonly config: ClusterConfig; readonly tls: () => TlsMaterial | null } | undefined;
+      readonly targetCluster: { readonly config: ClusterConfig; readonly tls: () => TlsMaterial | null } | undefined;
     },
   ) => {
     close(): Promise<void>;
     /** Replaces the cluster configurations after a reload. */
-    know(config: ClusterConfig, also?: ClusterConfig): void;
+    setClusters(config: ClusterConfig, also?: ClusterConfig): void;
   };
 }
 
@@ -95,14 +97,14 @@ interface PoolerOptions extends CommonOptions {
   readonly from?: string;
 }
 
-interface Found {
+interface LoadedCluster {
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
 }
 
-interface AllFound extends Found {
+interface LoadedClusters extends LoadedCluster {
   /** The target cluster of a migration, if any. */
-  readonly also: Found | undefined;
+  readonly also: LoadedCluster | undefined;
 }
 
 export function registerPooler({ check, start }: PoolerParts) {
@@ -132,57 +134,63 @@ export function registerPooler({ check, start }: PoolerParts) {
     command.on("option:also", (file: string) => command.setOptionValue("targetConfig", file));
     addCommonOptions(command, "node whose certificate to use").action(async (_: unknown, self: Command) => {
       const options = self.opts<PoolerOptions>();
-      const asked = read(options);
+      const settings = parseSettings(options);
       if (options.check === true) {
         const clusters = await clustersToCheck(context, options);
-        return report(context, options, await check({ ...asked, clusters }).catch(unreached(asked)));
+        return report(context, options, await check({ ...settings, clusters }).catch(consoleErrorHandler(settings)));
       }
-      let found = await find(context, options);
-      const { config, also } = found;
+      let loaded = await loadClusters(context, options);
+      const { config, also } = loaded;
       const agent = start({
-        ...asked,
+        ...settings,
         config,
         name: options.name,
-        reads: readsOf(options),
-        tls: () => found.tls,
-        also: also && { config: also.config, tls: () => found.also?.tls ?? null },
+        reads: parseReadDatabases(options),
+        tls: () => loaded.tls,
+        targetCluster: also && { config: also.config, tls: () => loaded.also?.tls ?? null },
       });
-      const readAgain = async () => {
-        found = await find({ ...context, stderr: { write: () => undefined } }, options);
-        agent.know(found.config, found.also?.config);
+      const reload = async () => {
+        loaded = await loadClusters({ ...context, stderr: { write: () => undefined } }, options);
+        agent.setClusters(loaded.config, loaded.also?.config);
       };
       // If a file is being replaced right now, the next reload picks it up.
-      const again = setInterval(() => {
-        readAgain().catch((error: Error) => context.stderr.write(`${error.message}\n`));
-      }, READ_EVERY_MS);
+      const reloadTimer = setInterval(() => {
+        reload().catch((error: Error) => context.stderr.write(`${error.message}\n`));
+      }, RELOAD_INTERVAL_MS);
       const signal = await new Promise<NodeJS.Signals>((done) => {
         for (const each of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.once(each, () => done(each));
       });
-      clearInterval(again);
+      clearInterval(reloadTimer);
       await agent.close();
       context.exitWith(signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
     });
   };
 }
 
-async function find(context: CliContext, { config, node, targetConfig }: PoolerOptions): Promise<AllFound> {
-  const first = await findOne(context, config, node);
-  return { ...first, also: targetConfig === undefined ? undefined : await findOne(context, targetConfig, undefined) };
+async function loadClusters(
+  context: CliContext,
+  { config, node, targetConfig }: PoolerOptions,
+): Promise<LoadedClusters> {
+  const first = await loadCluster(context, config, node);
+  return {
+    ...first,
+    also: targetConfig === undefined ? undefined : await loadCluster(context, targetConfig, undefined),
+  };
 }
 
 /** The check needs no certificate, and also runs on a host without a configuration. */
 async function clustersToCheck(context: CliContext, { config, targetConfig }: PoolerOptions): Promise<ClusterConfig[]> {
-  if (noConfig(config, context) !== null) return [];
+  if (missingConfigMessage(config, context) !== null) return [];
   const files = targetConfig === undefined ? [config] : [config, targetConfig];
   return Promise.all(files.map((file) => requireConfig(context, { config: file, secrets: "skip" })));
 }
 
-async function findOne(context: CliContext, file: string, node: string | undefined): Promise<Found> {
+async function loadCluster(context: CliContext, file: string, node: string | undefined): Promise<LoadedCluster> {
   const config = await requireConfig(context, { config: file, secrets: "skip" });
-  return { config, tls: await requireMaterial(context, config, node, CERTIFICATE) };
+  return { config, tls: await requireClientTls(context, config, node, CERTIFICATE_HINT) };
 }
 
-function read(options: PoolerOptions): PoolerAsked {
+function parseSettings(options: PoolerOptions): PoolerSettings {
   const { console: folder, port, file, hold, pinned = [] } = options;
   const holdMs = parseDuration(hold);
   if (holdMs === undefined)
@@ -204,11 +212,14 @@ function read(options: PoolerOptions): PoolerAsked {
       "conflicting_arguments",
       "--databases and --file name the same file, which the agent would overwrite",
     );
-  const console = { folder: resolve(folder), port: Number(port) };
-  return { console, file: resolve(file), holdMs, databases, pinned, from: singleOf(options) };
+  const console = { directory: resolve(folder), port: Number(port) };
+  return { console, file: resolve(file), holdMs, databases, pinned, from: parseSourceAddress(options) };
 }
 
-function singleOf({ from, targetConfig }: PoolerOptions): { readonly host: string; readonly port: number } | undefined {
+function parseSourceAddress({
+  from,
+  targetConfig,
+}: PoolerOptions): { readonly host: string; readonly port: number } | undefined {
   if (from === undefined) return undefined;
   if (targetConfig !== undefined)
     throw new CommandFailed(
@@ -228,7 +239,7 @@ function singleOf({ from, targetConfig }: PoolerOptions): { readonly host: strin
   return { host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
 }
 
-function readsOf({ reads = [] }: PoolerOptions) {
+function parseReadDatabases({ reads = [] }: PoolerOptions) {
   return reads.map((text) => {
     const [name = "", database = "", ...more] = text.split("=");
     if (name === "" || database === "" || more.length > 0)
@@ -251,8 +262,8 @@ function readsOf({ reads = [] }: PoolerOptions) {
  * Explains a failed console connection. If PgBouncer listens on an unexpected socket, the usual cause is a second
  * [pgbouncer] section, which resets the first.
  */
-function unreached({ console: { folder, port } }: PoolerAsked) {
-  const socket = join(folder, `.s.PGSQL.${port}`);
+function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
+  const socket = join(directory, `.s.PGSQL.${port}`);
   return (error: NodeJS.ErrnoException): never => {
     const isAbsent = error.code === "ENOENT" || error.code === "ECONNREFUSED";
     throw new CommandFailed(
@@ -268,14 +279,14 @@ function unreached({ console: { folder, port } }: PoolerAsked) {
   };
 }
 
-function report(context: CliContext, { output }: PoolerOptions, { version, findings, fixed }: Checked): void {
-  const wrong = findings.filter(({ kind }) => kind === "wrong");
-  context.exitWith(wrong.length === 0 ? EXIT.done : EXIT.configuration);
+function report(context: CliContext, { output }: PoolerOptions, { version, findings, fixed }: PoolerCheckResult): void {
+  const errors = findings.filter(({ kind }) => kind === "wrong");
+  context.exitWith(errors.length === 0 ? EXIT.done : EXIT.configuration);
   if (output === "json")
     return writeJson(context.stdout, {
       schema: "quorate.pooler_check/1",
       version,
-      ok: wrong.length === 0,
+      ok: errors.length === 0,
       findings,
       fixed,
     });
@@ -284,9 +295,9 @@ function report(context: CliContext, { output }: PoolerOptions, { version, findi
   );
   const names = fixed.map(({ name, host, port }) => `${name} (${host}:${port})`);
   const others = names.length === 0 ? [] : [`databases with a fixed address: ${names.join(", ")}`];
-  const verdict =
-    wrong.length === 0
+  const summary =
+    errors.length === 0
       ? `PgBouncer ${version} is configured to pause clients during a leader change`
       : `PgBouncer ${version} is not configured correctly: clients will receive errors during a leader change`;
-  writeLines(context.stdout, [verdict, ...lines, ...others].join("\n"));
+  writeLines(context.stdout, [summary, ...lines, ...others].join("\n"));
 }

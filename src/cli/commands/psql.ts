@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
-import { type ClientOptions, placeFor, superuserUri } from "../../admin/connection/client_uri.js";
-import { passwordHere } from "../../admin/connection/passwords.js";
+import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
+import { type ClientOptions, resolveConnectionTarget, superuserUri } from "../../admin/connection/client_uri.js";
+import { localSuperuserPassword } from "../../admin/connection/passwords.js";
 import type { RunPsql } from "../../admin/connection/psql_process.js";
 import { CommandFailed, EXIT, type ExitCode } from "../../admin/errors.js";
 import { addClientOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
@@ -29,7 +29,7 @@ export function registerPsql(runPsql: RunPsql): RegisterCommand {
       .description("open psql or run a query on the primary")
       .argument("[words...]", "database name; after --, psql options")
       .addHelpText("after", EXAMPLES);
-    command.option("-c, --config <file>", WHICH_CONFIG);
+    command.option("-c, --config <file>", CONFIG_OPTION_HELP);
     command.option("--node <id>", "connect to this node, regardless of its role (default: the leader)");
     addClientOptions(command).action(async (words: readonly string[], _: unknown, self: Command) => {
       const code = await openPsql(context, runPsql, self.opts<PsqlOptions>(), words);
@@ -44,17 +44,17 @@ async function openPsql(
   given: PsqlOptions,
   words: readonly string[],
 ): Promise<number> {
-  refuseQuery(given.config);
-  const { rest, ...named } = psqlWords(words);
+  rejectQueryAsConfig(given.config);
+  const { rest, ...named } = parsePsqlArguments(words);
   const [first = "-"] = rest;
-  const isNamed = !first.startsWith("-");
-  const options = { ...given, ...named, ...(isNamed ? { database: first } : {}) };
+  const hasDatabase = !first.startsWith("-");
+  const options = { ...given, ...named, ...(hasDatabase ? { database: first } : {}) };
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const place = await placeFor(context, config, options);
-  const password = options.user === undefined ? await passwordHere(context, config) : null;
-  const uri = options.user === undefined ? await superuserUri(place, options, password) : place.uri;
+  const target = await resolveConnectionTarget(context, config, options);
+  const password = options.user === undefined ? await localSuperuserPassword(context, config) : null;
+  const uri = options.user === undefined ? await superuserUri(target, options, password) : target.uri;
   const code = await runPsql({
-    args: isNamed ? rest.slice(1) : rest,
+    args: hasDatabase ? rest.slice(1) : rest,
     uri,
     password,
     binDirs: config.nodes.flatMap(({ postgres }) => postgres.bin_dir ?? []),
@@ -68,7 +68,7 @@ async function openPsql(
 }
 
 /** Detects a query passed with `-c`, as in psql, where quorate expects a configuration file. */
-function refuseQuery(config: string): void {
+function rejectQueryAsConfig(config: string): void {
   if (!/\s/.test(config) || existsSync(config)) return;
   throw new CommandFailed(
     EXIT.usage,
@@ -79,7 +79,7 @@ function refuseQuery(config: string): void {
 }
 
 /** The psql arguments, with the database and user extracted. The leader's URI would silently override those two. */
-export interface PsqlWords {
+export interface PsqlArguments {
   readonly rest: readonly string[];
   readonly database?: string;
   readonly user?: string;
@@ -92,19 +92,20 @@ const LONG = /^--(dbname|username)(?:=(.*))?$/s;
 const TAKES_VALUE =
   /^(-[aAbeEHlnqsStwWxXz01]*[cfFhLoPpRTv]|--(command|file|field-separator|host|log-file|output|pset|port|record-separator|table-attr|set|variable))$/;
 
-export function psqlWords(words: readonly string[]): PsqlWords {
+export function parsePsqlArguments(words: readonly string[]): PsqlArguments {
   const rest: string[] = [];
-  const found: { database?: string; user?: string } = {};
-  const left = [...words];
-  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+  const extracted: { database?: string; user?: string } = {};
+  const remaining = [...words];
+  for (let word = remaining.shift(); word !== undefined; word = remaining.shift()) {
     const [, flags = "", letter, attached] = SHORT.exec(word) ?? [];
-    const [, name, said] = LONG.exec(word) ?? [];
+    const [, name, longValue] = LONG.exec(word) ?? [];
     if (letter === undefined && name === undefined) {
-      rest.push(word, ...(TAKES_VALUE.test(word) ? left.splice(0, 1) : []));
+      rest.push(word, ...(TAKES_VALUE.test(word) ? remaining.splice(0, 1) : []));
       continue;
     }
     if (flags !== "") rest.push(`-${flags}`);
-    found[letter === "d" || name === "dbname" ? "database" : "user"] = attached || said || left.shift() || "";
+    extracted[letter === "d" || name === "dbname" ? "database" : "user"] =
+      attached || longValue || remaining.shift() || "";
   }
-  return { rest, ...found };
+  return { rest, ...extracted };
 }

@@ -1,14 +1,14 @@
 import type { Command } from "commander";
-import { requireNode, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
-import { type Answerer, writeLines } from "../../admin/context.js";
-import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
+import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
+import { type Prompter, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { NodeDataPorts } from "../../admin/node/data_removal.js";
 import { type Outcome, reinit } from "../../admin/node/reinit.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { ReinitJson } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { terminalAnswerer } from "../arguments/confirmation.js";
+import { terminalPrompter } from "../arguments/confirmation.js";
 import { addOutputOption, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -35,7 +35,7 @@ interface ReinitOptions extends CommonOptions {
   readonly unit: string;
 }
 
-export function registerReinit(ports: NodeDataPorts, answerer: Answerer = terminalAnswerer()) {
+export function registerReinit(ports: NodeDataPorts, answerer: Prompter = terminalPrompter()) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("reinit")
@@ -45,20 +45,20 @@ export function registerReinit(ports: NodeDataPorts, answerer: Answerer = termin
       .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
       .option("--no-wait", "do not wait until the node is streaming again")
       .option("--unit <name>", "systemd unit of the sidecar", "quorate")
-      .option("-c, --config <file>", WHICH_CONFIG)
+      .option("-c, --config <file>", CONFIG_OPTION_HELP)
       .addHelpText("after", EXAMPLES);
-    addOutputOption(command).action(async (named: string | undefined, _: unknown, self: Command) => {
+    addOutputOption(command).action(async (nodeName: string | undefined, _: unknown, self: Command) => {
       const options = self.opts<ReinitOptions>();
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const node = requireNode(context, config, named);
-      const tls = await requireMaterial(context, config, node.id);
+      const node = requireNode(context, config, nodeName);
+      const tls = await requireClientTls(context, config, node.id);
       const unit = new SidecarUnit(options.unit);
-      await ports.leaveRoot(node).catch((error: Error) => {
-        throw new CommandFailed(EXIT.failed, codeOf(error, "reinit_failed"), error.message);
+      await ports.dropRoot(node).catch((error: Error) => {
+        throw new CommandFailed(EXIT.failed, errorCodeOf(error, "reinit_failed"), error.message);
       });
-      const asked = { context, options, config, node, tls, ports, unit };
+      const request = { context, options, config, node, tls, ports, unit };
       const startedMs = performance.now();
-      const outcome = await reinit(asked, answerer);
+      const outcome = await reinit(request, answerer);
       report(context, options, node, { ...outcome, took_ms: Math.round(performance.now() - startedMs) });
     });
   };
@@ -68,14 +68,14 @@ function report(
   context: CliContext,
   options: ReinitOptions,
   node: NodeConfig,
-  told: Outcome & Pick<ReinitJson, "took_ms">,
+  result: Outcome & Pick<ReinitJson, "took_ms">,
 ): void {
-  const { ok, refusal, leader, streams, next_step, took_ms } = told;
+  const { ok, refusal, leader, streams, next_step, took_ms } = result;
   context.exitWith(ok ? EXIT.done : EXIT.refused);
   const dry_run = options.dryRun === true;
-  const json: ReinitJson = { schema: "quorate.reinit/1", node: node.id, dry_run, ...told };
+  const json: ReinitJson = { schema: "quorate.reinit/1", node: node.id, dry_run, ...result };
   if (options.output === "json") writeJson(context.stdout, json);
-  const said =
+  const message =
     refusal !== null
       ? `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
       : dry_run
@@ -84,5 +84,5 @@ function report(
         : streams
           ? `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`
           : `the data of ${node.id} was deleted. Hint: ${next_step}`;
-  writeLines(options.output === "json" || !ok ? context.stderr : context.stdout, said);
+  writeLines(options.output === "json" || !ok ? context.stderr : context.stdout, message);
 }

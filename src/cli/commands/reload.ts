@@ -1,20 +1,20 @@
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
-import { pendingText } from "../../admin/analysis/pending_settings.js";
+import { formatPendingSettings } from "../../admin/analysis/pending_settings.js";
 import { requireNode } from "../../admin/configuration/lookup.js";
-import { compareFile } from "../../admin/configuration/running_config.js";
+import { compareWithRunningConfig } from "../../admin/configuration/running_config.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
-import { mustBeTaken, reload } from "../../admin/restart/reload.js";
-import { type Reloaded, reloadAll } from "../../admin/restart/rolling_reload.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
-import { causeOf, exitCodeOf, NO_REASON, refusedText } from "../../admin/sidecars/requests.js";
+import { reload, requireValidConfig } from "../../admin/restart/reload.js";
+import { type NodeReloadResult, reloadAll } from "../../admin/restart/rolling_reload.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import { DEFAULT_REASON, exitCodeOf, formatRefusal, requestCause } from "../../admin/sidecars/requests.js";
 import type { ReloadAllJson, ReloadJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { addCommonOptions, type CommonOptions, namedOnce, requireConfig } from "../arguments/options.js";
+import { addCommonOptions, type CommonOptions, nodeArgument, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 
@@ -44,7 +44,7 @@ interface ReloadOptions extends CommonOptions {
 }
 
 /** @param whyStartsAnew returns the reason why the new sidecar would have to restart PostgreSQL, or null. */
-export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<string | null>) {
+export function registerReload(restartReason: (node: NodeConfig) => Promise<string | null>) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("reload")
@@ -56,28 +56,28 @@ export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<stri
       .addHelpText("after", EXAMPLES);
     addCommonOptions(command, "same as the argument").action(async (argument: string | undefined, _, self: Command) => {
       const options = self.opts<ReloadOptions>();
-      const named = namedOnce(argument, options.node);
-      if (options.all === true && named !== undefined)
+      const nodeName = nodeArgument(argument, options.node);
+      if (options.all === true && nodeName !== undefined)
         throw new CommandFailed(
           EXIT.usage,
           "conflicting_arguments",
-          `--all cannot be used together with node ${named}`,
+          `--all cannot be used together with node ${nodeName}`,
         );
       if (options.all === true) return reloadEach(context, options, null);
       const loaded = await requireConfig(
         { ...context, stderr: { write: () => undefined } },
         { config: options.config, secrets: "skip" },
       );
-      const { id, host, data_dir: dataDir } = requireNode(context, loaded, named);
+      const { id, host, data_dir: dataDir } = requireNode(context, loaded, nodeName);
       // Behind NAT or a host alias, only the data directory shows that the node is local.
-      const isElsewhere = named !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
-      if (isElsewhere) return reloadEach(context, options, id);
+      const isRemote = nodeName !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
+      if (isRemote) return reloadEach(context, options, id);
       const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
       const node = requireNode(context, config, id);
-      const tls = await requireMaterial(context, config, id);
+      const tls = await requireClientTls(context, config, id);
       const unit = new SidecarUnit(options.unit);
-      await mustBeTaken(context, config, node);
-      report(context, options, await reload({ options, config, node, tls, unit }, whyStartsAnew));
+      await requireValidConfig(context, config, node);
+      report(context, options, await reload({ options, config, node, tls, unit }, restartReason));
     });
   };
 }
@@ -86,31 +86,31 @@ export function registerReload(whyStartsAnew: (node: NodeConfig) => Promise<stri
 async function reloadEach(context: CliContext, options: ReloadOptions, only: string | null): Promise<void> {
   const { config: file, force, output } = options;
   const config = await requireConfig(context, { config: file, secrets: "skip" });
-  const tls = await requireMaterial(context, config, undefined);
+  const tls = await requireClientTls(context, config, undefined);
   const json = await reloadAll({
     config,
     tls,
     only,
     force: force === true,
-    cause: causeOf(context, NO_REASON),
-    tell: (line) => writeLines(context.stderr, line),
+    cause: requestCause(context, DEFAULT_REASON),
+    report: (line) => writeLines(context.stderr, line),
   });
   const isRefused = json.nodes.some(({ refusal }) => refusal !== null);
   context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
   if (output === "json") writeJson(context.stdout, json);
-  else writeLines(context.stdout, reloadedText(json));
-  const reloaded = config.nodes.filter(({ id }) => json.nodes.some((one) => one.node === id && one.ok));
-  await warnOfOtherFiles(context, config, reloaded, tls);
+  else writeLines(context.stdout, formatAllResults(json));
+  const reloaded = config.nodes.filter(({ id }) => json.nodes.some((result) => result.node === id && result.ok));
+  await warnAboutDifferingFiles(context, config, reloaded, tls);
 }
 
 /** Users of `patronictl edit-config` may expect that editing one file changes the whole cluster. */
-async function warnOfOtherFiles(
+async function warnAboutDifferingFiles(
   context: CliContext,
   config: ClusterConfig,
   nodes: readonly NodeConfig[],
   tls: TlsMaterial | null,
 ): Promise<void> {
-  const compared = await Promise.all(nodes.map((node) => compareFile(context, config, node, tls)));
+  const compared = await Promise.all(nodes.map((node) => compareWithRunningConfig(context, config, node, tls)));
   const others = compared.filter(({ differs }) => differs.length > 0).map(({ node }) => node);
   if (others.length === 0) return;
   writeLines(
@@ -123,26 +123,28 @@ async function warnOfOtherFiles(
 function report(context: CliContext, { output }: ReloadOptions, json: ReloadJson): void {
   context.exitWith(exitCodeOf(json));
   if (output === "json") writeJson(context.stdout, json);
-  writeLines(output === "json" || !json.ok ? context.stderr : context.stdout, sentence(json));
+  writeLines(output === "json" || !json.ok ? context.stderr : context.stdout, formatResult(json));
 }
 
-function sentence({ node, pending, postgres_restarted, refusal, reason }: ReloadJson): string {
-  if (refusal !== null) return refusedText(refusal);
+function formatResult({ node, pending, postgres_restarted, refusal, reason }: ReloadJson): string {
+  if (refusal !== null) return formatRefusal(refusal);
   if (reason !== null) return reason;
   const postgres = postgres_restarted ? "PostgreSQL was restarted" : "PostgreSQL kept running";
-  const waits =
+  const pendingNote =
     pending.length === 0
       ? ""
-      : `\npending restart: ${pendingText(pending)}. Hint: run quorate restart ${node} --pending`;
-  return `${node} reloaded its configuration; ${postgres}${waits}`;
+      : `\npending restart: ${formatPendingSettings(pending)}. Hint: run quorate restart ${node} --pending`;
+  return `${node} reloaded its configuration; ${postgres}${pendingNote}`;
 }
 
-function reloadedText({ nodes }: ReloadAllJson): string {
-  const waits = nodes.some(({ pending }) => pending.length > 0);
-  return [...nodes.flatMap(linesOf), ...(waits ? ["next: quorate restart --all --pending"] : [])].join("\n");
+function formatAllResults({ nodes }: ReloadAllJson): string {
+  const anyPending = nodes.some(({ pending }) => pending.length > 0);
+  return [...nodes.flatMap(nodeResultLines), ...(anyPending ? ["next: quorate restart --all --pending"] : [])].join(
+    "\n",
+  );
 }
 
-function linesOf({ node, changed, pending, postgres_restarted, refusal, reason }: Reloaded): string[] {
+function nodeResultLines({ node, changed, pending, postgres_restarted, refusal, reason }: NodeReloadResult): string[] {
   if (refusal !== null)
     return [
       `${node} refused the reload and keeps its current configuration: ${refusal.reason}`,
@@ -150,10 +152,10 @@ function linesOf({ node, changed, pending, postgres_restarted, refusal, reason }
     ];
   if (reason !== null) return [`${node}: ${reason}`];
   const postgres = postgres_restarted ? " and restarted PostgreSQL" : "";
-  const known = changed.length > 0 || pending.length > 0 ? "" : "; no changes";
+  const unchangedNote = changed.length > 0 || pending.length > 0 ? "" : "; no changes";
   return [
-    `${node} reloaded its configuration${postgres}${known}`,
+    `${node} reloaded its configuration${postgres}${unchangedNote}`,
     ...changed.map(({ path, from, to }) => `  applied: ${path}: ${to ?? "(not set)"}, was ${from ?? "(not set)"}`),
-    ...(pending.length > 0 ? [`  pending restart: ${pendingText(pending)}`] : []),
+    ...(pending.length > 0 ? [`  pending restart: ${formatPendingSettings(pending)}`] : []),
   ];
 }

@@ -2,17 +2,17 @@ import { open } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Command } from "commander";
-import { requireNode, WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { nameOf, tarOf, write } from "../../admin/support_bundle/archive.js";
-import { gather } from "../../admin/support_bundle/collect.js";
-import type { Missing, ReportJson } from "../../api/support_bundle_schemas.js";
+import { buildTar, bundleName, writeArchive } from "../../admin/support_bundle/archive.js";
+import { collectBundle } from "../../admin/support_bundle/collect.js";
+import type { MissingPart, ReportJson } from "../../api/support_bundle_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { loadNamed } from "../arguments/options.js";
+import { loadCommandConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
-import { filesOf } from "../output/support_bundle_files.js";
+import { bundleFiles } from "../output/support_bundle_files.js";
 
 const EXAMPLES = `
 Examples:
@@ -40,11 +40,11 @@ export function registerReport(program: Command, context: CliContext): void {
   program
     .command("report")
     .description("create a support bundle with status, history, logs and host details, without secrets")
-    .option("-c, --config <file>", WHICH_CONFIG)
+    .option("-c, --config <file>", CONFIG_OPTION_HELP)
     .option("--node <id>", "node whose certificate to use; all nodes are queried")
     .option("-o, --output <file>", "write the archive to this file (default: ./quorate-report-CLUSTER-DATE.tar.gz)")
     .option("--json", "print the result as JSON")
-    .option("--log <file>", "read the local sidecar's log from this file instead of the journal; repeatable", oneMore)
+    .option("--log <file>", "read the local sidecar's log from this file instead of the journal; repeatable", collect)
     .option("--unit <name>", "systemd unit of the sidecar (default: quorate, and quorate@NAME for NAME.yaml)")
     .addHelpText("after", EXAMPLES)
     .action(async (_: unknown, self: Command) => {
@@ -57,16 +57,16 @@ export function registerReport(program: Command, context: CliContext): void {
           "--output specifies the archive file for this command. Hint: use --json for JSON output, or " +
             `./${options.output} for a file with that name.`,
         );
-      const { config, missing } = await configOf(context, options);
+      const { config, missing } = await loadBundleConfig(context, options);
       if (config !== null && options.node !== undefined) requireNode(context, config, options.node);
       context.stderr.write("querying all sidecars and reading the local log\n");
       const { log: files = [], unit, node } = options;
-      const gathered = await gather(context, { config, node, logged: { files, unit }, missing });
-      const name = nameOf(gathered.cluster, gathered.atMs);
-      const contents = filesOf(gathered);
-      const bytes = await promisify(gzip)(tarOf(name, contents, gathered.atMs));
+      const gathered = await collectBundle(context, { config, node, logSource: { files, unit }, missing });
+      const name = bundleName(gathered.cluster, gathered.atMs);
+      const contents = bundleFiles(gathered);
+      const bytes = await promisify(gzip)(buildTar(name, contents, gathered.atMs));
       const file = options.output ?? `${name}.tar.gz`;
-      await write(file, bytes);
+      await writeArchive(file, bytes);
       const json: ReportJson = {
         schema: "quorate.report/1",
         cluster: gathered.cluster,
@@ -76,29 +76,29 @@ export function registerReport(program: Command, context: CliContext): void {
         missing: [...gathered.missing],
       };
       if (options.json === true) writeJson(context.stdout, json);
-      else writeLines(context.stdout, textOf(json));
+      else writeLines(context.stdout, formatResult(json));
     });
 }
 
-function oneMore(value: string, before: readonly string[] = []): readonly string[] {
+function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
-interface Read {
+interface BundleConfig {
   readonly config: ClusterConfig | null;
-  readonly missing: readonly Missing[];
+  readonly missing: readonly MissingPart[];
 }
 
 /**
  * An invalid configuration may be the reason for the bundle, so it is not fatal. The error messages quote the file,
  * which may contain secrets, so only their locations are included.
  */
-async function configOf(context: CliContext, { config: file }: ReportOptions): Promise<Read> {
-  const read = await loadNamed(context, { file, env: context.env, secrets: "skip" });
+async function loadBundleConfig(context: CliContext, { config: file }: ReportOptions): Promise<BundleConfig> {
+  const read = await loadCommandConfig(context, { file, env: context.env, secrets: "skip" });
   if (read.kind === "loaded") return { config: read.config, missing: [] };
-  const places = read.problems.map(({ line, path }) => `line ${line}${path === "" ? "" : ` (${path})`}`);
+  const locations = read.problems.map(({ line, path }) => `line ${line}${path === "" ? "" : ` (${path})`}`);
   if (
-    places.length === 0 ||
+    locations.length === 0 ||
     (await open(file).then(
       (opened) => opened.close(),
       () => "gone",
@@ -110,14 +110,16 @@ async function configOf(context: CliContext, { config: file }: ReportOptions): P
       read.problems.map(({ message }) => message).join("\n"),
     );
   const next = `quorate config check ${file}`;
-  const reason = `invalid configuration in ${file}: ${places.join(", ")}`;
+  const reason = `invalid configuration in ${file}: ${locations.join(", ")}`;
   return { config: null, missing: [{ what: "cluster state and all logs", reason, next }] };
 }
 
-function textOf({ file, bytes, missing }: ReportJson): string {
-  const lacks = missing.map(({ what, reason, next }) => `  ${what}: ${reason}${next === null ? "" : `\n    ${next}`}`);
+function formatResult({ file, bytes, missing }: ReportJson): string {
+  const missingLines = missing.map(
+    ({ what, reason, next }) => `  ${what}: ${reason}${next === null ? "" : `\n    ${next}`}`,
+  );
   return [
     `wrote ${file} (${Math.ceil(bytes / 1024)} kB); extract it and open index.html`,
-    ...(lacks.length === 0 ? [] : ["missing from the bundle:", ...lacks]),
+    ...(missingLines.length === 0 ? [] : ["missing from the bundle:", ...missingLines]),
   ].join("\n");
 }

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
 import { requireNode } from "../../admin/configuration/lookup.js";
-import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
-import { dataDirTrouble, endsItsContainer } from "../../admin/node/startup_checks.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
+import { isContainerMainProcess, prepareDataDir } from "../../admin/node/startup_checks.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { explain } from "../../platform/errors.js";
-import { addCommonOptions, type CommonOptions, foreignFile, requireConfig } from "../arguments/options.js";
+import { errorMessage } from "../../platform/errors.js";
+import { addCommonOptions, type CommonOptions, requireConfig, untrustedConfigReason } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 
 /** The part of the sidecar that `run` uses; main.ts injects it. */
@@ -55,42 +55,43 @@ export function registerRun(
     addCommonOptions(command).action(async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions & { record?: string; stopPostgres?: true }>();
       // The first load determines the node. The second reads that node's password files and prints warnings.
-      const silent = { ...context, stderr: { write: () => undefined } };
-      const loaded = await requireConfig(silent, { config: options.config, secrets: "skip" });
-      const foreign = self.getOptionValueSource("config") === "default" ? foreignFile(options.config) : null;
-      if (foreign !== null) throw new CommandFailed(EXIT.configuration, "untrusted_config", foreign);
+      const quietContext = { ...context, stderr: { write: () => undefined } };
+      const loaded = await requireConfig(quietContext, { config: options.config, secrets: "skip" });
+      const untrusted =
+        self.getOptionValueSource("config") === "default" ? untrustedConfigReason(options.config) : null;
+      if (untrusted !== null) throw new CommandFailed(EXIT.configuration, "untrusted_config", untrusted);
       const chosen = requireNode(context, loaded, options.node);
       const config = await requireConfig(context, { config: options.config, secrets: "read", node: chosen.id });
       const node = requireNode(context, config, chosen.id);
-      const wanted = { record: options.record ?? null, version: context.version };
-      const start = await prepare(config, node, wanted).catch(refuse);
-      const trouble = await dataDirTrouble(node, config.file);
-      if (trouble !== null) throw new CommandFailed(EXIT.failed, "data_dir_unusable", trouble);
-      const atTerm = options.stopPostgres === true || endsItsContainer() ? "hand_over" : "leave";
-      await runUntilStopped(context, atTerm, start);
+      const runOptions = { record: options.record ?? null, version: context.version };
+      const start = await prepare(config, node, runOptions).catch(throwStartFailed);
+      const problem = await prepareDataDir(node, config.file);
+      if (problem !== null) throw new CommandFailed(EXIT.failed, "data_dir_unusable", problem);
+      const onSigterm = options.stopPostgres === true || isContainerMainProcess() ? "hand_over" : "leave";
+      await runUntilStopped(context, onSigterm, start);
     });
   };
 }
 
-function refuse(error: unknown): never {
-  throw new CommandFailed(EXIT.failed, codeOf(error, "start_failed"), explain(error));
+function throwStartFailed(error: unknown): never {
+  throw new CommandFailed(EXIT.failed, errorCodeOf(error, "start_failed"), errorMessage(error));
 }
 
 async function runUntilStopped(
   context: CliContext,
-  atTerm: "hand_over" | "leave",
+  onSigterm: "hand_over" | "leave",
   start: () => Promise<RunningSidecar>,
 ): Promise<void> {
   const stopped = untilSignal();
-  const broken = untilUncaught();
-  const sidecar = await start().catch(refuse);
+  const uncaught = untilUncaught();
+  const sidecar = await start().catch(throwStartFailed);
   const end = await Promise.race([
     stopped.then((signal) => ({ signal })),
     sidecar.failed.then((reason) => ({ reason })),
-    broken.then((reason) => ({ reason })),
+    uncaught.then((reason) => ({ reason })),
   ]);
-  const atSignal = { SIGTERM: atTerm, SIGHUP: "hand_over", SIGINT: "fence" } as const;
-  await sidecar.stop("signal" in end ? atSignal[end.signal] : "fence").catch((error: NodeJS.ErrnoException) => {
+  const actionBySignal = { SIGTERM: onSigterm, SIGHUP: "hand_over", SIGINT: "fence" } as const;
+  await sidecar.stop("signal" in end ? actionBySignal[end.signal] : "fence").catch((error: NodeJS.ErrnoException) => {
     if (!DISK_FAILURES.has(error.code ?? "")) throw error;
     const cause = "reason" in end ? ` The sidecar was stopping because ${end.reason}.` : "";
     throw new CommandFailed(

@@ -1,18 +1,18 @@
 import { dirname, join, relative, resolve } from "node:path";
 import { type Command, InvalidArgumentError } from "commander";
-import { WHICH_CONFIG } from "../../admin/configuration/lookup.js";
+import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
-import { CommandFailed, codeOf, EXIT } from "../../admin/errors.js";
+import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { isNodeName, NAME_RULE } from "../../core/ruleset/node_names.js";
-import { explain } from "../../platform/errors.js";
-import type { FolderResult, Written } from "../../tls/folder.js";
+import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
+import { errorMessage } from "../../platform/errors.js";
+import type { CertificateDirResult, IssuedCertificate } from "../../tls/folder.js";
 import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { renderTable, writeJson } from "../output/render.js";
 
-const FOLDER = "quorate-tls";
-const DAYS = 365;
+const DEFAULT_DIR = "quorate-tls";
+const DEFAULT_DAYS = 365;
 const DAYS_MAX = 3650;
 
 const EXAMPLES = `
@@ -46,12 +46,12 @@ export function registerTlsInit(program: Command, context: CliContext): void {
   const init = tls
     .command("init")
     .description("create a certificate authority (CA) and TLS certificates")
-    .option("-c, --config <file>", WHICH_CONFIG)
-    .option("--dir <dir>", `output directory (default: ${FOLDER} next to the configuration file)`)
+    .option("-c, --config <file>", CONFIG_OPTION_HELP)
+    .option("--dir <dir>", `output directory (default: ${DEFAULT_DIR} next to the configuration file)`)
     .option("--node <id...>", "create certificates only for these nodes")
     .option("--pooler", "create only a certificate for quorate pooler, without administrative privileges")
     .option("--renew", "replace existing certificates")
-    .option("--days <n>", "certificate validity in days", parseDays, DAYS);
+    .option("--days <n>", "certificate validity in days", parseDays, DEFAULT_DAYS);
   addOutputOption(init)
     .addHelpText("after", EXAMPLES)
     .action((options: InitOptions) => tlsInit(context, options));
@@ -66,82 +66,87 @@ function parseDays(text: string): number {
 
 async function tlsInit(context: CliContext, options: InitOptions): Promise<void> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const dir = resolve(options.dir ?? join(dirname(options.config), FOLDER));
+  const dir = resolve(options.dir ?? join(dirname(options.config), DEFAULT_DIR));
   const pooler = options.pooler === true ? [{ identity: { kind: "pooler" as const }, hosts: [] }] : [];
   const nodes = options.node ?? (options.pooler === true ? [] : undefined);
-  const members = [...membersOf(context, config, nodes), ...pooler];
+  const members = [...certificateSubjects(context, config, nodes), ...pooler];
   // Imported lazily, because the module is large and no other command needs it.
-  const { writeFolder } = await import("../../tls/folder.js");
+  const { writeCertificateDir } = await import("../../tls/folder.js");
   const { cluster } = config;
   const { renew = false, days } = options;
-  const result = await writeFolder({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(
+  const result = await writeCertificateDir({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(
     (error: unknown) => {
       throw new CommandFailed(
         EXIT.failed,
-        codeOf(error, "tls_init_failed"),
-        `could not create certificates: ${explain(error)}`,
+        errorCodeOf(error, "tls_init_failed"),
+        `could not create certificates: ${errorMessage(error)}`,
       );
     },
   );
-  if (options.output === "json") writeJson(context.stdout, describe(config, dir, result));
+  if (options.output === "json") writeJson(context.stdout, resultJson(config, dir, result));
   else writeLines(context.stdout, render(config, dir, result));
 }
 
 /** Returns all nodes and an administrator, or only the nodes given with --node, which need not be configured yet. */
-function membersOf(context: CliContext, config: ClusterConfig, named: readonly string[] | undefined) {
-  const ids = named ?? config.nodes.map(({ id }) => id);
+function certificateSubjects(context: CliContext, config: ClusterConfig, nodeNames: readonly string[] | undefined) {
+  const ids = nodeNames ?? config.nodes.map(({ id }) => id);
   const nodes = ids.map((id) => {
     if (!isNodeName(id))
       throw new CommandFailed(
         EXIT.usage,
         "invalid_node_id",
-        `invalid node name ${JSON.stringify(id)} in --node; ${NAME_RULE}`,
+        `invalid node name ${JSON.stringify(id)} in --node; ${NODE_NAME_HINT}`,
       );
     const host = config.nodes.find((node) => node.id === id)?.host;
     if (host === undefined)
       context.stderr.write(`${id} is not in ${config.file} yet, so its certificate contains no host name\n`);
     return { identity: { kind: "node" as const, node: id }, hosts: host === undefined ? [] : [host] };
   });
-  return named === undefined ? [...nodes, { identity: { kind: "admin" as const }, hosts: [] }] : nodes;
+  return nodeNames === undefined ? [...nodes, { identity: { kind: "admin" as const }, hosts: [] }] : nodes;
 }
 
-const nameOf = ({ identity }: Written): string => (identity.kind === "node" ? identity.node : identity.kind);
-const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
+const nameOf = ({ identity }: IssuedCertificate): string => (identity.kind === "node" ? identity.node : identity.kind);
+const formatDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
-function describe({ cluster }: ClusterConfig, dir: string, { authority, members }: FolderResult): object {
+function resultJson({ cluster }: ClusterConfig, dir: string, { authority, members }: CertificateDirResult): object {
   return {
     schema: "quorate.tls/1",
     cluster,
     dir,
-    ca: { cert: authority.cert, key: authority.key, written: authority.written, until: dayOf(authority.notAfterMs) },
+    ca: {
+      cert: authority.cert,
+      key: authority.key,
+      written: authority.written,
+      until: formatDate(authority.notAfterMs),
+    },
     certificates: members.map((member) => ({
       node: member.identity.kind === "node" ? member.identity.node : null,
       folder: member.folder,
       written: member.written,
-      until: dayOf(member.notAfterMs),
+      until: formatDate(member.notAfterMs),
     })),
   };
 }
 
-function render(config: ClusterConfig, dir: string, { authority, members }: FolderResult): string {
+function render(config: ClusterConfig, dir: string, { authority, members }: CertificateDirResult): string {
   const rows = members.map((member) => [
     nameOf(member),
     relative(process.cwd(), member.folder) || ".",
-    dayOf(member.notAfterMs),
+    formatDate(member.notAfterMs),
     member.written ? "written" : "kept (use --renew to replace)",
   ]);
-  const named = config.nodes.every(({ tls }) => tls !== null);
-  const [whose, reader] = members.every(({ identity }) => identity.kind === "pooler")
+  const tlsConfigured = config.nodes.every(({ tls }) => tls !== null);
+  const [whatToCopy, reader] = members.every(({ identity }) => identity.kind === "pooler")
     ? ["the directory to each PgBouncer host", "PgBouncer's user"]
     : ["each node's directory to its host", "the sidecar's user"];
   return [
     `CA of cluster ${config.cluster}: ${authority.cert}, valid until ` +
-      `${dayOf(authority.notAfterMs)}${authority.written ? "" : " (kept)"}`,
+      `${formatDate(authority.notAfterMs)}${authority.written ? "" : " (kept)"}`,
     "",
     renderTable(["identity", "directory", "valid until", ""], rows),
     "",
-    `next: copy ${whose}, at the path that \`tls\` in the configuration refers to, readable only by ${reader}`,
-    ...(named
+    `next: copy ${whatToCopy}, at the path that \`tls\` in the configuration refers to, readable only by ${reader}`,
+    ...(tlsConfigured
       ? []
       : ["      and add to the configuration: tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }"]),
     `      do not store ${join(dir, "ca.key")} on a node: anyone with this key can impersonate any node`,

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { type ClientOptions, requireClusterUri, uriFor } from "../../admin/connection/client_uri.js";
+import { type ClientOptions, clientUri, requireClusterUri } from "../../admin/connection/client_uri.js";
 import { writeLines } from "../../admin/context.js";
 import { addClientOptions, addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
@@ -23,7 +23,7 @@ export function registerUri(program: Command, context: CliContext): void {
     async (_: unknown, self: Command) => {
       const options = self.opts<CommonOptions & ClientOptions>();
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-      const uri = uriFor(await requireClusterUri(context, config, options.node), options);
+      const uri = clientUri(await requireClusterUri(context, config, options.node), options);
       if (options.output === "json")
         writeJson(context.stdout, { schema: "quorate.uri/1", cluster: config.cluster, uri });
       else writeLines(context.stdout, uri);

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { shownOf } from "../../admin/analysis/warnings.js";
+import { statusWithWarnings } from "../../admin/analysis/warnings.js";
 import { requireNode } from "../../admin/configuration/lookup.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireMaterial } from "../../admin/sidecars/certificates.js";
-import { Polling, pause } from "../../admin/sidecars/status_polling.js";
-import { type Answer, askNode, best } from "../../admin/sidecars/status_query.js";
+import { requireClientTls } from "../../admin/sidecars/certificates.js";
+import { abortableSleep, StatusPoller } from "../../admin/sidecars/status_polling.js";
+import { fetchNodeStatus, mostCurrentStatus, type StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { WatchJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
@@ -13,17 +13,17 @@ import type { TlsMaterial } from "../../tls/material.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 import {
-  ENTER,
+  ENTER_ALTERNATE_SCREEN,
   fitLines,
-  frameOver,
-  LEAVE,
+  LEAVE_ALTERNATE_SCREEN,
+  overwriteScreen,
   paintFor,
   printable,
   type StopReason,
   type Terminal,
 } from "../output/terminal.js";
-import { changesBetween, NO_ANSWER, type Picture, renderPicture } from "../output/watch_screen.js";
-import { EVERY_NODE } from "./status.js";
+import { changesBetween, NO_ANSWER, renderFrame, type WatchFrame } from "../output/watch_screen.js";
+import { ALL_NODES_HELP } from "./status.js";
 
 const EXAMPLES = `
 Examples:
@@ -38,7 +38,7 @@ Exit codes: 0 stopped by --count or SIGTERM, 130 interrupted.`;
 const INTERVAL_MS = { min: 100, max: 3_600_000 };
 const EVENTS_KEPT = 20;
 /** How long the first frame waits for all nodes to respond. */
-const FIRST_MS = 500;
+const FIRST_FRAME_TIMEOUT_MS = 500;
 
 interface WatchOptions extends CommonOptions {
   readonly interval: string;
@@ -53,21 +53,21 @@ export function registerWatch(terminal: Terminal): RegisterCommand {
       .option("--interval <duration>", "polling interval, such as 500ms, 1s or 1m", "1s")
       .option("--count <n>", "exit after this number of updates")
       .addHelpText("after", EXAMPLES);
-    addCommonOptions(command, EVERY_NODE).action(async (_: unknown, self: Command) => {
+    addCommonOptions(command, ALL_NODES_HELP).action(async (_: unknown, self: Command) => {
       const options = self.opts<WatchOptions>();
-      const everyMs = intervalOf(options.interval);
-      const count = countOf(options.count);
+      const everyMs = parseInterval(options.interval);
+      const count = parseCount(options.count);
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       if (options.node !== undefined) requireNode(context, config, options.node);
-      const tls = await requireMaterial(context, config, options.node);
+      const tls = await requireClientTls(context, config, options.node);
       const view = viewFor(options.output, { context, terminal, config, tls, everyMs });
-      const reason = await follow({ config, tls, terminal, view, everyMs, count });
+      const reason = await pollStatus({ config, tls, terminal, view, everyMs, count });
       context.exitWith(reason === "SIGINT" ? EXIT.interrupted : EXIT.done);
     });
   };
 }
 
-function intervalOf(text: string): number {
+function parseInterval(text: string): number {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= INTERVAL_MS.min && ms <= INTERVAL_MS.max) return ms;
   throw new CommandFailed(
@@ -77,7 +77,7 @@ function intervalOf(text: string): number {
   );
 }
 
-function countOf(text: string | undefined): number {
+function parseCount(text: string | undefined): number {
   if (text === undefined) return Number.POSITIVE_INFINITY;
   if (!/^[1-9]\d{0,8}$/.test(text))
     throw new CommandFailed(EXIT.usage, "invalid_argument", `invalid --count ${text}: expected a positive integer`);
@@ -87,12 +87,12 @@ function countOf(text: string | undefined): number {
 /** An output format. `again` redraws the last frame after the terminal is resized. */
 interface View {
   begin(): void;
-  show(answers: readonly Answer[]): void;
-  again(): void;
+  show(answers: readonly StatusResponse[]): void;
+  redraw(): void;
   end(): void;
 }
 
-interface FollowOptions {
+interface PollOptions {
   readonly config: ClusterConfig;
   /** Null without TLS. */
   readonly tls: TlsMaterial | null;
@@ -102,36 +102,43 @@ interface FollowOptions {
   readonly count: number;
 }
 
-async function follow({ config, tls, terminal, view, everyMs, count }: FollowOptions): Promise<StopReason | "counted"> {
+async function pollStatus({
+  config,
+  tls,
+  terminal,
+  view,
+  everyMs,
+  count,
+}: PollOptions): Promise<StopReason | "counted"> {
   const stop = new AbortController();
   let reason: StopReason | "counted" = "counted";
-  const stopListening = terminal.onStop((why) => {
-    if (!stop.signal.aborted) reason = why;
+  const stopListening = terminal.onStop((stopReason) => {
+    if (!stop.signal.aborted) reason = stopReason;
     stop.abort();
   });
-  const stopResizing = terminal.onResize(() => view.again());
+  const stopResizing = terminal.onResize(() => view.redraw());
   const nodes = new Map(config.nodes.map((node) => [node.id, node]));
-  const polling = new Polling({
+  const polling = new StatusPoller({
     ids: [...nodes.keys()],
-    everyMs,
+    intervalMs: everyMs,
     signal: stop.signal,
-    ask: async (id, signal) => {
+    fetchNode: async (id, signal) => {
       const node = nodes.get(id);
       return node === undefined
         ? { id, status: null, reason: "unknown", certificateUntilMs: null }
-        : askNode(config, node, tls, signal);
+        : fetchNodeStatus(config, node, tls, signal);
     },
   });
   view.begin();
   try {
-    await Promise.race([polling.complete, pause(FIRST_MS, stop.signal)]);
-    for (let shown = 0; !stop.signal.aborted; ) {
+    await Promise.race([polling.complete, abortableSleep(FIRST_FRAME_TIMEOUT_MS, stop.signal)]);
+    for (let updates = 0; !stop.signal.aborted; ) {
       if (terminal.ready()) {
         view.show(polling.answers());
-        shown += 1;
+        updates += 1;
       }
-      if (shown >= count) break;
-      await pause(everyMs, stop.signal);
+      if (updates >= count) break;
+      await abortableSleep(everyMs, stop.signal);
     }
   } finally {
     stop.abort();
@@ -155,60 +162,63 @@ function viewFor(output: CommonOptions["output"], options: ViewOptions): View {
   return options.terminal.isTty ? screenView(options) : lineView(options);
 }
 
-const NOTHING = (): void => undefined;
+const NO_OP = (): void => undefined;
 
 function jsonView({ context, config, tls }: ViewOptions): View {
-  const show = (answers: readonly Answer[]) => {
+  const show = (answers: readonly StatusResponse[]) => {
     const line: WatchJson = {
-      ...shownOf(config, answers, tls),
+      ...statusWithWarnings(config, answers, tls),
       at: new Date().toISOString(),
       silent: answers.flatMap(({ id, status, reason }) => (status === null ? [{ id, reason: reason ?? "" }] : [])),
     };
     context.stdout.write(`${JSON.stringify(line)}\n`);
   };
-  return { begin: NOTHING, show, again: NOTHING, end: NOTHING };
+  return { begin: NO_OP, show, redraw: NO_OP, end: NO_OP };
 }
 
 /** Prints one line per change, for a pipe or a file. */
 function lineView({ context }: ViewOptions): View {
   let before: StatusJson | null = null;
   let first = true;
-  const show = (answers: readonly Answer[]) => {
-    const now = best(answers);
+  const show = (answers: readonly StatusResponse[]) => {
+    const now = mostCurrentStatus(answers);
     const changes = first && now === null ? [NO_ANSWER] : changesBetween(before, now);
     for (const change of changes) context.stdout.write(`${new Date().toISOString()} ${change}\n`);
     before = now;
     first = false;
   };
-  return { begin: NOTHING, show, again: NOTHING, end: NOTHING };
+  return { begin: NO_OP, show, redraw: NO_OP, end: NO_OP };
 }
 
 function screenView({ context, terminal, config, tls, everyMs }: ViewOptions): View {
   const paint = paintFor(context.env, true);
   let before: StatusJson | null = null;
-  let shown: Picture | null = null;
+  let lastFrame: WatchFrame | null = null;
   let events: readonly string[] = [];
-  const draw = (picture: Picture) => {
+  const draw = (frame: WatchFrame) => {
     const size = terminal.size();
-    context.screen.write(frameOver(fitLines(printable(renderPicture(picture, size.columns)), size)));
+    context.screen.write(overwriteScreen(fitLines(printable(renderFrame(frame, size.columns)), size)));
   };
   return {
-    begin: () => context.screen.write(ENTER),
+    begin: () => context.screen.write(ENTER_ALTERNATE_SCREEN),
     show: (answers) => {
-      const now = best(answers);
+      const now = mostCurrentStatus(answers);
       const at = clockTime(new Date());
       // The first frame has nothing to compare with.
-      if (shown !== null) events = [...events, ...changesBetween(before, now).map((text) => `${at}  ${text}`)];
+      if (lastFrame !== null) events = [...events, ...changesBetween(before, now).map((text) => `${at}  ${text}`)];
       events = events.slice(-EVENTS_KEPT);
       before = now;
-      shown = { status: shownOf(config, answers, tls), answers, events, at, everyMs, paint };
-      draw(shown);
+      lastFrame = { status: statusWithWarnings(config, answers, tls), answers, events, at, everyMs, paint };
+      draw(lastFrame);
     },
-    again: () => {
-      if (shown !== null) draw(shown);
+    redraw: () => {
+      if (lastFrame !== null) draw(lastFrame);
     },
     // Leave the last frame on the normal screen.
-    end: () => context.screen.write(`${LEAVE}${shown === null ? "" : `${printable(renderPicture(shown))}\n`}`),
+    end: () =>
+      context.screen.write(
+        `${LEAVE_ALTERNATE_SCREEN}${lastFrame === null ? "" : `${printable(renderFrame(lastFrame))}\n`}`,
+      ),
   };
 }
 

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { letLead, successors } from "../../admin/ruleset/migration_guard.js";
-import { requireMaterialOf } from "../../admin/sidecars/certificates.js";
-import { ask, best } from "../../admin/sidecars/status_query.js";
+import { eligibleSuccessors, setLeaderEligibility } from "../../admin/ruleset/migration_guard.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../../admin/sidecars/status_query.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
@@ -16,8 +16,8 @@ import type {
   PossibleLoss,
   Progress,
 } from "../../migration/api.js";
-import { explain } from "../../platform/errors.js";
-import { terminalAnswerer } from "../arguments/confirmation.js";
+import { errorMessage } from "../../platform/errors.js";
+import { terminalPrompter } from "../arguments/confirmation.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
 import {
@@ -30,20 +30,20 @@ import {
   targetOf,
 } from "./invocation.js";
 import {
-  checkedText,
   cutoverText,
-  finishedText,
-  isClose,
+  formatCheckResult,
+  formatFinishResult,
+  formatStartResult,
+  hasLowLag,
   progressText,
   stalledDatabases,
-  startedText,
   waitLine,
 } from "./text.js";
 import { withProgress } from "./verify.js";
 
-const WAIT_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** PostgreSQL retries a failing worker every 5 s indefinitely, so `--wait` stops after this many new errors. */
-const LASTING_ERRORS = 6;
+const MAX_NEW_ERRORS = 6;
 /**
  * A worker that cannot connect or gets no worker slot does not increment the error count, so a timeout is needed too.
  */
@@ -56,7 +56,9 @@ async function freeSpaceOf(
   config: ClusterConfig,
   options: MoveOptions,
 ): Promise<CheckRequest["freeSpace"]> {
-  const status = best(await ask(config, await requireMaterialOf(context, config, options.node)));
+  const status = mostCurrentStatus(
+    await fetchAllStatuses(config, await requireClientTlsForNode(context, config, options.node)),
+  );
   return (status?.nodes ?? [])
     .filter(hasPostgres)
     .flatMap(({ id: node, free_bytes: freeBytes }) => (freeBytes == null ? [] : [{ node, freeBytes }]));
@@ -79,7 +81,7 @@ export const runCheck: Action = async ({ context, parts, options, address, waits
   waits.watch(sourceAt(address), ...(target === null ? [] : [target.to]));
   const binDirs = target === null ? [] : binDirsOf(target.config);
   const freeSpace = target === null ? [] : await freeSpaceOf(context, target.config, options);
-  const found = await parts.check({
+  const result = await parts.check({
     source: sourceAt(address),
     target: target?.to ?? null,
     freeSpace,
@@ -87,17 +89,17 @@ export const runCheck: Action = async ({ context, parts, options, address, waits
     binDirs,
     report,
   });
-  const ok = !found.findings.some(({ kind }) => kind === "stop");
+  const ok = !result.findings.some(({ kind }) => kind === "stop");
   context.exitWith(ok ? EXIT.done : EXIT.refused);
-  if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_check/1", ok, ...found });
-  else writeLines(context.stdout, checkedText(found));
+  if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_check/1", ok, ...result });
+  else writeLines(context.stdout, formatCheckResult(result));
 };
 
 export const runStart: Action = async (invocation) => {
   const { context, parts, options } = invocation;
   const { config, from, to } = await endpointsOf(invocation);
   const report = (line: string) => writeLines(context.stderr, line);
-  const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
+  const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
   const keepLeader = () => excludeOtherNodes(invocation, cluster, to);
   const started = await parts.start({
     source: from,
@@ -110,35 +112,36 @@ export const runStart: Action = async (invocation) => {
     report,
   });
   if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_start/1", ok: true, ...started });
-  else writeLines(context.stdout, startedText(started));
+  else writeLines(context.stdout, formatStartResult(started));
 };
 
 const errorsIn = (progress: Progress | null) => progress?.databases.reduce((sum, { errors }) => sum + errors, 0) ?? 0;
 
 const isCatchingUp = (progress: Progress) =>
-  progress.phase === "copying" || (progress.serves !== null && !isClose(progress));
+  progress.phase === "copying" || (progress.serves !== null && !hasLowLag(progress));
 
 export const runStatus: Action = async (invocation) => {
   const { context, parts, options } = invocation;
   const { from, to } = await endpointsOf(invocation);
   const startedMs = performance.now();
   let first: Progress | null = null;
-  let flowedMs = startedMs;
+  let lastActiveMs = startedMs;
   for (;;) {
     const progress = await parts.progressOf(from, to);
     first ??= progress;
     const stalled = progress !== null && stalledDatabases(progress).length > 0;
-    if (!stalled) flowedMs = performance.now();
-    const fails = errorsIn(progress) - errorsIn(first) >= LASTING_ERRORS || performance.now() - flowedMs > NO_WORKER_MS;
+    if (!stalled) lastActiveMs = performance.now();
+    const fails =
+      errorsIn(progress) - errorsIn(first) >= MAX_NEW_ERRORS || performance.now() - lastActiveMs > NO_WORKER_MS;
     if (options.wait === true && progress?.broken === null && !fails && isCatchingUp(progress)) {
       writeLines(context.stderr, waitLine(progress, first, performance.now() - startedMs));
-      await sleep(WAIT_EVERY_MS);
+      await sleep(POLL_INTERVAL_MS);
       continue;
     }
     context.exitWith(progress === null || progress.broken !== null || fails || stalled ? EXIT.failed : EXIT.done);
     const verifiedAt = progress === null || progress.databases.length === 0 ? null : await parts.lastVerified(to);
-    const move = progress === null ? null : { ...progress, verified_at: verifiedAt };
-    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move });
+    const migration = progress === null ? null : { ...progress, verified_at: verifiedAt };
+    if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_status/1", move: migration });
     else writeLines(context.stdout, progressText(progress, verifiedAt));
     return;
   }
@@ -146,29 +149,29 @@ export const runStatus: Action = async (invocation) => {
 
 /** A failover of a subscriber could lose replicated rows, so only its current leader may lead. */
 async function excludeOtherNodes({ context, parts }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
-  const nodes = await successors(cluster);
+  const nodes = await eligibleSuccessors(cluster);
   await parts.recordExcludedNodes(to, nodes);
-  await letLead(context, cluster, nodes, false);
+  await setLeaderEligibility(context, cluster, nodes, false);
 }
 
 async function readmitNodes({ context, parts }: Invocation, cluster: Cluster, to: Endpoint): Promise<void> {
-  await letLead(context, cluster, await parts.excludedNodes(to), true);
+  await setLeaderEligibility(context, cluster, await parts.excludedNodes(to), true);
   await parts.clearExcludedNodes(to);
 }
 
 export const runSourceLost: Action = async (invocation) => {
   const { context, parts, options, waits } = invocation;
   const { config, from, to } = await endpointsOf(invocation);
-  const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
+  const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
   const losses = await parts.cutoverWithoutSource({
     source: from,
     target: to,
     force: options.force === true,
-    confirm: async (found) => {
+    confirm: async (possibleLosses) => {
       if (options.yes === true) return;
       // Progress lines would overwrite the prompt.
       waits.stop();
-      await confirmSourceLost(context, found);
+      await confirmSourceLost(context, possibleLosses);
     },
     settleLeaders: () => readmitNodes(invocation, cluster, to),
     report: (line) => writeLines(context.stderr, line),
@@ -199,12 +202,12 @@ export const runCutover =
       accepted: options.accept ?? [],
       ignoreSchemaChanges: options.discardSchemaChanges === true,
     };
-    const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
+    const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
     const settleLeaders = () =>
       (what === "back" ? excludeOtherNodes : readmitNodes)(invocation, cluster, to).catch((error: unknown) => {
         context.exitWith(EXIT.failed);
-        const why = explain(error);
-        throw new Error(`could not change which nodes of the target cluster may lead: ${why}`);
+        const reason = errorMessage(error);
+        throw new Error(`could not change which nodes of the target cluster may lead: ${reason}`);
       });
     const binDirs = binDirsOf(config);
     // Stays null if this command only completes a cutover that was already decided.
@@ -237,11 +240,11 @@ async function finishBoth(
   { config, from, to }: Endpoints,
 ): Promise<FinishResult> {
   const { context, parts, options } = invocation;
-  const cluster = { config, tls: await requireMaterialOf(context, config, options.node) };
+  const cluster = { config, tls: await requireClientTlsForNode(context, config, options.node) };
   const excluded = await parts.excludedNodes(to);
   const finished = await (what === "end" ? parts.finish(to, from) : parts.finish(from, to));
   // A target that could not be cleaned up may still subscribe.
-  if (what === "end" || finished.left === null) await letLead(context, cluster, excluded, true);
+  if (what === "end" || finished.left === null) await setLeaderEligibility(context, cluster, excluded, true);
   return finished;
 }
 
@@ -276,10 +279,10 @@ export const runFinish =
       ? finishBoth(what, invocation, await endpointsOf(invocation))
       : cancel(invocation));
     if (options.output === "json") writeJson(context.stdout, { schema: "quorate.move_end/1", ok: true, ...finished });
-    else writeLines(context.stdout, finishedText(what, finished));
+    else writeLines(context.stdout, formatFinishResult(what, finished));
   };
 
-function linesOf(loss: PossibleLoss): readonly string[] {
+function possibleLossLines(loss: PossibleLoss): readonly string[] {
   const { last_applied_lsn: lsn, last_applied_at: at, untraceable_sequences: sequences } = loss;
   const last = `LSN ${lsn} of the source, committed at ${at ?? "an unknown time"}`;
   return [
@@ -296,14 +299,14 @@ function linesOf(loss: PossibleLoss): readonly string[] {
 export function possibleLossText(losses: readonly PossibleLoss[]): string {
   return [
     "the target cluster may be missing:",
-    ...losses.flatMap((loss) => linesOf(loss).map((line) => `  ${loss.database}: ${line}`)),
+    ...losses.flatMap((loss) => possibleLossLines(loss).map((line) => `  ${loss.database}: ${line}`)),
     "  databases, tables (with their rows), other schema changes, roles and passwords since the last quorate move start",
     "the source cluster is not fenced and would accept writes if it started again. Keep it stopped",
   ].join("\n");
 }
 
 export async function confirmSourceLost(context: CliContext, losses: readonly PossibleLoss[]): Promise<void> {
-  const answerer = terminalAnswerer();
+  const answerer = terminalPrompter();
   writeLines(context.stderr, possibleLossText(losses));
   if (!answerer.isTty)
     throw new CommandFailed(
@@ -311,6 +314,6 @@ export async function confirmSourceLost(context: CliContext, losses: readonly Po
       "confirmation_required",
       "nothing was changed: to confirm without a terminal, add --yes",
     );
-  if (!(await answerer.yes("Cut over to the target cluster without these changes?")))
+  if (!(await answerer.confirm("Cut over to the target cluster without these changes?")))
     throw new CommandFailed(EXIT.refused, "not_confirmed", "nothing was changed");
 }

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
-import { requireClusterUri, uriFor } from "../../admin/connection/client_uri.js";
-import { passwordHere } from "../../admin/connection/passwords.js";
+import { clientUri, requireClusterUri } from "../../admin/connection/client_uri.js";
+import { localSuperuserPassword } from "../../admin/connection/passwords.js";
 import { type Output, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
@@ -115,11 +115,13 @@ export async function targetOf(
   options: MoveOptions,
 ): Promise<{ config: ClusterConfig; to: Endpoint }> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const uri = uriFor(await requireClusterUri(context, config, options.node), {
+  const uri = clientUri(await requireClusterUri(context, config, options.node), {
     database: "postgres",
     preferStandby: false,
   });
-  const logins = async (): Promise<readonly Login[]> => [{ user: null, password: await passwordHere(context, config) }];
+  const logins = async (): Promise<readonly Login[]> => [
+    { user: null, password: await localSuperuserPassword(context, config) },
+  ];
   return { config, to: { ...TARGET, uri, logins } };
 }
 

@@ -13,10 +13,10 @@ import { failureText } from "../../migration/api.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 import { renderTable } from "../output/render.js";
 
-const BAR = 20;
+const BAR_WIDTH = 20;
 const DAY_S = 86_400;
 /** Replication lag below this counts as low. PostgreSQL applies this much WAL in about a second. */
-const CLOSE_BYTES = 16 * 1024 ** 2;
+const LOW_LAG_BYTES = 16 * 1024 ** 2;
 
 /** Databases whose changes the subscriber is not applying. */
 export function stalledDatabases({ databases }: Progress): readonly string[] {
@@ -30,15 +30,15 @@ const failures = ({ databases }: Progress) =>
 
 const STARTING = "quorate move start is running";
 
-const behind = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
+const maxLagBytes = ({ databases }: Progress) => Math.max(0, ...databases.map(({ bytes_behind }) => bytes_behind ?? 0));
 
-export const isClose = (progress: Progress): boolean =>
-  stalledDatabases(progress).length === 0 && behind(progress) < CLOSE_BYTES;
+export const hasLowLag = (progress: Progress): boolean =>
+  stalledDatabases(progress).length === 0 && maxLagBytes(progress) < LOW_LAG_BYTES;
 
-export function checkedText({ databases, bytes, findings }: CheckResult): string {
+export function formatCheckResult({ databases, bytes, findings }: CheckResult): string {
   const stops = findings.filter(({ kind }) => kind === "stop").length;
   const what = `${databases.join(", ")} (${formatBytes(bytes)})`;
-  const verdict =
+  const summary =
     stops === 0
       ? `no problems block the migration of ${what}`
       : `${stops} ${stops === 1 ? "problem" : "problems"} would block the migration of ${what}`;
@@ -46,10 +46,10 @@ export function checkedText({ databases, bytes, findings }: CheckResult): string
     const where = database === null ? "" : `${database}: `;
     return `${kind}: ${where}${text}\n  next: ${next}`;
   });
-  return [verdict, ...lines].join("\n");
+  return [summary, ...lines].join("\n");
 }
 
-export function startedText({ databases, withPasswords }: StartResult): string {
+export function formatStartResult({ databases, withPasswords }: StartResult): string {
   const passwords = "could not read the passwords of the source's roles: set them on the target before the cutover";
   return [
     `${databases.join(", ")}: the initial copy has started, and replication follows. Applications keep writing to the source`,
@@ -58,16 +58,16 @@ export function startedText({ databases, withPasswords }: StartResult): string {
   ].join("\n");
 }
 
-function share({ bytes, bytes_copied }: Pick<DatabaseProgress, "bytes" | "bytes_copied">): number {
+function copiedFraction({ bytes, bytes_copied }: Pick<DatabaseProgress, "bytes" | "bytes_copied">): number {
   return bytes === 0 ? 1 : Math.min(1, bytes_copied / bytes);
 }
 
 function sum({ databases }: Progress) {
   return {
-    tables: databases.reduce((all, one) => all + one.tables, 0),
-    copied: databases.reduce((all, one) => all + one.copied, 0),
-    bytes: databases.reduce((all, one) => all + one.bytes, 0),
-    bytes_copied: databases.reduce((all, one) => all + one.bytes_copied, 0),
+    tables: databases.reduce((all, database) => all + database.tables, 0),
+    copied: databases.reduce((all, database) => all + database.copied, 0),
+    bytes: databases.reduce((all, database) => all + database.bytes, 0),
+    bytes_copied: databases.reduce((all, database) => all + database.bytes_copied, 0),
   };
 }
 
@@ -81,7 +81,7 @@ const TABLE_MS_MAX = 3_000;
  * Estimates the remaining time from the byte rate, or from the table rate if many small tables remain. Returns null
  * before any progress.
  */
-function leftMs(now: Progress, first: Progress, ms: number): number | null {
+function estimateRemainingMs(now: Progress, first: Progress, ms: number): number | null {
   const [done, before] = [sum(now), sum(first)];
   const [bytes, tables] = [done.bytes_copied - before.bytes_copied, done.copied - before.copied];
   if (bytes <= 0 && tables <= 0) return null;
@@ -90,8 +90,8 @@ function leftMs(now: Progress, first: Progress, ms: number): number | null {
 }
 
 export function progressBar(fraction: number): string {
-  const full = Math.round(fraction * BAR);
-  return `${"#".repeat(full)}${".".repeat(BAR - full)} ${Math.floor(fraction * 100)} %`;
+  const full = Math.round(fraction * BAR_WIDTH);
+  return `${"#".repeat(full)}${".".repeat(BAR_WIDTH - full)} ${Math.floor(fraction * 100)} %`;
 }
 
 /** Formats a progress line for `--wait`. */
@@ -100,21 +100,21 @@ export function waitLine(now: Progress, first: Progress | null, ms: number): str
     return [...(now.start_running ? [STARTING] : []), ...now.waits].join("\n");
   if (failures(now).length > 0) return failures(now).join("\n");
   if (stalledDatabases(now).length > 0) return `waiting for the apply worker of ${stalledDatabases(now).join(", ")}`;
-  if (now.phase !== "copying") return `all tables are copied; replication lag is ${formatBytes(behind(now))}`;
+  if (now.phase !== "copying") return `all tables are copied; replication lag is ${formatBytes(maxLagBytes(now))}`;
   const done = sum(now);
-  const estimate = leftMs(now, first ?? now, ms);
+  const estimate = estimateRemainingMs(now, first ?? now, ms);
   const left = estimate === null ? "" : `, ${formatDuration(estimate)} left`;
-  return `${progressBar(share(done))}, ${formatBytes(done.bytes_copied)} of ${formatBytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
+  return `${progressBar(copiedFraction(done))}, ${formatBytes(done.bytes_copied)} of ${formatBytes(done.bytes)}, ${done.copied} of ${done.tables} tables${left}`;
 }
 
 export function progressText(progress: Progress | null, verifiedAt: string | null = null): string {
   if (progress === null) return "no migration is in progress";
-  const rows = progress.databases.map((one) => [
-    one.name,
-    `${one.copied} of ${one.tables}`,
-    `${Math.floor(share(one) * 100)} %`,
-    one.bytes_behind === null ? "lost" : formatBytes(one.bytes_behind),
-    `${one.errors}`,
+  const rows = progress.databases.map((database) => [
+    database.name,
+    `${database.copied} of ${database.tables}`,
+    `${Math.floor(copiedFraction(database) * 100)} %`,
+    database.bytes_behind === null ? "lost" : formatBytes(database.bytes_behind),
+    `${database.errors}`,
   ]);
   return [
     headlineOf(progress),
@@ -136,7 +136,7 @@ function headlineOf(progress: Progress): string {
   if (phase === "copying") return "the source cluster is active, and the initial copy is running";
   if (phase === "following" && databases.some(({ changed }) => changed.length > 0))
     return "the source cluster is active, and its latest schema changes are missing on the target";
-  if (phase === "following" && !isClose(progress)) return "the source cluster is active, and the target is lagging";
+  if (phase === "following" && !hasLowLag(progress)) return "the source cluster is active, and the target is lagging";
   if (phase === "following")
     return "the source cluster is active, and replication lag is low: ready for quorate move switch";
   if (phase === "moved" && broken !== null) return `the target cluster has been active since ${since}`;
@@ -217,14 +217,14 @@ export function cutoverText(
   return lines.join("\n");
 }
 
-export function finishedText(what: "end" | "cancel", { databases, left }: FinishResult): string {
+export function formatFinishResult(what: "end" | "cancel", { databases, left }: FinishResult): string {
   const names = databases.join(", ");
   const summary =
     what === "end"
       ? `the migration has ended. The source keeps its last state of ${names} and rejects writes`
       : "the migration is cancelled, and the source is restored to its previous state. The target keeps a " +
         `read-only copy of ${names}: drop it before the next quorate move start`;
-  const home =
+  const postgresDatabaseHint =
     what === "cancel" && databases.includes("postgres")
       ? [
           "in database postgres on the target: run alter database postgres reset default_transaction_read_only, and " +
@@ -232,5 +232,5 @@ export function finishedText(what: "end" | "cancel", { databases, left }: Finish
         ]
       : [];
   const rest = left === null ? [] : [`could not remove the migration objects from the other cluster, because ${left}`];
-  return [summary, ...home, ...rest].join("\n");
+  return [summary, ...postgresDatabaseHint, ...rest].join("\n");
 }

@@ -18,7 +18,7 @@ import { progressBar } from "./text.js";
 
 const REDRAW_MS = 100;
 /** Shorter than the idle time after which a command reports what it is waiting for. */
-const PLAIN_EVERY_MS = 1_000;
+const LOG_INTERVAL_MS = 1_000;
 const CLEAR_LINE = "\r\u001b[K";
 
 type Stderr = Output & { readonly isTTY?: boolean; readonly columns?: number };
@@ -50,13 +50,13 @@ export async function withProgress<T>(
   const redraws = stderr.isTTY === true;
   const clear = redraws ? CLEAR_LINE : "";
   let first: { readonly bytes: number; readonly atMs: number } | null = null;
-  let shownMs = Number.NEGATIVE_INFINITY;
+  let lastPrintedMs = Number.NEGATIVE_INFINITY;
   const report = (line: string) => void stderr.write(`${clear}${printable(line)}\n`);
   const progress = (now: VerifyProgress) => {
     const nowMs = performance.now();
     first ??= { bytes: now.bytes, atMs: nowMs };
-    if (nowMs - shownMs < (redraws ? REDRAW_MS : PLAIN_EVERY_MS)) return;
-    shownMs = nowMs;
+    if (nowMs - lastPrintedMs < (redraws ? REDRAW_MS : LOG_INTERVAL_MS)) return;
+    lastPrintedMs = nowMs;
     const line = progressLine(now, now.bytes - first.bytes, nowMs - first.atMs);
     if (!redraws) report(line);
     else stderr.write(clear + printable(line.replaceAll("\n", " ")).slice(0, (stderr.columns || 80) - 1));
@@ -98,7 +98,7 @@ export function verifiedText({ outcome, publisher, tables, rows, bytes, differen
     publisher === "source"
       ? "quorate move start --resync copies everything again"
       : "correct these rows on the source before quorate move back";
-  const verdict = {
+  const summaries = {
     equal: `verification passed: no difference in ${compared}`,
     incomplete: `verification incomplete: no difference in ${compared}, but others were not compared`,
     different: `verification failed: differences in ${differences.length} of ${compared}. Hint: ${repair}`,
@@ -109,6 +109,6 @@ export function verifiedText({ outcome, publisher, tables, rows, bytes, differen
       ({ database, table, reason }) =>
         `not compared: ${table === null ? "" : `${table} in `}database ${database}: ${reason}`,
     ),
-    verdict[outcome],
+    summaries[outcome],
   ].join("\n");
 }

@@ -7,7 +7,7 @@ import { withTimeout } from "../../platform/polling.js";
 import { printable } from "./terminal.js";
 
 /** How long the consumer may take to read the remaining output when the stream stops. */
-const READER_MS = 2_000;
+const DRAIN_TIMEOUT_MS = 2_000;
 const CHUNK_CHARACTERS = 1 << 16;
 
 export type FeedStdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
@@ -68,7 +68,7 @@ export class FeedOutput {
       void this.#flush();
       this.#stdout.write("", () => resolve(true));
     });
-    const all = await withTimeout(written, READER_MS, () => false);
+    const all = await withTimeout(written, DRAIN_TIMEOUT_MS, () => false);
     if (all) await this.#saving;
     return all;
   }
@@ -90,21 +90,21 @@ export class FeedOutput {
     if (text === "") return null;
     this.#text = "";
     this.#lsn = null;
-    const goesOn = this.#stdout.write(text, (error) => {
+    const hasCapacity = this.#stdout.write(text, (error) => {
       if (lsn === null || error) return;
       this.#unsaved = lsn;
       this.#saving ??= this.#save();
     });
     const { signal } = this.#options;
-    if (goesOn || this.#stdout.destroyed || signal.aborted) return null;
+    if (hasCapacity || this.#stdout.destroyed || signal.aborted) return null;
     return new Promise((resolve) => {
-      const go = () => {
-        this.#stdout.off("drain", go).off("close", go);
-        signal.removeEventListener("abort", go);
+      const resume = () => {
+        this.#stdout.off("drain", resume).off("close", resume);
+        signal.removeEventListener("abort", resume);
         resolve();
       };
-      this.#stdout.on("drain", go).on("close", go);
-      signal.addEventListener("abort", go);
+      this.#stdout.on("drain", resume).on("close", resume);
+      signal.addEventListener("abort", resume);
     });
   }
 

@@ -4,9 +4,9 @@ import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { Feed, Progress } from "../../feed/api.js";
 import type { CliContext } from "../context.js";
 
-const EVERY_MS = 1_000;
+const REDRAW_INTERVAL_MS = 1_000;
 /** Returns the cursor to the start of the line and clears it. */
-export const ANEW = `\r${String.fromCharCode(27)}[K`;
+export const CLEAR_LINE = `\r${String.fromCharCode(27)}[K`;
 
 export class FeedReport {
   transactions = 0;
@@ -22,21 +22,21 @@ export class FeedReport {
   /** Returns the Prometheus text format. Metrics with an unknown value are omitted. */
   async metrics(): Promise<string> {
     const progress = await this.#feed.progress();
-    const known = (read: (of: Progress) => number | bigint | null) => (progress === null ? null : read(progress));
+    const ifAvailable = (read: (of: Progress) => number | bigint | null) => (progress === null ? null : read(progress));
     const metrics: readonly (readonly [string, string, string, number | bigint | null])[] = [
       ["streaming", "gauge", "1 if changes are streaming from a leader, otherwise 0", progress === null ? 0 : 1],
-      ["lag_bytes", "gauge", "Bytes of WAL since the last acknowledged transaction", known((of) => of.lagBytes)],
+      ["lag_bytes", "gauge", "Bytes of WAL since the last acknowledged transaction", ifAvailable((of) => of.lagBytes)],
       [
         "lag_seconds",
         "gauge",
         "Age of the oldest unacknowledged transaction, in seconds",
-        known((of) => of.lagSeconds),
+        ifAvailable((of) => of.lagSeconds),
       ],
       [
         "spared_bytes",
         "gauge",
         "Bytes of WAL that can still be written before PostgreSQL invalidates this consumer's slot",
-        known((of) => of.sparedBytes),
+        ifAvailable((of) => of.sparedBytes),
       ],
       ["transactions_total", "counter", "Number of transactions written to the output", this.transactions],
       ["changes_total", "counter", "Number of changes written to the output", this.changes],
@@ -55,14 +55,14 @@ export class FeedReport {
     let before = 0;
     const timer = setInterval(async () => {
       const progress = await this.#feed.progress();
-      const rate = Math.round((this.changes - before) / (EVERY_MS / 1000));
+      const rate = Math.round((this.changes - before) / (REDRAW_INTERVAL_MS / 1000));
       before = this.changes;
       const behind =
         progress === null
           ? ""
           : `, lag ${(Number(progress.lagBytes) / 1e6).toFixed(1)} MB, ${progress.lagSeconds.toFixed(1)} s`;
-      write(`${ANEW}${this.changes} changes, ${rate}/s${behind}`);
-    }, EVERY_MS);
+      write(`${CLEAR_LINE}${this.changes} changes, ${rate}/s${behind}`);
+    }, REDRAW_INTERVAL_MS);
     return () => {
       clearInterval(timer);
       if (this.changes > 0) write("\n");
@@ -74,23 +74,23 @@ export class FeedReport {
  * Serves `/metrics`.
  * @param where a port on the loopback interface, or ADDRESS:PORT.
  */
-export async function serveMetrics(context: CliContext, report: FeedReport, where: string): Promise<Server> {
-  const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(where) ?? [];
+export async function serveMetrics(context: CliContext, report: FeedReport, address: string): Promise<Server> {
+  const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(address) ?? [];
   if (port === "" || Number(port) > 65_535)
     throw new CommandFailed(
       EXIT.usage,
       "invalid_argument",
-      `invalid --metrics ${where}: expected a port, or an address and port such as 10.0.0.1:9187`,
+      `invalid --metrics ${address}: expected a port, or an address and port such as 10.0.0.1:9187`,
     );
   const server = createServer(async (request, response) => {
-    const found = request.url === "/metrics";
-    response.writeHead(found ? 200 : 404, { "content-type": "text/plain; version=0.0.4" });
-    response.end(found ? await report.metrics() : "");
+    const isMetricsPath = request.url === "/metrics";
+    response.writeHead(isMetricsPath ? 200 : 404, { "content-type": "text/plain; version=0.0.4" });
+    response.end(isMetricsPath ? await report.metrics() : "");
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", (error) =>
       reject(
-        new CommandFailed(EXIT.failed, "listen_failed", `could not listen on --metrics ${where}: ${error.message}`),
+        new CommandFailed(EXIT.failed, "listen_failed", `could not listen on --metrics ${address}: ${error.message}`),
       ),
     );
     server.listen(Number(port), host.replace(/^\[(.*)\]$/, "$1"), resolve);

@@ -27,8 +27,8 @@ export interface OptionEntry {
 }
 
 /** Omits the commands and options that `--help` hides. */
-export function commandTree(command: Command, above = ""): CommandEntry {
-  const path = above === "" ? command.name() : `${above} ${command.name()}`;
+export function commandTree(command: Command, parentPath = ""): CommandEntry {
+  const path = parentPath === "" ? command.name() : `${parentPath} ${command.name()}`;
   const help = command.createHelp();
   const children = help.visibleCommands(command).filter((child) => child.name() !== "help");
   return {

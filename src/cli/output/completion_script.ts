@@ -18,11 +18,11 @@ export function completionScript(shell: Shell, root: CommandEntry): string {
     "  COMPREPLY=()",
     `  for word in "\${COMP_WORDS[@]:1:$((COMP_CWORD-1))}"; do`,
     '    case "$at $word" in',
-    ...entries.flatMap((entry) => entry.children.flatMap((child) => steps(entry, child))),
+    ...entries.flatMap((entry) => entry.children.flatMap((child) => subcommandCases(entry, child))),
     "    esac",
     "  done",
     '  case "$at $prev" in',
-    ...entries.flatMap((entry) => entry.options.flatMap((option) => valuesOf(entry, option))),
+    ...entries.flatMap((entry) => entry.options.flatMap((option) => optionValueCases(entry, option))),
     "  esac",
     '  case "$at" in',
     ...entries.map((entry) => `    '${entry.path}') words='${wordsOf(entry).join(" ")}' ;;`),
@@ -35,13 +35,13 @@ export function completionScript(shell: Shell, root: CommandEntry): string {
   return lines.join("\n");
 }
 
-function steps({ path }: CommandEntry, child: CommandEntry): readonly string[] {
+function subcommandCases({ path }: CommandEntry, child: CommandEntry): readonly string[] {
   const names = [child.path.slice(path.length + 1), ...child.aliases];
   return [`      ${names.map((name) => `'${path} ${name}'`).join("|")}) at='${child.path}' ;;`];
 }
 
 /** Completes the value of an option. If there are no candidates, the shell offers file names. */
-function valuesOf({ path }: CommandEntry, { words, value }: OptionEntry): readonly string[] {
+function optionValueCases({ path }: CommandEntry, { words, value }: OptionEntry): readonly string[] {
   if (value === null) return [];
   const pattern = words.map((word) => `'${path} ${word}'`).join("|");
   if (FILE.has(value.name)) return [`    ${pattern}) COMPREPLY=($(compgen -f -- "$cur")); return ;;`];

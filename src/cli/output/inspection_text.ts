@@ -21,38 +21,38 @@ const HEAD = [
 
 export function renderHistory({ terms }: HistoryJson): string {
   if (terms.length === 0) return "no leader yet: the cluster has not been bootstrapped";
-  const rows = terms.flatMap((led) => {
-    const { phases } = led;
+  const rows = terms.flatMap((entry) => {
+    const { phases } = entry;
     const row = [
-      String(led.term),
-      led.leader,
-      moment(led.at),
-      led.lsn ?? "-",
-      ...[phases?.detect_ms, phases?.recruit_ms, phases?.promote_ms].map(cell),
-      phases === null && !led.established ? "?" : cell(phases?.establish_ms),
-      led.recruited === null ? "-" : led.recruited.join(","),
-      whyOf(led),
+      String(entry.term),
+      entry.leader,
+      formatTimestamp(entry.at),
+      entry.lsn ?? "-",
+      ...[phases?.detect_ms, phases?.recruit_ms, phases?.promote_ms].map(formatPhase),
+      phases === null && !entry.established ? "?" : formatPhase(phases?.establish_ms),
+      entry.recruited === null ? "-" : entry.recruited.join(","),
+      describeCause(entry),
     ];
-    const changes = led.changes.map(({ number, state, at, cause }) => {
+    const changes = entry.changes.map(({ number, state, at, cause }) => {
       const what = `ruleset ${number.join(".")} ${state}: ${cause}`;
-      return ["", "", moment(at), "", "", "", "", "", "", what];
+      return ["", "", formatTimestamp(at), "", "", "", "", "", "", what];
     });
     return [row, ...changes];
   });
   return renderTable(HEAD, rows);
 }
 
-function whyOf({ adopted, founding, cause }: HistoryJson["terms"][number]): string {
+function describeCause({ adopted, founding, cause }: HistoryJson["terms"][number]): string {
   // The core records an adoption as a manual failover.
   if (adopted === true) return `adopted: ${operatorReason(cause) ?? cause}`;
   return founding === true ? `bootstrap: ${cause}` : cause;
 }
 
-function cell(value: number | null | undefined): string {
+function formatPhase(value: number | null | undefined): string {
   return typeof value === "number" ? `${value} ms` : "-";
 }
 
-function moment(iso: string): string {
+function formatTimestamp(iso: string): string {
   return iso.replace("T", " ").replace(/\.\d+Z$/, "");
 }
 
@@ -65,13 +65,13 @@ export function renderExplanation(explanation: ExplainJson, paint: Paint): strin
   if (reasons.length > 0) lines.push("", ...reasons.map((reason) => `  ${reason}`));
   if (enough.length > 0) lines.push("", `nodes needed for a quorum: ${describeSets(enough)}`);
   if (next_step !== null) lines.push(`next: ${next_step}`);
-  const silent = nodes.filter(({ id, answers }) => !answers && enough.flat().includes(id)).map(({ id }) => id);
-  if (silent.length > 0)
+  const unresponsive = nodes.filter(({ id, answers }) => !answers && enough.flat().includes(id)).map(({ id }) => id);
+  if (unresponsive.length > 0)
     lines.push(
-      `only if these nodes are permanently lost: quorate give-up ${silent.join(" ")} --dry-run shows the possible ` +
+      `only if these nodes are permanently lost: quorate give-up ${unresponsive.join(" ")} --dry-run shows the possible ` +
         "data loss",
     );
-  if (writable) lines.push("", mayDie(explanation));
+  if (writable) lines.push("", formatToleratedFailures(explanation));
   if (explanation.copies !== undefined) lines.push("", `copies of the data: ${explanation.copies}`);
   if (explanation.elected != null) lines.push("", electedText(explanation.elected));
   lines.push("", "state reported by each node:", indent(renderFields(nodes.map(({ id, says }) => [id, says]))));
@@ -86,7 +86,7 @@ function electedText({ leader, term, at, cause, chosen }: NonNullable<ExplainJso
   );
 }
 
-function mayDie({ leader, may_die: { without_pause, with_failover } }: ExplainJson): string {
+function formatToleratedFailures({ leader, may_die: { without_pause, with_failover } }: ExplainJson): string {
   const followers = without_pause.length === 0 ? "none: one more failure blocks commits" : describeSets(without_pause);
   const withLeader =
     with_failover.length === 0

@@ -12,7 +12,7 @@ export function manPage(root: CommandEntry, version: string): string {
     `.B ${name}`,
     "[options] command",
     ".SH DESCRIPTION",
-    text(root.description),
+    escapeRoff(root.description),
     ...optionsOf(root),
     ".SH COMMANDS",
     ...commands.flatMap(section),
@@ -26,34 +26,38 @@ export function manPage(root: CommandEntry, version: string): string {
 }
 
 function section(entry: CommandEntry): readonly string[] {
-  const also = entry.aliases.length === 0 ? [] : [".PP", text(`Aliases: ${entry.aliases.join(", ")}.`)];
+  const aliasLines = entry.aliases.length === 0 ? [] : [".PP", escapeRoff(`Aliases: ${entry.aliases.join(", ")}.`)];
   return [
-    `.SS "${text(entry.usage)}"`,
-    text(`${capital(entry.description)}.`),
-    ...also,
+    `.SS "${escapeRoff(entry.usage)}"`,
+    escapeRoff(`${capitalize(entry.description)}.`),
+    ...aliasLines,
     ...optionsOf(entry),
     ...(entry.notes === "" ? [] : [".PP", verbatim(entry.notes)]),
   ];
 }
 
 function optionsOf({ options }: CommandEntry): readonly string[] {
-  const own = options.filter(({ words }) => !words.includes("--help"));
-  return own.flatMap(({ flags, description }) => [".TP", `.B ${text(flags)}`, text(capital(description))]);
+  const documented = options.filter(({ words }) => !words.includes("--help"));
+  return documented.flatMap(({ flags, description }) => [
+    ".TP",
+    `.B ${escapeRoff(flags)}`,
+    escapeRoff(capitalize(description)),
+  ]);
 }
 
-function capital(words: string): string {
+function capitalize(words: string): string {
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
 function verbatim(lines: string): string {
-  return `.nf\n${lines.split("\n").map(text).join("\n")}\n.fi`;
+  return `.nf\n${lines.split("\n").map(escapeRoff).join("\n")}\n.fi`;
 }
 
 /**
  * Escapes text for roff: backslashes, quotes, a leading dot or apostrophe, and hyphens, which could be rendered as
  * dashes.
  */
-function text(words: string): string {
+function escapeRoff(words: string): string {
   const escaped = words.replaceAll("\\", "\\e").replaceAll("-", "\\-").replaceAll('"', "\\(dq");
   return escaped.replace(/^(?=[.'])/, "\\&");
 }

@@ -1,22 +1,22 @@
 /** The text output of `quorate status`. */
 
-import { poolerLines, restartNext, settingLines, troubleLines } from "../../admin/analysis/pending_settings.js";
-import { rejoinShown } from "../../admin/analysis/rejoin_progress.js";
-import { copiesText, orderLines } from "../../admin/analysis/status_summary.js";
-import type { Answer } from "../../admin/sidecars/status_query.js";
+import { poolerLines, problemLines, restartHint, settingLines } from "../../admin/analysis/pending_settings.js";
+import { rejoinProgress } from "../../admin/analysis/rejoin_progress.js";
+import { adminRequestLines, describeDataCopies } from "../../admin/analysis/status_summary.js";
+import type { StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
-import { policyWritten } from "../../core/status/configured.js";
+import { formatPolicyYaml } from "../../core/status/configured.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 
 const PAUSED = "PAUSED: automatic failover is disabled. Hint: run quorate resume";
 /** A shorter replay does not change the displayed time. */
-const REPLAY_SHOWN_MS = 50;
+const MIN_DISPLAYED_REPLAY_MS = 50;
 
-export function stateOf(status: StatusJson, answers: readonly Answer[], paint: Paint): string {
+export function formatClusterState(status: StatusJson, answers: readonly StatusResponse[], paint: Paint): string {
   if (answers.every((a) => a.status === null)) return paint.red("no sidecar responded");
   const colour = { healthy: paint.green, degraded: paint.yellow, no_leader: paint.red }[clusterState(status)];
   return colour(headline(status));
@@ -30,10 +30,10 @@ function leaseField({ lease }: StatusJson): [string, string][] {
 
 export function postgresText(node: StatusJson["nodes"][number]): string {
   const { postgres, rejoin } = node;
-  const { percent } = rejoinShown(rejoin);
+  const { percent } = rejoinProgress(rejoin);
   if (!hasPostgres(node) && postgres === "running") return "-";
-  const works = postgres === "cloning" || postgres === "rewinding";
-  return `${postgres ?? "?"}${works && percent !== null ? ` ${percent} %` : ""}`;
+  const isRejoining = postgres === "cloning" || postgres === "rewinding";
+  return `${postgres ?? "?"}${isRejoining && percent !== null ? ` ${percent} %` : ""}`;
 }
 
 /**
@@ -57,7 +57,7 @@ function failoverFields({ failover_estimate: estimate }: StatusJson): [string, s
     return [
       ["failover", `${candidate} is replaying WAL: ${replay_percent} %, ${backlog} and about ${time} left${rate}`],
     ];
-  const replay = replay_ms < REPLAY_SHOWN_MS ? "" : `, ${candidate} has ${backlog} to replay${rate}`;
+  const replay = replay_ms < MIN_DISPLAYED_REPLAY_MS ? "" : `, ${candidate} has ${backlog} to replay${rate}`;
   return [["expected failover", `about ${time}${replay}`]];
 }
 
@@ -79,11 +79,11 @@ function changeFields({ change, enforced }: StatusJson): (readonly [string, stri
 }
 
 /** The fields above the node table, except for the cluster state. */
-export function factsOf(status: StatusJson): (readonly [string, string])[] {
+export function summaryFields(status: StatusJson): (readonly [string, string])[] {
   const { ruleset, leader, term, established, survives, uri } = status;
-  const copies = copiesText(status);
+  const copies = describeDataCopies(status);
   const read = ruleset === null ? null : readPolicy(ruleset.policy);
-  const policy = read?.ok ? policyWritten(read.policy) : ruleset === null ? "-" : JSON.stringify(ruleset.policy);
+  const policy = read?.ok ? formatPolicyYaml(read.policy) : ruleset === null ? "-" : JSON.stringify(ruleset.policy);
   return [
     ["leader", leader === null ? "none" : `${leader}, term ${term}${established ? "" : ", not established yet"}`],
     ...leaseField(status),
@@ -106,48 +106,51 @@ export function factsOf(status: StatusJson): (readonly [string, string])[] {
 }
 
 /** Describes why a node is not a full member, and its clone or rewind progress. Empty for a healthy node. */
-export function reasonOf(node: StatusJson["nodes"][number], answers: readonly Answer[]): string {
-  return [node.why_not ?? answers.find((a) => a.id === node.id)?.reason, rejoinShown(node.rejoin).line]
+export function nodeDetail(node: StatusJson["nodes"][number], answers: readonly StatusResponse[]): string {
+  return [node.why_not ?? answers.find((a) => a.id === node.id)?.reason, rejoinProgress(node.rejoin).line]
     .filter((t) => t != null)
     .join("; ");
 }
 
 /** Formats the free disk space in whole GB or MB. */
-function freeText({ free_bytes }: StatusJson["nodes"][number]): string {
+function formatFreeSpace({ free_bytes }: StatusJson["nodes"][number]): string {
   if (free_bytes == null) return "-";
   const gb = Math.floor(free_bytes / 2 ** 30);
   return gb >= 10 ? `${gb} GB` : formatMegabytes(free_bytes, Math.floor);
 }
 
 /** During bootstrap, the first leader must initialize its data directory before other nodes can clone it. */
-function foundingLines({ blocked, leader, established, ruleset }: StatusJson): string[] {
+function bootstrapLines({ blocked, leader, established, ruleset }: StatusJson): string[] {
   if (blocked !== null || leader === null || established || ruleset !== null) return [];
   return [`next: wait a few seconds for ${leader} to bootstrap the cluster; quorate watch shows the progress`];
 }
 
 /** Lists problems and next steps, the most urgent first. */
-export function adviceOf(status: StatusJson, paint: Paint): string[] {
+export function adviceLines(status: StatusJson, paint: Paint): string[] {
   const { paused, blocked } = status;
   const settings = settingLines(status);
-  const next = settings.length === 0 ? null : restartNext(status);
+  const next = settings.length === 0 ? null : restartHint(status);
   return [
     ...(paused ? [paint.red(PAUSED)] : []),
     ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
-    ...foundingLines(status),
-    ...orderLines(status),
-    ...[...troubleLines(status, "trouble"), ...poolerLines(status, "trouble")].map(
+    ...bootstrapLines(status),
+    ...adminRequestLines(status),
+    ...[...problemLines(status, "trouble"), ...poolerLines(status, "trouble")].map(
       (line) => `${paint.yellow("problem")}: ${line}`,
     ),
     ...settings,
     ...(next === null ? [] : [`next: ${next}`]),
-    ...[...troubleLines(status, "warning"), ...poolerLines(status, "warning"), ...(status.warnings ?? [])].map(
+    ...[...problemLines(status, "warning"), ...poolerLines(status, "warning"), ...(status.warnings ?? [])].map(
       (text) => `${paint.yellow("warning")}: ${text}`,
     ),
   ];
 }
 
-export function render(status: StatusJson, answers: readonly Answer[], paint: Paint): string {
-  const head = renderFields([["cluster", `${status.cluster}  ${stateOf(status, answers, paint)}`], ...factsOf(status)]);
+export function renderStatus(status: StatusJson, answers: readonly StatusResponse[], paint: Paint): string {
+  const head = renderFields([
+    ["cluster", `${status.cluster}  ${formatClusterState(status, answers, paint)}`],
+    ...summaryFields(status),
+  ]);
   const rows = status.nodes.map((n) => [
     n.id,
     n.role,
@@ -157,16 +160,16 @@ export function render(status: StatusJson, answers: readonly Answer[], paint: Pa
     n.flush_lsn ?? "-",
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
     n.replay_lag_bytes == null ? "-" : formatBytes(n.replay_lag_bytes),
-    freeText(n),
+    formatFreeSpace(n),
     n.quorate_version ?? "unknown",
-    reasonOf(n, answers),
+    nodeDetail(n, answers),
   ]);
   const table = renderTable(
     ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", "quorate", ""],
     rows,
   );
   // Show a pause first, because it is easily forgotten.
-  const [first, ...others] = adviceOf(status, paint);
+  const [first, ...others] = adviceLines(status, paint);
   const above = status.paused && first !== undefined ? `${first}\n\n` : "";
   const below = (status.paused ? others : [first, ...others]).filter((line) => line !== undefined);
   return `${above}${head}\n\n${table}\n${below.length === 0 ? "" : `\n${below.join("\n")}\n`}`;

@@ -17,13 +17,13 @@ export type StopReason = "SIGINT" | "SIGTERM" | "SIGHUP" | "closed";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** The fallback for a terminal that does not report its size. */
-const SIZE = { columns: 80, rows: 24 };
+const DEFAULT_SIZE = { columns: 80, rows: 24 };
 
 export function processTerminal(): Terminal {
   const { stdout } = process;
   return {
     isTty: stdout.isTTY === true,
-    size: () => ({ columns: stdout.columns || SIZE.columns, rows: stdout.rows || SIZE.rows }),
+    size: () => ({ columns: stdout.columns || DEFAULT_SIZE.columns, rows: stdout.rows || DEFAULT_SIZE.rows }),
     ready: () => !stdout.writableNeedDrain,
     onResize: (callback) => {
       stdout.on("resize", callback);
@@ -48,12 +48,12 @@ const ESC = String.fromCharCode(27);
 /** Matches color escape sequences, which have no width. */
 const COLOURS = new RegExp(`(${ESC}\\[[0-9;]*m)`);
 
-/** Switches to the alternate screen and hides the cursor. `LEAVE` reverses this. */
-export const ENTER = `${ESC}[?1049h${ESC}[?25l`;
-export const LEAVE = `${ESC}[?25h${ESC}[?1049l`;
+/** Switches to the alternate screen and hides the cursor. `LEAVE_ALTERNATE_SCREEN` reverses this. */
+export const ENTER_ALTERNATE_SCREEN = `${ESC}[?1049h${ESC}[?25l`;
+export const LEAVE_ALTERNATE_SCREEN = `${ESC}[?25h${ESC}[?1049l`;
 
 /** Overwrites the screen without clearing it first, to avoid flicker. */
-export function frameOver(lines: readonly string[]): string {
+export function overwriteScreen(lines: readonly string[]): string {
   return `${ESC}[H${lines.map((line) => `${line}${ESC}[K`).join("\n")}${ESC}[J`;
 }
 
@@ -68,10 +68,10 @@ export function fitLines(
   return text
     .split("\n")
     .slice(0, rows)
-    .map((line) => cut(line, columns - 1));
+    .map((line) => truncate(line, columns - 1));
 }
 
-function cut(line: string, columns: number): string {
+function truncate(line: string, columns: number): string {
   let left = columns;
   let coloured = false;
   const kept = line.split(COLOURS).map((part, i) => {
@@ -94,11 +94,14 @@ export function paintFor(env: Readonly<Record<string, string | undefined>>, isTt
 }
 
 /** Matches bidirectional text controls, and control characters other than newlines, tabs and color sequences. */
-const HIDDEN = new RegExp(`${ESC}(?!\\[[0-9;]*m)|[^\\P{Cc}\\n\\t${ESC}]|[\\u202a-\\u202e\\u2066-\\u2069]`, "gu");
+const CONTROL_CHARACTERS = new RegExp(
+  `${ESC}(?!\\[[0-9;]*m)|[^\\P{Cc}\\n\\t${ESC}]|[\\u202a-\\u202e\\u2066-\\u2069]`,
+  "gu",
+);
 
 /** Escapes control characters, so that text from another node cannot control the terminal. */
 export function printable(text: string): string {
-  return text.replace(HIDDEN, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return text.replace(CONTROL_CHARACTERS, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 export function printableOutput(output: Output): Output {

@@ -2,16 +2,16 @@
  * One frame of `quorate watch`. The state, the nodes and the advice come first, so that they fit on a small screen.
  * Sentences are wrapped, because truncation could hide the next step.
  */
-import type { Answer } from "../../admin/sidecars/status_query.js";
+import type { StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { hasPostgres, headline } from "../../core/status/cluster_state.js";
 import { renderFields, renderTable } from "./render.js";
-import { adviceOf, factsOf, postgresText, reasonOf, stateOf } from "./status_text.js";
+import { adviceLines, formatClusterState, nodeDetail, postgresText, summaryFields } from "./status_text.js";
 import type { Paint } from "./terminal.js";
 
-export interface Picture {
+export interface WatchFrame {
   readonly status: StatusJson;
-  readonly answers: readonly Answer[];
+  readonly answers: readonly StatusResponse[];
   /** Oldest first. */
   readonly events: readonly string[];
   readonly at: string;
@@ -20,28 +20,31 @@ export interface Picture {
 }
 
 /** On a narrower screen, the table omits the address and the LSN. */
-const WIDE = 100;
+const WIDE_COLUMNS = 100;
 
 /** @param columns the screen width; Infinity disables wrapping. */
-export function renderPicture(picture: Picture, columns = Number.POSITIVE_INFINITY): string {
-  const { status, answers, events, at, everyMs, paint } = picture;
+export function renderFrame(frame: WatchFrame, columns = Number.POSITIVE_INFINITY): string {
+  const { status, answers, events, at, everyMs, paint } = frame;
   // The last column stays empty; see terminal.ts.
   const width = columns - 1;
   const every = `every ${everyMs < 1000 ? `${everyMs} ms` : `${everyMs / 1000} s`}, Ctrl-C to exit`;
-  const advice = adviceOf(status, paint).flatMap((line) => wrapped(line, width));
+  const advice = adviceLines(status, paint).flatMap((line) => wrapLine(line, width));
   const reasons = status.nodes.flatMap((node) => {
-    const reason = reasonOf(node, answers);
-    return reason === "" ? [] : wrapped(`${node.id}: ${reason}`, width);
+    const reason = nodeDetail(node, answers);
+    return reason === "" ? [] : wrapLine(`${node.id}: ${reason}`, width);
   });
-  const facts = renderFields(factsOf(status))
+  const facts = renderFields(summaryFields(status))
     .split("\n")
-    .flatMap((line) => wrapped(line, width));
-  const lately = [...events].reverse().flatMap((text) => wrapped(`  ${text}`, width));
+    .flatMap((line) => wrapLine(line, width));
+  const recentChanges = [...events].reverse().flatMap((text) => wrapLine(`  ${text}`, width));
   const parts = [
-    [`${status.cluster}: ${stateOf(status, answers, paint)}`, ...nodesOf(status, paint, columns >= WIDE)],
+    [
+      `${status.cluster}: ${formatClusterState(status, answers, paint)}`,
+      ...nodeTable(status, paint, columns >= WIDE_COLUMNS),
+    ],
     [...advice, ...reasons],
     facts,
-    lately.length === 0 ? [] : ["recent changes", ...lately],
+    recentChanges.length === 0 ? [] : ["recent changes", ...recentChanges],
     [paint.dim(`${at}  ${every}`)],
   ];
   return parts
@@ -50,7 +53,7 @@ export function renderPicture(picture: Picture, columns = Number.POSITIVE_INFINI
     .join("\n\n");
 }
 
-function nodesOf({ nodes, leader }: StatusJson, paint: Paint, wide: boolean): string[] {
+function nodeTable({ nodes, leader }: StatusJson, paint: Paint, wide: boolean): string[] {
   const rows = nodes.map((n) => [
     n.id,
     n.reachable ? n.role : "-",
@@ -67,7 +70,7 @@ const ESC = String.fromCharCode(27);
 const COLOURS = new RegExp(`${ESC}\\[[0-9;]*m`, "g");
 
 /** Wraps a line at word boundaries and indents the continuation lines. Color sequences have no width. */
-export function wrapped(line: string, width: number): string[] {
+export function wrapLine(line: string, width: number): string[] {
   const lines: string[] = [];
   const [first = "", ...words] = line.split(" ");
   let now = first;
@@ -87,16 +90,16 @@ export const NO_ANSWER = "no sidecar responded";
 
 /** Lists the notable changes between two statuses. LSNs and ages change constantly, and are omitted. */
 export function changesBetween(before: StatusJson | null, after: StatusJson | null): string[] {
-  const told = facts(after);
-  const known = before === null && after !== null ? new Map<string, string>() : facts(before);
-  return [...told].filter(([about, text]) => known.get(about) !== text).map(([, text]) => text);
+  const current = facts(after);
+  const previous = before === null && after !== null ? new Map<string, string>() : facts(before);
+  return [...current].filter(([subject, text]) => previous.get(subject) !== text).map(([, text]) => text);
 }
 
 /** Describes the leader, the cluster and each node in one sentence each. */
 function facts(status: StatusJson | null): Map<string, string> {
   if (status === null) return new Map([["cluster", NO_ANSWER]]);
   const all = new Map<string, string>([
-    ["leader", leaderOf(status)],
+    ["leader", describeLeader(status)],
     ["cluster", headline(status)],
   ]);
   if (status.blocked !== null) all.set("blocked", status.blocked.reason);
@@ -108,7 +111,7 @@ function facts(status: StatusJson | null): Map<string, string> {
   return all;
 }
 
-function leaderOf({ leader, term, established }: StatusJson): string {
+function describeLeader({ leader, term, established }: StatusJson): string {
   if (leader === null) return "no leader";
   return `${leader} is the leader in term ${term}${established ? "" : ", not established yet"}`;
 }

@@ -3,7 +3,7 @@
  *
  * A node promises a term to only one attempt, follows no leader whose term is below its promise, and starts at most one
  * promotion per term. It persists the state behind each guarantee before it replies. The reply to `Recruit` needs the
- * final position, so the standby manager first stops replication and `answerPending` replies afterwards.
+ * final position, so the standby manager first stops replication and `replyToPendingRecruits` replies afterwards.
  *
  * Example: n3 has promised term 3 to an attempt of n2. It accepts a repeated `Recruit` from that attempt. It refuses
  * any other attempt for term 3, including one that n2 makes after a restart. If n1 wins term 3 anyway, n3 still follows
@@ -25,22 +25,22 @@ import {
   type Sender,
   sameAttempt,
 } from "../messages/nodes.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { StepContext } from "../state/step_context.js";
-import { leasesLeft } from "../term/lease_granted.js";
+import { unexpiredGrants } from "../term/lease_granted.js";
 import { beginLease } from "../term/lease_held.js";
-import { beginLeading, stepDown } from "../term/office.js";
-import { whyNotTakenOver } from "../view/adoption.js";
-import { isCopied } from "../view/copied.js";
-import { isLeap } from "../view/leaders.js";
-import { isMember, isNamedBy, mayLeadTerm } from "../view/membership.js";
-import { yields } from "../view/office.js";
-import { allSeen } from "../view/peers.js";
+import { becomeLeader, stepDown } from "../term/office.js";
+import { takeoverBlocker } from "../view/adoption.js";
+import { isRelocating } from "../view/copied.js";
+import { isExcessiveTerm } from "../view/leaders.js";
+import { isForceRemovedIn, isMember, mayLeadTerm } from "../view/membership.js";
+import { isAbstaining } from "../view/office.js";
+import { allPeerRecords } from "../view/peers.js";
 import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
-import { foundingText, foundsNothing, hasLostItsData, hasVote, otherSystemId } from "../view/self.js";
-import { move } from "./copied.js";
+import { bootstrapText, hasLostData, hasVote, isBootstrapDisabled, systemIdMismatch } from "../view/self.js";
+import { startRelocation } from "./copied.js";
 
-const NO_VOTE_YET = "data_dir was copied, and another instance of the node may still be able to vote";
+const DUPLICATE_INSTANCE_REASON = "data_dir was copied, and another instance of the node may still be able to vote";
 
 export function refuse(ctx: StepContext, code: RefusalCode, reason: string): { ok: false; refusal: Refusal } {
   return { ok: false, refusal: { code, reason, promise: ctx.durable.promise.term } };
@@ -51,28 +51,28 @@ export function refuse(ctx: StepContext, code: RefusalCode, reason: string): { o
  * The code `not_ready` makes the sender retry, because this node may not have received the newer ruleset or the other
  * members' statuses yet.
  */
-function refusesStranger(
+function refuseIfUntrusted(
   ctx: StepContext,
   from: Sender,
   term: Term,
   isKnown: boolean,
   reply: (code: RefusalCode, reason: string) => void,
 ): boolean {
-  const why = !isKnown
+  const reason = !isKnown
     ? `node ${from.node} (incarnation ${from.incarnation}) is not in any ruleset known to ${ctx.self}`
-    : isLeap(ctx, term)
+    : isExcessiveTerm(ctx, term)
       ? `term ${term} is far above the terms that the members report`
       : null;
-  if (why === null) return false;
+  if (reason === null) return false;
   const key = `${from.node} ${from.incarnation} ${isKnown}`;
-  if (ctx.volatile.strangerNoted !== key) {
-    ctx.set({ strangerNoted: key });
-    ctx.note("warn", "stranger_refused", `refused a request from ${from.node}: ${why}`, {
+  if (ctx.volatile.lastLoggedUnknownNode !== key) {
+    ctx.set({ lastLoggedUnknownNode: key });
+    ctx.logEvent("warn", "stranger_refused", `refused a request from ${from.node}: ${reason}`, {
       peer: from.node,
       term: Number(term),
     });
   }
-  reply("not_ready", why);
+  reply("not_ready", reason);
   return true;
 }
 
@@ -81,16 +81,16 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
     ctx.emit({ kind: "answer_recruit", call, result: refuse(ctx, code, reason) });
   const { promise } = ctx.durable;
   if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
-  const other = otherSystemId(ctx, from);
+  const other = systemIdMismatch(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
   // The coordinator was restored from a snapshot and has not detected that yet. It would count its own reply although
   // it has lost promises (docs/development/protocol.md#restored-and-foreign-data).
-  if (lookUp(ctx.volatile.peers, from.node)?.forgotPromise === true)
+  if (lookUp(ctx.volatile.peers, from.node)?.lostPromise === true)
     return reply(
       "non_voter",
       `${from.node} was restored from a snapshot and cannot coordinate an election until it has caught up`,
     );
-  if (yields(ctx))
+  if (isAbstaining(ctx))
     return reply("not_ready", `${ctx.self} recently stepped down so that another node can become leader`);
   if (request.term > TERM_REAL_MAX)
     return reply("stale_term", `term ${request.term} exceeds the maximum timeline number`);
@@ -102,16 +102,16 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
       return reply("already_follows", `${ctx.self} is already leader or follower in term ${promise.term}`);
     return enqueue(ctx, call, request);
   }
-  if (refusesStranger(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;
-  const untouched = whyNotTakenOver(ctx.state(), from.node, request.adopts);
-  if (untouched !== null) return reply("not_ready", untouched);
-  failPending(ctx, "stale_term", `${ctx.self} has since promised term ${request.term}`);
+  if (refuseIfUntrusted(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;
+  const adoptionBlocker = takeoverBlocker(ctx.state(), from.node, request.adopts);
+  if (adoptionBlocker !== null) return reply("not_ready", adoptionBlocker);
+  failPendingRecruits(ctx, "stale_term", `${ctx.self} has since promised term ${request.term}`);
   ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
   stepDown(ctx, "higher_promise", `promised term ${request.term} to coordinator ${request.attempt.node}`);
-  takeOver(ctx);
+  takeOverAdoptedData(ctx);
   ctx.set({ following: null });
   cancelClone(ctx);
-  ctx.note("info", "promised", `promised term ${request.term} to coordinator ${request.attempt.node}`, {
+  ctx.logEvent("info", "promised", `promised term ${request.term} to coordinator ${request.attempt.node}`, {
     term: Number(request.term),
     coordinator: request.attempt.node,
   });
@@ -133,18 +133,18 @@ function enqueue(ctx: StepContext, call: string, request: RecruitRequest): void 
   ctx.set({ pending: { term, attempt, sinceMs, acceptsUnreplayed, calls: [...calls, call] } });
 }
 
-export function failPending(ctx: StepContext, code: RefusalCode, reason: string): void {
+export function failPendingRecruits(ctx: StepContext, code: RefusalCode, reason: string): void {
   for (const call of ctx.volatile.pending?.calls ?? [])
     ctx.emit({ kind: "answer_recruit", call, result: refuse(ctx, code, reason) });
   ctx.set({ pending: null });
 }
 
 /** Replies to pending `Recruit` calls once the position is final, which is immediately on a node without data. */
-export function answerPending(ctx: StepContext): void {
+export function replyToPendingRecruits(ctx: StepContext): void {
   const pending = ctx.volatile.pending;
   if (pending === null || pending.calls.length === 0) return;
-  const held = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
-  if (held === null) return;
+  const local = pending.acceptsUnreplayed === true ? flushedPositionOf(ctx) : finalPositionOf(ctx);
+  if (local === null) return;
   for (const call of pending.calls) {
     ctx.emit({
       kind: "answer_recruit",
@@ -152,31 +152,31 @@ export function answerPending(ctx: StepContext): void {
       result: {
         ok: true,
         answer: {
-          position: held.position,
-          rulesets: held.rulesets ?? [],
+          position: local.position,
+          rulesets: local.rulesets ?? [],
           voter: hasVote(ctx),
           incarnation: ctx.durable.incarnation,
           systemIdentifier: ctx.durable.systemIdentifier,
-          initial: foundingText(ctx),
-          leases: leasesLeft(ctx.state()),
+          initial: bootstrapText(ctx),
+          leases: unexpiredGrants(ctx.state()),
           promises: ctx.durable.promises,
-          seen: allSeen(ctx.state()),
+          seen: allPeerRecords(ctx.state()),
           ...(ctx.postgres.walFrom === null ? {} : { walFrom: ctx.postgres.walFrom }),
-          ...(held.replayLsn === null ? {} : { replayLsn: held.replayLsn }),
-          ...(held.partialRecord || held.receivedMore ? { partialRecord: true } : {}),
+          ...(local.replayLsn === null ? {} : { replayLsn: local.replayLsn }),
+          ...(local.partialRecord || local.receivedMore ? { partialRecord: true } : {}),
         },
       },
     });
   }
-  ctx.note(
+  ctx.logEvent(
     "info",
     "recruited",
-    `reported WAL position ${formatPosition(held.position)} to coordinator ${pending.attempt.node} for term ` +
+    `reported WAL position ${formatPosition(local.position)} to coordinator ${pending.attempt.node} for term ` +
       `${pending.term}`,
     {
       term: Number(pending.term),
-      position: formatPosition(held.position),
-      ...(held.replayLsn === null ? {} : { replay_lsn: formatLsn(held.replayLsn) }),
+      position: formatPosition(local.position),
+      ...(local.replayLsn === null ? {} : { replay_lsn: formatLsn(local.replayLsn) }),
     },
   );
   ctx.set({ pending: { ...pending, calls: [] } });
@@ -188,7 +188,7 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
   const { promise, promotionStarted } = ctx.durable;
   const { leading, following } = ctx.volatile;
   if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
-  const other = otherSystemId(ctx, from);
+  const other = systemIdMismatch(ctx, from);
   if (other !== null) return reply("foreign_cluster", other);
   if (ctx.config.witness === true) return reply("cannot_lead", `${ctx.self} is a witness and does not run PostgreSQL`);
   // The coordinator repeats its request until it gets a reply, so `Promote` must be idempotent.
@@ -213,32 +213,32 @@ export function onPromote(ctx: StepContext, call: string, from: Sender, request:
     );
   if (following !== null && following.term >= request.term)
     return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${following.term}`);
-  if (hasLostItsData(ctx.state())) return reply("non_voter", `${ctx.self} has lost its data`);
+  if (hasLostData(ctx.state())) return reply("non_voter", `${ctx.self} has lost its data`);
   if (ctx.durable.nonVoter) return reply("non_voter", `${ctx.self} cannot vote until it has caught up`);
-  if (isCopied(ctx)) return reply("non_voter", NO_VOTE_YET);
-  const held = finalPositionOf(ctx);
-  if (held === null) return reply("not_ready", `${ctx.self} has not determined its final WAL position yet`);
-  if (comparePositions(held.position, request.position) !== 0) {
+  if (isRelocating(ctx)) return reply("non_voter", DUPLICATE_INSTANCE_REASON);
+  const local = finalPositionOf(ctx);
+  if (local === null) return reply("not_ready", `${ctx.self} has not determined its final WAL position yet`);
+  if (comparePositions(local.position, request.position) !== 0) {
     return reply(
       "position_moved",
-      `${ctx.self} is at WAL position ${formatPosition(held.position)}, expected ` +
+      `${ctx.self} is at WAL position ${formatPosition(local.position)}, expected ` +
         `${formatPosition(request.position)}`,
     );
   }
   // Bootstrap discards a data directory that has no ruleset. That is allowed only if the state file shows that this
   // node created the directory.
-  const fromNothing = request.founding && isEmptyPosition(request.position);
-  if (fromNothing && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {
+  const runsInitdb = request.founding && isEmptyPosition(request.position);
+  if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {
     return reply("foreign_cluster", `${ctx.self} has a data directory that it did not create`);
   }
-  if (request.founding && !fromNothing && ctx.durable.adopting == null)
+  if (request.founding && !runsInitdb && ctx.durable.adopting == null)
     return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster from existing data that has not been adopted`);
-  if (request.founding && foundsNothing(ctx))
+  if (request.founding && isBootstrapDisabled(ctx))
     return reply("cannot_lead", `${ctx.self} cannot bootstrap a cluster because the cluster already exists`);
-  failPending(ctx, "already_follows", `${ctx.self} is being promoted in term ${request.term}`);
-  ctx.promise({ promotionStarted: request.term, founding: fromNothing ? request.term : ctx.durable.founding });
+  failPendingRecruits(ctx, "already_follows", `${ctx.self} is being promoted in term ${request.term}`);
+  ctx.promise({ promotionStarted: request.term, founding: runsInitdb ? request.term : ctx.durable.founding });
   beginLease(ctx, request.leases);
-  beginLeading(ctx, request);
+  becomeLeader(ctx, request);
   ctx.emit({ kind: "answer_promote", call, result: { ok: true } });
 }
 
@@ -249,8 +249,8 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   const { leading } = ctx.volatile;
   if (ctx.volatile.stopping) return reply("stopping", `${ctx.self} is shutting down`);
   const other =
-    otherSystemId(ctx, from) ??
-    otherSystemId(ctx, { ...from, systemIdentifier: request.ready?.systemIdentifier ?? null });
+    systemIdMismatch(ctx, from) ??
+    systemIdMismatch(ctx, { ...from, systemIdentifier: request.ready?.systemIdentifier ?? null });
   if (other !== null) return reply("foreign_cluster", other);
   if (request.term < promise.term) return reply("stale_term", `${ctx.self} has promised term ${promise.term}`);
   if (request.term > TERM_REAL_MAX)
@@ -271,7 +271,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   }
   if (ctx.postgres.data === "unadopted")
     return reply("not_ready", `${ctx.self} has existing PostgreSQL data that has not been adopted`);
-  if (hasLostItsData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {
+  if (hasLostData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {
     return reply(
       "non_voter",
       `the data directory of ${ctx.self} is missing. Hint: restore it, or also remove the state directory so ` +
@@ -281,12 +281,12 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
   if (ctx.durable.givenUp === true)
     return reply("non_voter", `${ctx.self} was force-removed, and its data may be the only copy of lost commits`);
   const isKnown = mayLeadTerm(ctx.state(), from, request.term);
-  if (refusesStranger(ctx, from, request.term, isKnown, reply)) return;
-  if (isCopied(ctx)) {
+  if (refuseIfUntrusted(ctx, from, request.term, isKnown, reply)) return;
+  if (isRelocating(ctx)) {
     // This instance would count toward the quorum while another one could vote in an election. The leader can reach
     // this instance, so relocate the node here.
-    move(ctx);
-    return reply("not_ready", NO_VOTE_YET);
+    startRelocation(ctx);
+    return reply("not_ready", DUPLICATE_INSTANCE_REASON);
   }
   if (request.term > promise.term) ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
   acceptLeader(ctx, request);
@@ -300,7 +300,7 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
     return;
   }
   stepDown(ctx, "newer_leader", `following ${request.leader} in term ${request.term}`);
-  failPending(ctx, "already_follows", `${ctx.self} is following ${request.leader} in term ${request.term}`);
+  failPendingRecruits(ctx, "already_follows", `${ctx.self} is following ${request.leader} in term ${request.term}`);
   if (ctx.postgres.clone !== null && ctx.postgres.clone.term !== request.term) cancelClone(ctx);
   ctx.set({
     following: {
@@ -315,15 +315,15 @@ function acceptLeader(ctx: StepContext, request: FollowRequest): void {
     leaderSeenMs: ctx.nowMs,
     rejoin: null,
   });
-  ctx.note("info", "follows", `following leader ${request.leader} in term ${request.term}`, {
+  ctx.logEvent("info", "follows", `following leader ${request.leader} in term ${request.term}`, {
     term: Number(request.term),
     leader: request.leader,
   });
 }
 
 function containedIn(ctx: StepContext, request: FollowRequest): boolean | null {
-  const held = flushedPositionOf(ctx);
-  return held === null || request.ready === null ? null : contains(request.ready.history, held.position);
+  const local = flushedPositionOf(ctx);
+  return local === null || request.ready === null ? null : contains(request.ready.history, local.position);
 }
 
 /** Discards the clone in progress. A clone from the leader of another term must never be swapped in. */
@@ -340,13 +340,13 @@ export function cancelClone(ctx: StepContext): void {
  * Takes ownership of adopted data. The state file records this before the standby manager stops PostgreSQL and restarts
  * it as a standby.
  */
-function takeOver(ctx: StepContext): void {
+function takeOverAdoptedData(ctx: StepContext): void {
   const { unadopted } = ctx.postgres;
   if (unadopted === null) return;
   const { systemIdentifier } = unadopted;
   ctx.promise({ hadData: true, systemIdentifier, adopting: { systemIdentifier } });
   ctx.setPostgres({ data: "present", unadopted: null });
-  ctx.note(
+  ctx.logEvent(
     "warn",
     "taken_over",
     `adoption: taking over the PostgreSQL server with system identifier ${systemIdentifier}`,
@@ -361,20 +361,20 @@ function takeOver(ctx: StepContext): void {
 // continued without it, and its data may be the only copy of lost commits.
 
 /** @param status A member's status. The removal is in the WAL of every node that has followed a leader since. */
-export function heedGivenUp(ctx: StepContext, status: NodeStatus): void {
+export function handleForceRemoval(ctx: StepContext, status: NodeStatus): void {
   const { durable, self } = ctx;
   if (durable.givenUp === true) return;
-  if (!isNamedBy(inForce(status.rulesets), { id: self, incarnation: durable.incarnation })) return;
-  const why = `${status.node} reports that this node was force-removed`;
-  failPending(ctx, "non_voter", why);
+  if (!isForceRemovedIn(effectiveRulesetsOf(status.rulesets), { id: self, incarnation: durable.incarnation })) return;
+  const reason = `${status.node} reports that this node was force-removed`;
+  failPendingRecruits(ctx, "non_voter", reason);
   cancelClone(ctx);
-  stepDown(ctx, "force_removed", why);
+  stepDown(ctx, "force_removed", reason);
   ctx.set({ following: null });
   ctx.promise({ givenUp: true });
-  ctx.note(
+  ctx.logEvent(
     "error",
     "given_up",
-    `${why}. This node will not lead, vote or follow again, and its data is left unchanged.`,
+    `${reason}. This node will not lead, vote or follow again, and its data is left unchanged.`,
     {
       peer: status.node,
     },

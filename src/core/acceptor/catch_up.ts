@@ -12,20 +12,20 @@ import { comparePositions, formatPosition } from "../log/position.js";
 import type { CatchUpRequest, RefusalCode, Sender } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
-import { whyNotRecruited } from "../view/end_of_log.js";
+import { restartReasonForRecruitment } from "../view/end_of_log.js";
 import { finalPositionOf } from "../view/postgres.js";
-import { hasVote, otherSystemId } from "../view/self.js";
+import { hasVote, systemIdMismatch } from "../view/self.js";
 import { refuse } from "./acceptor.js";
 
 export function onCatchUp(ctx: StepContext, call: string, from: Sender, request: CatchUpRequest): void {
-  const refused = refusal(ctx, from, request);
-  if (refused !== null) return reply(ctx, [call], refused.code, refused.reason);
+  const refused = checkCatchUpRequest(ctx, from, request);
+  if (refused !== null) return refuseCalls(ctx, [call], refused.code, refused.reason);
   const { catchUp } = ctx.volatile;
-  const same =
+  const isRepeated =
     catchUp?.request.source === request.source && comparePositions(catchUp.request.position, request.position) === 0;
-  if (catchUp !== null && same) {
+  if (catchUp !== null && isRepeated) {
     if (catchUp.calls.length >= PENDING_CALLS_MAX)
-      return reply(
+      return refuseCalls(
         ctx,
         [call],
         "not_ready",
@@ -34,7 +34,7 @@ export function onCatchUp(ctx: StepContext, call: string, from: Sender, request:
     ctx.set({ catchUp: { ...catchUp, calls: [...catchUp.calls, call] } });
     return;
   }
-  reply(
+  refuseCalls(
     ctx,
     catchUp?.calls ?? [],
     "cannot_catch_up",
@@ -43,7 +43,7 @@ export function onCatchUp(ctx: StepContext, call: string, from: Sender, request:
   ctx.set({ catchUp: { request, calls: [call], op: null } });
 }
 
-function refusal(
+function checkCatchUpRequest(
   ctx: StepContext,
   from: Sender,
   request: CatchUpRequest,
@@ -51,7 +51,7 @@ function refusal(
   const { promise, promotionStarted } = ctx.durable;
   const { following, postgres } = ctx.volatile;
   if (ctx.volatile.stopping) return { code: "stopping", reason: `${ctx.self} is shutting down` };
-  const other = otherSystemId(ctx, from);
+  const other = systemIdMismatch(ctx, from);
   if (other !== null) return { code: "foreign_cluster", reason: other };
   const promised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);
   if (!promised || from.node !== request.attempt.node) {
@@ -77,15 +77,15 @@ function refusal(
 }
 
 /** Abandons the catch-up if this node has promised a higher term, follows a leader, leads or is shutting down. */
-export function dropCatchUp(ctx: StepContext): void {
+export function abandonStaleCatchUp(ctx: StepContext): void {
   const { catchUp, following, leading, stopping } = ctx.volatile;
   if (catchUp === null) return;
   const { promise } = ctx.durable;
   const { request, calls } = catchUp;
-  const holds = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);
-  if (holds && following === null && leading === null && !stopping) return;
+  const isPromised = promise.term === request.term && sameAttempt(promise.attempt, request.attempt);
+  if (isPromised && following === null && leading === null && !stopping) return;
   ctx.set({ catchUp: null });
-  reply(ctx, calls, "stale_term", `${ctx.self} has since promised or joined term ${promise.term}`);
+  refuseCalls(ctx, calls, "stale_term", `${ctx.self} has since promised or joined term ${promise.term}`);
 }
 
 /** Starts the catch-up once replication has stopped before the target position, and cancels an abandoned one. */
@@ -101,41 +101,46 @@ export function advanceCatchUp(ctx: StepContext): void {
   const { source, position, term } = catchUp.request;
   if (comparePositions(postgres.finalPosition.position, position) >= 0) return;
   // The standby manager must restart PostgreSQL first.
-  if (whyNotRecruited(ctx) !== null) return;
+  if (restartReasonForRecruitment(ctx) !== null) return;
   const op = ctx.operate({ kind: "catch_up", source, term, position }, term);
   ctx.set({ catchUp: { ...catchUp, op } });
   ctx.setPostgres({ finalPosition: null });
-  ctx.note("info", "catching_up", `catching up: streaming WAL from ${source} up to ${formatPosition(position)}`, {
+  ctx.logEvent("info", "catching_up", `catching up: streaming WAL from ${source} up to ${formatPosition(position)}`, {
     term: Number(term),
     source,
   });
 }
 
 /** Replies once replication has stopped. The catch-up succeeds only at exactly the requested position. */
-export function answerCatchUp(ctx: StepContext): void {
+export function replyToCatchUp(ctx: StepContext): void {
   const { catchUp, postgres } = ctx.volatile;
   if (catchUp === null || postgres.op !== null) return;
   const { request, calls, op } = catchUp;
-  const held = finalPositionOf(ctx);
-  if (held === null) {
+  const local = finalPositionOf(ctx);
+  if (local === null) {
     // Before the operation, the standby manager is still stopping replication. After it, a missing position means
     // failure.
     if (op === null) return;
     ctx.set({ catchUp: null });
-    return reply(ctx, calls, "cannot_catch_up", postgres.fault ?? `${ctx.self} could not catch up`);
+    return refuseCalls(ctx, calls, "cannot_catch_up", postgres.fault ?? `${ctx.self} could not catch up`);
   }
   ctx.set({ catchUp: null });
-  if (comparePositions(held.position, request.position) !== 0) {
-    const stands = `${ctx.self} is at WAL position ${formatPosition(held.position)}, expected ${formatPosition(request.position)}`;
-    return reply(ctx, calls, "position_moved", stands);
+  if (comparePositions(local.position, request.position) !== 0) {
+    const mismatch = `${ctx.self} is at WAL position ${formatPosition(local.position)}, expected ${formatPosition(request.position)}`;
+    return refuseCalls(ctx, calls, "position_moved", mismatch);
   }
   for (const call of calls) ctx.emit({ kind: "answer_catch_up", call, result: { ok: true } });
-  ctx.note("info", "caught_up", `caught up with ${request.source} at WAL position ${formatPosition(held.position)}`, {
-    term: Number(request.term),
-    source: request.source,
-  });
+  ctx.logEvent(
+    "info",
+    "caught_up",
+    `caught up with ${request.source} at WAL position ${formatPosition(local.position)}`,
+    {
+      term: Number(request.term),
+      source: request.source,
+    },
+  );
 }
 
-function reply(ctx: StepContext, calls: readonly string[], code: RefusalCode, reason: string): void {
+function refuseCalls(ctx: StepContext, calls: readonly string[], code: RefusalCode, reason: string): void {
   for (const call of calls) ctx.emit({ kind: "answer_catch_up", call, result: refuse(ctx, code, reason) });
 }

@@ -13,53 +13,56 @@
 import { TERM_REAL_MAX } from "../limits.js";
 import { formatLsn } from "../log/lsn.js";
 import { lookUp } from "../look_up.js";
-import type { Seen } from "../messages/nodes.js";
-import { hasForgotten, LEFT, withPromise } from "../state/durable.js";
+import type { PeerRecord } from "../messages/nodes.js";
+import { hasLostPromise, LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { isCopied, isNewer, moveIn } from "../view/copied.js";
-import { isLed, mayTipElection } from "../view/electability.js";
+import { isNewerRelocation, isRelocating, relocationOf } from "../view/copied.js";
+import { isVoteUnsafe, peersHaveLeader } from "../view/electability.js";
 import { isFresh } from "../view/peers.js";
-import { cancelClone, failPending } from "./acceptor.js";
+import { cancelClone, failPendingRecruits } from "./acceptor.js";
 
 /** Handles a peer's record of this node's promise. If this node has no such promise, it runs on an older snapshot. */
-export function onPromiseRemembered(ctx: StepContext, by: string, seen: Seen): void {
-  if (seen.node !== ctx.self || seen.incarnation !== ctx.durable.incarnation || seen.term > TERM_REAL_MAX) return;
+export function onPeerReportedPromise(ctx: StepContext, reporter: string, observed: PeerRecord): void {
+  if (observed.node !== ctx.self || observed.incarnation !== ctx.durable.incarnation || observed.term > TERM_REAL_MAX)
+    return;
   // Evaluate this before recording the relocation, which also restores the lost promise.
-  const forgot = [seen, seen.moved].some((made) => made !== undefined && hasForgotten(ctx.durable.promises, made));
-  const left = hearMove(ctx, seen.moved);
+  const forgot = [observed, observed.moved].some(
+    (made) => made !== undefined && hasLostPromise(ctx.durable.promises, made),
+  );
+  const isSuperseded = recordOwnRelocation(ctx, observed.moved);
   const { promise, promises } = ctx.durable;
-  const fell = seen.term > promise.term;
-  if (!left && !fell && !forgot) return;
-  const why = left
-    ? `stale data_dir: ${by} reports that this node has since started from another location`
-    : `this node was restored from a snapshot: ${by} reports a promise for term ${seen.term} that is missing from ` +
+  const isBehindPromise = observed.term > promise.term;
+  if (!isSuperseded && !isBehindPromise && !forgot) return;
+  const reason = isSuperseded
+    ? `stale data_dir: ${reporter} reports that this node has since started from another location`
+    : `this node was restored from a snapshot: ${reporter} reports a promise for term ${observed.term} that is missing from ` +
       "the state file";
-  if (fell || left) {
-    failPending(ctx, "stale_term", `${ctx.self} previously promised term ${seen.term}`);
+  if (isBehindPromise || isSuperseded) {
+    failPendingRecruits(ctx, "stale_term", `${ctx.self} previously promised term ${observed.term}`);
     ctx.set({ following: null });
     cancelClone(ctx);
   }
   // If this node is the leader, its election may have depended on its own invalid vote.
-  stepDown(ctx, "stale_data_dir", why);
+  stepDown(ctx, "stale_data_dir", reason);
   ctx.promise({
-    promise: fell ? { term: seen.term, attempt: null } : promise,
-    promises: withPromise(promises, { term: seen.term, sidecarStart: seen.sidecarStart }),
+    promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,
+    promises: withPromise(promises, { term: observed.term, sidecarStart: observed.sidecarStart }),
     nonVoter: true,
-    ...(left ? { place: LEFT } : {}),
+    ...(isSuperseded ? { place: LOCATION_SUPERSEDED } : {}),
   });
-  ctx.note("error", "from_the_past", `${why}. This node cannot vote until it has caught up.`, {
-    peer: by,
+  ctx.logEvent("error", "from_the_past", `${reason}. This node cannot vote until it has caught up.`, {
+    peer: reporter,
     promise: Number(promise.term),
-    before: Number(seen.term),
+    before: Number(observed.term),
   });
 }
 
 /** Records this node's latest relocation. Returns whether the node has relocated away from this instance. */
-function hearMove(ctx: StepContext, moved: Seen["moved"]): boolean {
-  if (moved === undefined || !isNewer(moved, ctx.durable.moved)) return false;
+function recordOwnRelocation(ctx: StepContext, moved: PeerRecord["moved"]): boolean {
+  if (moved === undefined || !isNewerRelocation(moved, ctx.durable.moved)) return false;
   const { term, sidecarStart } = moved;
-  ctx.promise({ moved: moveIn(moved), promises: withPromise(ctx.durable.promises, { term, sidecarStart }) });
+  ctx.promise({ moved: relocationOf(moved), promises: withPromise(ctx.durable.promises, { term, sidecarStart }) });
   return ctx.config.place !== undefined && moved.place !== ctx.config.place;
 }
 
@@ -69,10 +72,10 @@ function hearMove(ctx: StepContext, moved: Seen["moved"]): boolean {
  */
 export function regainVote(ctx: StepContext): void {
   const { following, postgres, peers } = ctx.volatile;
-  if (!ctx.durable.nonVoter || isCopied(ctx)) return;
-  if (postgres.data === "present" && !isLed(ctx.state()) && !mayTipElection(ctx.state())) {
+  if (!ctx.durable.nonVoter || isRelocating(ctx)) return;
+  if (postgres.data === "present" && !peersHaveLeader(ctx.state()) && !isVoteUnsafe(ctx.state())) {
     ctx.promise({ nonVoter: false });
-    return ctx.note(
+    return ctx.logEvent(
       "info",
       "vote_is_needed",
       "voting again without catching up: no election that includes this node can lose an acknowledged commit",
@@ -81,14 +84,19 @@ export function regainVote(ctx: StepContext): void {
   }
   if (following === null || !postgres.streaming || postgres.flushLsn === null) return;
   const leader = lookUp(peers, following.leader);
-  if (!isFresh(ctx.state(), leader) || leader.forgotPromise) return;
+  if (!isFresh(ctx.state(), leader) || leader.lostPromise) return;
   const { status } = leader;
   if (status.role !== "leader" || status.term !== following.term || !status.established) return;
   const end = status.seen.find((s) => s.node === ctx.self)?.end;
   if (end == null || end.sidecarStart !== ctx.config.sidecarStart || postgres.flushLsn < end.lsn) return;
   ctx.promise({ nonVoter: false });
-  ctx.note("info", "caught_up_from_the_past", `voting again: caught up with the WAL of leader ${following.leader}`, {
-    leader: following.leader,
-    end: formatLsn(end.lsn),
-  });
+  ctx.logEvent(
+    "info",
+    "caught_up_from_the_past",
+    `voting again: caught up with the WAL of leader ${following.leader}`,
+    {
+      leader: following.leader,
+      end: formatLsn(end.lsn),
+    },
+  );
 }

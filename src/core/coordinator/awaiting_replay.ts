@@ -9,16 +9,16 @@ import { hasPassed } from "../state/clock.js";
 import type { Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
-import { decideOnAnswers } from "./answers.js";
+import { decideOnReplies } from "./answers.js";
 
 /**
  * Whether the next reply of node `id` may be unreplayed. A forced removal reads the rulesets of every remaining member.
  */
-export function acceptsUnreplayed(ctx: StepContext, { answers }: Recruiting, id: NodeId): boolean {
-  return lookUp(answers, id) === undefined && ctx.volatile.leaderTransfer?.givingUp === undefined;
+export function acceptsUnreplayed(ctx: StepContext, { replies }: Recruiting, id: NodeId): boolean {
+  return lookUp(replies, id) === undefined && ctx.volatile.leaderTransfer?.givingUp === undefined;
 }
 
-export function hasNodeBehindInReplay(ctx: StepContext): boolean {
+export function anyNodeHasReplayLag(ctx: StepContext): boolean {
   const state = ctx.state();
   const peers = Object.values(ctx.volatile.peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
   return [ctx.postgres, ...peers].some(
@@ -26,15 +26,15 @@ export function hasNodeBehindInReplay(ctx: StepContext): boolean {
   );
 }
 
-export function hasReplayed({ answers }: Recruiting, id: NodeId): boolean {
-  const answer = lookUp(answers, id);
+export function hasReplayed({ replies }: Recruiting, id: NodeId): boolean {
+  const answer = lookUp(replies, id);
   return answer !== undefined && isReplayed(answer);
 }
 
 /** Whether the proposal's rulesets were read as of its position (docs/development/protocol.md#h6). */
-export function hasRulesOfItsPosition(election: Recruiting, { recruited, position }: Proposal): boolean {
+export function hasRulesetsAtPosition(election: Recruiting, { recruited, position }: Proposal): boolean {
   return recruited.some((id) => {
-    const answer = lookUp(election.answers, id);
+    const answer = lookUp(election.replies, id);
     return answer !== undefined && isReplayed(answer) && comparePositions(answer.position, position) === 0;
   });
 }
@@ -47,15 +47,15 @@ export function awaitReplay(ctx: StepContext, election: Recruiting, candidate: N
   const { awaitsReplaySinceMs: sinceMs, term } = election;
   if (sinceMs === null) {
     ctx.set({ election: { ...election, awaitsReplaySinceMs: ctx.nowMs }, blocked: null });
-    ctx.note("info", "awaits_replay", `waiting for candidate ${candidate} to replay its WAL`, {
+    ctx.logEvent("info", "awaits_replay", `waiting for candidate ${candidate} to replay its WAL`, {
       term: Number(term),
       candidate,
     });
   } else if (hasPassed(ctx, sinceMs, ctx.config.timings.detectMs)) {
-    const { [candidate]: _, ...answers } = election.answers;
-    const without = { ...askingAgain(election, candidate), answers, awaitsReplaySinceMs: null };
+    const { [candidate]: _, ...answers } = election.replies;
+    const without = { ...withRecruitDue(election, candidate), replies: answers, awaitsReplaySinceMs: null };
     const isReachable = candidate === ctx.self || isFresh(ctx.state(), lookUp(ctx.volatile.peers, candidate));
-    const isNeeded = !decideOnAnswers(ctx, without).ok;
+    const isNeeded = !decideOnReplies(ctx, without).ok;
     const waits = isReachable && isNeeded && lookUp(election.refusals, candidate) === undefined;
     ctx.set({ election: waits ? { ...election, awaitsReplaySinceMs: ctx.nowMs } : without });
   }
@@ -66,12 +66,12 @@ export function awaitReplay(ctx: StepContext, election: Recruiting, candidate: N
  * position.
  */
 export function afterProvisionalCatchUp(election: Recruiting, { candidate, position }: Proposal): Recruiting {
-  const before = lookUp(election.answers, candidate);
+  const before = lookUp(election.replies, candidate);
   if (before === undefined) return election;
-  const answers = { ...election.answers, [candidate]: { ...before, position, replayLsn: position.lsn } };
-  return { ...askingAgain(election, candidate), answers, awaitsReplaySinceMs: null };
+  const answers = { ...election.replies, [candidate]: { ...before, position, replayLsn: position.lsn } };
+  return { ...withRecruitDue(election, candidate), replies: answers, awaitsReplaySinceMs: null };
 }
 
-export function askingAgain(election: Recruiting, id: NodeId): Recruiting {
-  return { ...election, asked: election.asked.filter((other) => other !== id) };
+export function withRecruitDue(election: Recruiting, id: NodeId): Recruiting {
+  return { ...election, contacted: election.contacted.filter((other) => other !== id) };
 }

@@ -12,18 +12,18 @@ import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { CatchingUp, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
-import { decideOnAnswers, giveUp, overtaken } from "./answers.js";
-import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesOfItsPosition } from "./awaiting_replay.js";
-import { propose } from "./promoting.js";
+import { abandonElection, decideOnReplies, isElectionSuperseded } from "./answers.js";
+import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesetsAtPosition } from "./awaiting_replay.js";
+import { sendPromote } from "./promoting.js";
 
 /** Promotes the candidate, after it has replayed its WAL and caught up if necessary. */
-export function carryOut(ctx: StepContext, recruiting: Recruiting, proposal: Proposal): void {
+export function executeProposal(ctx: StepContext, recruiting: Recruiting, proposal: Proposal): void {
   const { candidate, catchUpFrom: source, position } = proposal;
   if (!hasReplayed(recruiting, candidate)) {
     ctx.set({ election: recruiting });
     return awaitReplay(ctx, recruiting, candidate);
   }
-  if (source === null) return propose(ctx, recruiting, proposal);
+  if (source === null) return sendPromote(ctx, recruiting, proposal);
   const { term, attempt, failedAttempts } = recruiting;
   const { timings } = ctx.config;
   const request: CatchUpRequest = { term, attempt, source, position };
@@ -36,17 +36,17 @@ export function carryOut(ctx: StepContext, recruiting: Recruiting, proposal: Pro
     request,
     proposal,
     recruiting,
-    askAgainMs: ctx.nowMs + timings.askAgainMs,
+    resendAtMs: ctx.nowMs + timings.resendIntervalMs,
     // After the deadline of an operator request any node may lead, including one that already has the WAL.
-    giveUpMs: Math.min(ctx.nowMs + timings.foundMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
+    deadlineMs: Math.min(ctx.nowMs + timings.bootstrapMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
   };
   ctx.set({ election, blocked: null });
   const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot become leader" : "is not the requested leader";
-  const why = hasReplayed(recruiting, source) ? notLeading : "has replay lag";
+  const reason = hasReplayed(recruiting, source) ? notLeading : "has replay lag";
   const text =
     `candidate ${candidate} must first catch up to ${formatPosition(position)} from ${source}, which has the ` +
-    `newest WAL but ${why}`;
-  ctx.note("info", "needs_catch_up", text, { term: Number(term), candidate, source });
+    `newest WAL but ${reason}`;
+  ctx.logEvent("info", "needs_catch_up", text, { term: Number(term), candidate, source });
   ctx.emit({ kind: "send_catch_up", to: candidate, request });
 }
 
@@ -64,26 +64,32 @@ export function onCatchUpResult(
   const { code, reason, promise } = result.refusal;
   if (code === "not_ready") return;
   if (promise > election.term)
-    return giveUp(ctx, election, "candidate_outbid", `candidate ${peer} promised a higher term: ${reason}`, true);
-  tryAnother(ctx, election, reason);
+    return abandonElection(
+      ctx,
+      election,
+      "candidate_outbid",
+      `candidate ${peer} promised a higher term: ${reason}`,
+      true,
+    );
+  retryAfterFailedCatchUp(ctx, election, reason);
 }
 
 function onCaughtUp(ctx: StepContext, { recruiting, proposal }: CatchingUp): void {
-  if (hasRulesOfItsPosition(recruiting, proposal)) propose(ctx, recruiting, { ...proposal, catchUpFrom: null });
+  if (hasRulesetsAtPosition(recruiting, proposal)) sendPromote(ctx, recruiting, { ...proposal, catchUpFrom: null });
   else ctx.set({ election: afterProvisionalCatchUp(recruiting, proposal) });
 }
 
-export function goOnCatchingUp(ctx: StepContext, election: CatchingUp): void {
-  if (overtaken(ctx, election.recruiting))
-    return giveUp(ctx, election, "higher_term", "superseded by a higher term", false);
-  if (hasPassed(ctx, election.giveUpMs)) return tryAnother(ctx, election, "timed out");
-  if (!hasPassed(ctx, election.askAgainMs)) return;
-  ctx.set({ election: { ...election, askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs } });
+export function advanceCatchingUp(ctx: StepContext, election: CatchingUp): void {
+  if (isElectionSuperseded(ctx, election.recruiting))
+    return abandonElection(ctx, election, "higher_term", "superseded by a higher term", false);
+  if (hasPassed(ctx, election.deadlineMs)) return retryAfterFailedCatchUp(ctx, election, "timed out");
+  if (!hasPassed(ctx, election.resendAtMs)) return;
+  ctx.set({ election: { ...election, resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs } });
   ctx.emit({ kind: "send_catch_up", to: election.candidate, request: election.request });
 }
 
 /** `Promote` has not been sent, so the same attempt may choose another candidate or source. */
-function tryAnother(
+function retryAfterFailedCatchUp(
   ctx: StepContext,
   { candidate, request: { source }, recruiting: before }: CatchingUp,
   reason: string,
@@ -91,9 +97,9 @@ function tryAnother(
   const failedCatchUps = [...before.failedCatchUps, { candidate, source }];
   const recruiting: Recruiting = { ...before, failedCatchUps };
   const text = `${candidate} could not catch up from ${source}: ${reason}`;
-  ctx.note("warn", "catch_up_failed", text, { term: Number(before.term), candidate, source });
-  const decision = decideOnAnswers(ctx, recruiting);
-  if (decision.ok) return carryOut(ctx, recruiting, decision.proposal);
+  ctx.logEvent("warn", "catch_up_failed", text, { term: Number(before.term), candidate, source });
+  const decision = decideOnReplies(ctx, recruiting);
+  if (decision.ok) return executeProposal(ctx, recruiting, decision.proposal);
   ctx.set({ blocked: decision.blocked });
-  giveUp(ctx, recruiting, "catch_up_failed", "no candidate could catch up to the newest WAL position", true);
+  abandonElection(ctx, recruiting, "catch_up_failed", "no candidate could catch up to the newest WAL position", true);
 }

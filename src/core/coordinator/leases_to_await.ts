@@ -2,8 +2,8 @@
 
 import { TERM_NONE, type Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import type { LeaseLeft, RecruitAnswer } from "../messages/nodes.js";
-import { inForce } from "../ruleset/in_force.js";
+import type { RecruitReply, RemainingLease } from "../messages/nodes.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Recruiting } from "../state/election.js";
 
@@ -14,14 +14,14 @@ import type { Recruiting } from "../state/election.js";
  * Example: n3 reports 900 ms left on its grant to n1, and its reply arrived 100 ms ago. The new leader waits 800 ms,
  * unless n1 has also replied.
  */
-export function leasesToAwait({ answers, answeredMs }: Recruiting, nowMs: number): LeaseLeft[] {
-  const longest = new Map<string, LeaseLeft>();
-  for (const [id, answer] of Object.entries(answers)) {
+export function leasesToAwait({ replies, repliedMs }: Recruiting, nowMs: number): RemainingLease[] {
+  const longest = new Map<string, RemainingLease>();
+  for (const [id, answer] of Object.entries(replies)) {
     for (const lease of answer.leases) {
-      const ms = lease.ms - (nowMs - (lookUp(answeredMs, id) ?? nowMs));
-      const holder = lease.leader === null ? holderUnder(lease.term, Object.values(answers)) : lease;
+      const ms = lease.ms - (nowMs - (lookUp(repliedMs, id) ?? nowMs));
+      const holder = lease.leader === null ? possibleHolder(lease.term, Object.values(replies)) : lease;
       if (ms <= 0 || holder === "none") continue;
-      if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;
+      if (holder.leader !== null && lookUp(replies, holder.leader) !== undefined) continue;
       const { leader, term } = holder;
       const known = longest.get(leader ?? "");
       longest.set(leader ?? "", {
@@ -40,12 +40,15 @@ export function leasesToAwait({ answers, answeredMs }: Recruiting, nowMs: number
  * marker of a later term therefore proves that there is no holder, and a marker of that term names the only possible
  * one.
  */
-function holderUnder(term: Term, answers: readonly RecruitAnswer[]): Pick<LeaseLeft, "leader" | "term"> | "none" {
+function possibleHolder(
+  term: Term,
+  answers: readonly RecruitReply[],
+): Pick<RemainingLease, "leader" | "term"> | "none" {
   let holder: NodeId | null = null;
   // The reply is from an older version, which does not report the term.
   if (term === TERM_NONE) return { leader: null, term };
   for (const { rulesets } of answers) {
-    const decided = inForce(rulesets)?.base;
+    const decided = effectiveRulesetsOf(rulesets)?.base;
     // The ruleset of a forced removal counts as decided before its leader is established, so it proves nothing.
     if (decided === undefined || decided.givenUp !== undefined || decided.number.term < term) continue;
     if (decided.number.term > term) return "none";

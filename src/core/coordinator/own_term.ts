@@ -10,15 +10,15 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { awaitedMs } from "../term/lease_held.js";
+import { leaseWaitMs } from "../term/lease_held.js";
 import { waitsForQuorum } from "../view/office.js";
-import { patience } from "../view/patience.js";
+import { timeoutFactor } from "../view/patience.js";
 import { isFresh } from "../view/peers.js";
 
-export function ownTermIsOver(ctx: StepContext): Suspicion | null {
+export function reasonToEndOwnTerm(ctx: StepContext): Suspicion | null {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage === "promoting") return null;
-  return refusedByAMember(ctx, leading) ?? neverEstablished(ctx, leading) ?? marksInVain(ctx, leading);
+  return refusedByAMember(ctx, leading) ?? neverEstablished(ctx, leading) ?? markerCannotBecomeDurable(ctx, leading);
 }
 
 /**
@@ -28,7 +28,7 @@ export function ownTermIsOver(ctx: StepContext): Suspicion | null {
 function refusedByAMember(ctx: StepContext, leading: Leading): Suspicion | null {
   if (leading.refusedSinceMs === null || !hasPassed(ctx, leading.refusedSinceMs, ctx.config.timings.detectMs))
     return null;
-  return over(
+  return selfSuspicion(
     ctx,
     leading,
     leading.refusedSinceMs,
@@ -44,17 +44,17 @@ function refusedByAMember(ctx: StepContext, leading: Leading): Suspicion | null 
 function neverEstablished(ctx: StepContext, leading: Leading): Suspicion | null {
   if (leading.stage === "established") return null;
   const { timings } = ctx.config;
-  const withinMs = leading.request.founding ? timings.foundMs : establishWithinMs(timings, awaitedMs(ctx));
+  const withinMs = leading.request.founding ? timings.bootstrapMs : establishWithinMs(timings, leaseWaitMs(ctx));
   // After a slow promotion, the followers still get the full timeout.
-  const sinceMs = Math.max(leading.startedMs, leading.promotedMs) + withinMs * patience(ctx.state());
-  if (!hasPassed(ctx, sinceMs) || isBecoming(ctx, leading, "cloning")) return null;
+  const sinceMs = Math.max(leading.startedMs, leading.promotedMs) + withinMs * timeoutFactor(ctx.state());
+  if (!hasPassed(ctx, sinceMs) || hasFollowerInState(ctx, leading, "cloning")) return null;
   // A follower has just finished cloning, or starts slowly. Another term would abort its startup too.
-  if (!hasPassed(ctx, sinceMs + withinMs) && isBecoming(ctx, leading, "starting")) return null;
-  return over(ctx, leading, sinceMs, `the leader of term ${leading.term} was not established in time`);
+  if (!hasPassed(ctx, sinceMs + withinMs) && hasFollowerInState(ctx, leading, "starting")) return null;
+  return selfSuspicion(ctx, leading, sinceMs, `the leader of term ${leading.term} was not established in time`);
 }
 
 /** Whether a follower of this term is starting, or cloning, which takes time proportional to the data size. */
-function isBecoming(ctx: StepContext, leading: Leading, what: "cloning" | "starting"): boolean {
+function hasFollowerInState(ctx: StepContext, leading: Leading, what: "cloning" | "starting"): boolean {
   const state = ctx.state();
   return Object.values(ctx.volatile.peers).some(
     (peer) => isFresh(state, peer) && peer.status.postgres === what && peer.status.term === leading.term,
@@ -66,14 +66,14 @@ function isBecoming(ctx: StepContext, leading: Leading, what: "cloning" | "start
  * rolled back, and without those nodes the old rulesets stay in effect. The nodes that have the marker elect under the
  * new ruleset alone, and enough of them are connected (docs/development/protocol.md#the-decided-mark).
  */
-function marksInVain(ctx: StepContext, leading: Leading): Suspicion | null {
-  const mark = undurableMark(ctx, leading);
+function markerCannotBecomeDurable(ctx: StepContext, leading: Leading): Suspicion | null {
+  const mark = pendingMarker(ctx, leading);
   if (mark === null || !hasPassed(ctx, mark.untilMs) || waitsForQuorum(ctx) === null) return null;
-  const having = Object.entries(leading.senders).filter(([, sender]) => sender.flushLsn >= mark.lsn);
-  const there = new Set([ctx.self, ...having.map(([id]) => id)]);
+  const sendersWithMarker = Object.entries(leading.senders).filter(([, sender]) => sender.flushLsn >= mark.lsn);
+  const nodesWithMarker = new Set([ctx.self, ...sendersWithMarker.map(([id]) => id)]);
   const rules = withLiveIncarnations([mark.ruleset], leading.liveIncarnations);
-  if (![...there].some((candidate) => suffices(rules, there, candidate))) return null;
-  return over(
+  if (![...nodesWithMarker].some((candidate) => suffices(rules, nodesWithMarker, candidate))) return null;
+  return selfSuspicion(
     ctx,
     leading,
     mark.untilMs,
@@ -81,13 +81,13 @@ function marksInVain(ctx: StepContext, leading: Leading): Suspicion | null {
   );
 }
 
-function undurableMark(ctx: StepContext, { change, mark, establishedMs, ruleset }: Leading) {
+function pendingMarker(ctx: StepContext, { change, decidedMarker, establishedMs, ruleset }: Leading) {
   if (change?.stage === "marked" && change.markedLsn !== null)
     return { lsn: change.markedLsn, ruleset: change.target, untilMs: change.untilMs };
-  if (typeof mark !== "bigint" || establishedMs === null) return null;
-  return { lsn: mark, ruleset, untilMs: establishedMs + ctx.config.timings.changeMs };
+  if (typeof decidedMarker !== "bigint" || establishedMs === null) return null;
+  return { lsn: decidedMarker, ruleset, untilMs: establishedMs + ctx.config.timings.changeMs };
 }
 
-function over(ctx: StepContext, leading: Leading, sinceMs: number, cause: string): Suspicion {
+function selfSuspicion(ctx: StepContext, leading: Leading, sinceMs: number, cause: string): Suspicion {
   return { term: leading.term, leader: ctx.self, firstHand: true, cause, sinceMs };
 }

@@ -6,19 +6,19 @@ import { comparePositions, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { Unreachable } from "../messages/events.js";
 import type { ElectionPhases } from "../messages/informational.js";
-import { type PromoteRequest, type PromoteResult, type RecruitAnswer, sameAttempt } from "../messages/nodes.js";
+import { type PromoteRequest, type PromoteResult, type RecruitReply, sameAttempt } from "../messages/nodes.js";
 import { memberAmong, memberOf, type NodeId, priorityOf } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Promoting, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
-import { beginsAt } from "../term/office.js";
+import { earlyConnectPosition } from "../term/office.js";
 import { knownLeader } from "../view/leaders.js";
-import { mayBeAtWork, patience } from "../view/patience.js";
-import { electorate, giveUp } from "./answers.js";
+import { mayBeBusy, timeoutFactor } from "../view/patience.js";
+import { abandonElection, electorate } from "./answers.js";
 import { leasesToAwait } from "./leases_to_await.js";
 
-export function propose(ctx: StepContext, election: Recruiting, proposal: Proposal): void {
-  const isPartial = ({ position, partialRecord }: RecruitAnswer) =>
+export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Proposal): void {
+  const isPartial = ({ position, partialRecord }: RecruitReply) =>
     partialRecord === true && comparePositions(position, proposal.position) === 0;
   const request: PromoteRequest = {
     term: election.term,
@@ -30,13 +30,13 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
     founding: proposal.founding,
     recruited: proposal.recruited,
     cause: election.cause,
-    chosen: whyChosen(ctx, election, proposal),
+    chosen: describeChoice(ctx, election, proposal),
     leases: leasesToAwait(election, ctx.nowMs),
     ...(proposal.givenUp === undefined ? {} : { givenUp: proposal.givenUp }),
     // Any reply at this position counts, because the candidate may have received the partial record during a catch-up.
-    ...(Object.values(election.answers).some(isPartial) ? { partialRecord: true } : {}),
+    ...(Object.values(election.replies).some(isPartial) ? { partialRecord: true } : {}),
   };
-  const leaderIncarnation = lookUp(election.answers, proposal.candidate)?.incarnation ?? "";
+  const leaderIncarnation = lookUp(election.replies, proposal.candidate)?.incarnation ?? "";
   const promoting: Promoting = {
     stage: "promoting",
     term: election.term,
@@ -47,13 +47,13 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
     startedMs: election.startedMs,
     decidedMs: ctx.nowMs,
     suspectedMs: election.suspectedMs,
-    askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs,
-    giveUpMs: ctx.nowMs + patienceMs(ctx, request),
+    resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs,
+    deadlineMs: ctx.nowMs + promotionTimeoutMs(ctx, request),
     accepted: false,
     failedAttempts: election.failedAttempts,
   };
   ctx.set({ election: promoting, blocked: null });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "chosen",
     `promoting ${proposal.candidate} in term ${election.term} (recruited nodes: ${proposal.recruited.join(", ")})`,
@@ -71,7 +71,7 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
     leader: proposal.candidate,
     leaderIncarnation,
     ready: null,
-    beginsAt: beginsAt(request),
+    beginsAt: earlyConnectPosition(request),
   };
   for (const id of electorate(ctx, election)) {
     const member = memberAmong([proposal.ruleset, ...proposal.rulesInForce], id);
@@ -83,8 +83,8 @@ export function propose(ctx: StepContext, election: Recruiting, proposal: Propos
 /**
  * The candidate's time limit. It includes the leases in the request, which must expire before it can be established.
  */
-function patienceMs({ config: { timings } }: StepContext, { founding, leases }: PromoteRequest): number {
-  return founding ? timings.foundMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
+function promotionTimeoutMs({ config: { timings } }: StepContext, { founding, leases }: PromoteRequest): number {
+  return founding ? timings.bootstrapMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
 }
 
 export function onPromoteResult(
@@ -102,10 +102,16 @@ export function onPromoteResult(
     return;
   }
   if (result.refusal.code === "not_ready") return;
-  giveUp(ctx, election, "promotion_refused", `candidate ${peer} refused the promotion: ${result.refusal.reason}`, true);
+  abandonElection(
+    ctx,
+    election,
+    "promotion_refused",
+    `candidate ${peer} refused the promotion: ${result.refusal.reason}`,
+    true,
+  );
 }
 
-export function goOnPromoting(ctx: StepContext, election: Promoting): void {
+export function advancePromoting(ctx: StepContext, election: Promoting): void {
   const known = knownLeader(ctx.state());
   const status = election.candidate === ctx.self ? null : lookUp(ctx.volatile.peers, election.candidate)?.status;
   const { leading } = ctx.volatile;
@@ -116,54 +122,55 @@ export function goOnPromoting(ctx: StepContext, election: Promoting): void {
   if (established) {
     ctx.set({ election: { stage: "idle", notBeforeMs: ctx.nowMs, failedAttempts: 0 } });
     ctx.set({ phases: phasesOf(ctx, election) });
-    ctx.note("info", "elected", `election complete: ${election.candidate} is the leader of term ${election.term}`, {
+    ctx.logEvent("info", "elected", `election complete: ${election.candidate} is the leader of term ${election.term}`, {
       term: Number(election.term),
       leader: election.candidate,
     });
     return;
   }
   if ((known !== null && known.term > election.term) || ctx.durable.promise.term > election.term)
-    return giveUp(ctx, election, "higher_term", "superseded by a higher term", false);
+    return abandonElection(ctx, election, "higher_term", "superseded by a higher term", false);
   const failed =
     (status?.ledUntil ?? TERM_NONE) >= election.term ||
     (election.candidate === ctx.self && election.accepted && leading === null);
-  if (failed) return giveUp(ctx, election, "promotion_failed", `the promotion of ${election.candidate} failed`, true);
-  if (hasPassed(ctx, election.giveUpMs + longerMs(ctx, election)))
-    return giveUp(
+  if (failed)
+    return abandonElection(ctx, election, "promotion_failed", `the promotion of ${election.candidate} failed`, true);
+  if (hasPassed(ctx, election.deadlineMs + extraTimeoutMs(ctx, election)))
+    return abandonElection(
       ctx,
       election,
       "not_established",
       `${election.candidate} was not established as leader in time`,
       true,
     );
-  if (!election.accepted && hasPassed(ctx, election.askAgainMs)) {
-    ctx.set({ election: { ...election, askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs } });
+  if (!election.accepted && hasPassed(ctx, election.resendAtMs)) {
+    ctx.set({ election: { ...election, resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs } });
     ctx.emit({ kind: "send_promote", to: election.candidate, request: election.request });
   }
 }
 
 /** Extra time for a candidate that is still reachable. */
-function longerMs(ctx: StepContext, { candidate, request }: Promoting): number {
+function extraTimeoutMs(ctx: StepContext, { candidate, request }: Promoting): number {
   const state = ctx.state();
-  const isThere = candidate === ctx.self || mayBeAtWork(state, lookUp(ctx.volatile.peers, candidate));
-  return isThere ? patienceMs(ctx, request) * (patience(state) - 1) : 0;
+  const isReachable = candidate === ctx.self || mayBeBusy(state, lookUp(ctx.volatile.peers, candidate));
+  return isReachable ? promotionTimeoutMs(ctx, request) * (timeoutFactor(state) - 1) : 0;
 }
 
 /** The phase durations as this coordinator measured them. The leader times the promotion itself. */
 function phasesOf(ctx: StepContext, election: Promoting): ElectionPhases {
-  const own = ctx.volatile.phases?.term === election.term ? ctx.volatile.phases : null;
+  const leaderPhases = ctx.volatile.phases?.term === election.term ? ctx.volatile.phases : null;
   return {
     term: election.term,
     startedUnixMs: Math.round(election.startedMs + ctx.config.unixOffsetMs),
     detectMs: Math.round(election.startedMs - election.suspectedMs),
     recruitMs: Math.round(election.decidedMs - election.startedMs),
-    promoteMs: own?.promoteMs ?? 0,
-    establishMs: own?.establishMs ?? 0,
+    promoteMs: leaderPhases?.promoteMs ?? 0,
+    establishMs: leaderPhases?.establishMs ?? 0,
   };
 }
 
 /** Explains the choice of candidate for the leadership history. For display only. */
-function whyChosen({ volatile }: StepContext, { answers }: Recruiting, proposal: Proposal): string {
+function describeChoice({ volatile }: StepContext, { replies }: Recruiting, proposal: Proposal): string {
   const { candidate, position, catchUpFrom, founding, ruleset } = proposal;
   const { leaderTransfer } = volatile;
   if (leaderTransfer?.stage === "electing" && leaderTransfer.to === candidate) return "an operator requested this node";
@@ -171,20 +178,23 @@ function whyChosen({ volatile }: StepContext, { answers }: Recruiting, proposal:
   if (catchUpFrom !== null)
     return `it caught up to the newest WAL position (${at}) from ${catchUpFrom}, which could not be chosen`;
   const priority = (id: NodeId) => priorityOf(memberOf(ruleset, id) ?? {});
-  const rivals = proposal.recruited.filter((id) => {
-    const log = lookUp(answers, id)?.position;
+  const tiedNodes = proposal.recruited.filter((id) => {
+    const log = lookUp(replies, id)?.position;
     const isNewest = founding || (log !== undefined && comparePositions(log, position) === 0);
     return id !== candidate && isNewest && memberOf(ruleset, id)?.eligible === true;
   });
   const log = founding ? "all nodes are empty" : `it has the newest WAL position (${at})`;
-  if (rivals.length === 0) return founding ? log : `${log}, which no other eligible node has reached`;
-  const same = founding ? log : `${log}, tied with ${rivals.join(" and ")}`;
-  if (rivals.every((id) => lookUp(answers, id)?.replayLsn !== undefined))
+  if (tiedNodes.length === 0) return founding ? log : `${log}, which no other eligible node has reached`;
+  const same = founding ? log : `${log}, tied with ${tiedNodes.join(" and ")}`;
+  if (tiedNodes.every((id) => lookUp(replies, id)?.replayLsn !== undefined))
     return `${same}, and it has replayed the most WAL`;
-  const own = priority(candidate);
-  if (rivals.every((id) => priority(id) < own)) return `${same}, and it has the highest priority (${own})`;
+  const candidatePriority = priority(candidate);
+  if (tiedNodes.every((id) => priority(id) < candidatePriority))
+    return `${same}, and it has the highest priority (${candidatePriority})`;
   // Nodes rank by readiness, then by priority, then by name.
-  const before = rivals.filter((id) => priority(id) > own || (priority(id) === own && id < candidate));
+  const before = tiedNodes.filter(
+    (id) => priority(id) > candidatePriority || (priority(id) === candidatePriority && id < candidate),
+  );
   return before.length === 0
     ? `${same}, and its name sorts first`
     : `${same}, and it was ready before ${before.join(" and ")}`;

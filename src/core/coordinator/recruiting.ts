@@ -14,12 +14,12 @@ import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { canOutbid, highestTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
-import { isFresh, seenOf } from "../view/peers.js";
-import { decideOnAnswers, electorate, giveUp, overtaken } from "./answers.js";
-import { acceptsUnreplayed, askingAgain, hasNodeBehindInReplay, hasReplayed } from "./awaiting_replay.js";
-import { carryOut } from "./catching_up.js";
+import { isFresh, peerRecordOf } from "../view/peers.js";
+import { abandonElection, decideOnReplies, electorate, isElectionSuperseded } from "./answers.js";
+import { acceptsUnreplayed, anyNodeHasReplayLag, hasReplayed, withRecruitDue } from "./awaiting_replay.js";
+import { executeProposal } from "./catching_up.js";
 
-export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: number): void {
+export function startElection(ctx: StepContext, reason: Suspicion, failedAttempts: number): void {
   const { timings } = ctx.config;
   const next = highestTerm(ctx) + 1n;
   const term = next < TERM_FIRST ? TERM_FIRST : next;
@@ -33,81 +33,83 @@ export function begin(ctx: StepContext, reason: Suspicion, failedAttempts: numbe
     cause: reason.cause,
     suspectedMs: reason.sinceMs,
     startedMs: ctx.nowMs,
-    askAgainMs: ctx.nowMs + timings.askAgainMs,
+    resendAtMs: ctx.nowMs + timings.resendIntervalMs,
     graceUntilMs: ctx.nowMs + timings.graceMs,
-    askLateMs: ctx.nowMs + (hasNodeBehindInReplay(ctx) ? timings.askLateBehindMs : timings.askLateMs),
+    recruitLateAtMs: ctx.nowMs + (anyNodeHasReplayLag(ctx) ? timings.recruitDelayWithLagMs : timings.recruitDelayMs),
     awaitAllUntilMs: reason.term === TERM_NONE ? started + 2 * timings.detectMs : ctx.nowMs,
-    asked: [],
+    contacted: [],
     widened: false,
-    answers: {},
-    answeredMs: {},
+    replies: {},
+    repliedMs: {},
     refusals: {},
     failedCatchUps: [],
     awaitsReplaySinceMs: null,
     failedAttempts,
   };
   ctx.set({ election, nextOp: ctx.volatile.nextOp + 1 });
-  ctx.note("info", "recruiting", `starting an election for term ${term}: ${reason.cause}`, {
+  ctx.logEvent("info", "recruiting", `starting an election for term ${term}: ${reason.cause}`, {
     term: Number(term),
     cause: reason.cause,
     first_hand: reason.firstHand,
   });
-  goOnRecruiting(ctx, election);
+  advanceRecruiting(ctx, election);
 }
 
-export function goOnRecruiting(ctx: StepContext, was: Recruiting): void {
-  let election = was;
-  if (overtaken(ctx, election))
-    return giveUp(
+export function advanceRecruiting(ctx: StepContext, previous: Recruiting): void {
+  let election = previous;
+  if (isElectionSuperseded(ctx, election))
+    return abandonElection(
       ctx,
       election,
       "superseded",
       "this node promised a higher term, or the term already has a leader",
       false,
     );
-  if (hasPassed(ctx, election.askAgainMs)) {
+  if (hasPassed(ctx, election.resendAtMs)) {
     election = {
       ...election,
-      asked: election.asked.filter((id) => hasReplayed(election, id) || lookUp(election.refusals, id) !== undefined),
-      askAgainMs: ctx.nowMs + ctx.config.timings.askAgainMs,
-      widened: election.widened || !decideOnAnswers(ctx, election).ok,
+      contacted: election.contacted.filter(
+        (id) => hasReplayed(election, id) || lookUp(election.refusals, id) !== undefined,
+      ),
+      resendAtMs: ctx.nowMs + ctx.config.timings.resendIntervalMs,
+      widened: election.widened || !decideOnReplies(ctx, election).ok,
     };
   }
-  election = ask(ctx, election);
+  election = sendRecruits(ctx, election);
   ctx.set({ election });
-  conclude(ctx, election);
+  concludeRecruitment(ctx, election);
 }
 
 /**
  * Recruits nodes with a running PostgreSQL immediately, and the others after a delay. They would have to start
  * PostgreSQL first, which takes CPU time from the election.
  */
-function ask(ctx: StepContext, election: Recruiting): Recruiting {
+function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
   const state = ctx.state();
   const { term, attempt } = election;
-  const asked = [...election.asked];
-  const spared = canElectWithoutSelf(ctx);
+  const asked = [...election.contacted];
+  const isSelfOptional = canElectWithoutSelf(ctx);
   const { adopting } = ctx.durable;
   const adopts = adopting == null ? {} : { adopts: adopting.systemIdentifier };
   const voters = electorate(ctx, election);
-  const serves = servesUntilLast(ctx, election, voters);
+  const serves = mustKeepServing(ctx, election, voters);
   for (const id of voters) {
     if (asked.includes(id)) continue;
     const peer = lookUp(ctx.volatile.peers, id);
     if (id === ctx.self && serves) continue;
-    const quick = id === ctx.self ? !spared : isFresh(state, peer) && isUp(peer.status);
-    if (!quick && !hasPassed(ctx, election.askLateMs)) continue;
+    const isReady = id === ctx.self ? !isSelfOptional : isFresh(state, peer) && isUp(peer.status);
+    if (!isReady && !hasPassed(ctx, election.recruitLateAtMs)) continue;
     asked.push(id);
     const request: RecruitRequest = {
       term,
       attempt,
-      seen: seenOf(state, id),
+      seen: peerRecordOf(state, id),
       acceptsUnreplayed: acceptsUnreplayed(ctx, election, id),
       ...adopts,
     };
     ctx.emit({ kind: "send_recruit", to: id, request });
   }
-  return asked.length === election.asked.length ? election : { ...election, asked };
+  return asked.length === election.contacted.length ? election : { ...election, contacted: asked };
 }
 
 export function onRecruitResult(
@@ -125,14 +127,19 @@ export function onRecruitResult(
     return;
   if (result.ok === "unreachable") return;
   if (result.ok) {
-    const answers = { ...election.answers, [peer]: result.answer };
-    const answered = { ...election, answers, answeredMs: { ...election.answeredMs, [peer]: ctx.nowMs } };
-    ctx.set({ election: isReplayed(result.answer) ? answered : askingAgain(answered, peer) });
+    const answers = { ...election.replies, [peer]: result.answer };
+    const answered = { ...election, replies: answers, repliedMs: { ...election.repliedMs, [peer]: ctx.nowMs } };
+    ctx.set({ election: isReplayed(result.answer) ? answered : withRecruitDue(answered, peer) });
   } else if (result.refusal.code !== "not_ready" && result.refusal.code !== "stopping") {
-    ctx.note("info", "recruit_refused", `${peer} refused to promise term ${request.term}: ${result.refusal.reason}`, {
-      peer,
-      code: result.refusal.code,
-    });
+    ctx.logEvent(
+      "info",
+      "recruit_refused",
+      `${peer} refused to promise term ${request.term}: ${result.refusal.reason}`,
+      {
+        peer,
+        code: result.refusal.code,
+      },
+    );
     ctx.set({ election: { ...election, refusals: { ...election.refusals, [peer]: result.refusal } } });
   }
 }
@@ -149,37 +156,37 @@ function isOutbidBy(ctx: StepContext, election: Recruiting, id: NodeId, { promis
 }
 
 /** Executes the decision once the replies are sufficient and no outstanding reply is worth waiting for. */
-function conclude(ctx: StepContext, election: Recruiting): void {
-  const decision = decideOnAnswers(ctx, election);
+function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
+  const decision = decideOnReplies(ctx, election);
   if (!decision.ok) {
     // Without any reply, the decision would wrongly report that no cluster exists.
-    if (Object.keys(election.answers).length > 0) ctx.set({ blocked: decision.blocked });
-    const lost = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
-    if (lost) giveUp(ctx, election, "outbid", "superseded by another election attempt", true);
+    if (Object.keys(election.replies).length > 0) ctx.set({ blocked: decision.blocked });
+    const isOutbid = Object.entries(election.refusals).some(([id, refusal]) => isOutbidBy(ctx, election, id, refusal));
+    if (isOutbid) abandonElection(ctx, election, "outbid", "superseded by another election attempt", true);
     return;
   }
-  const silent = electorate(ctx, election).filter(
-    (id) => lookUp(election.answers, id) === undefined && lookUp(election.refusals, id) === undefined,
+  const outstanding = electorate(ctx, election).filter(
+    (id) => lookUp(election.replies, id) === undefined && lookUp(election.refusals, id) === undefined,
   );
   const state = ctx.state();
-  const worthWaiting = silent.filter((id) => {
+  const worthWaiting = outstanding.filter((id) => {
     if (!hasPassed(ctx, election.awaitAllUntilMs)) return true;
     const peer = lookUp(ctx.volatile.peers, id);
     return !hasPassed(ctx, election.graceUntilMs) && isFresh(state, peer) && peer.status.postgres === "running";
   });
-  if (worthWaiting.length === 0) carryOut(ctx, election, decision.proposal);
+  if (worthWaiting.length === 0) executeProposal(ctx, election, decision.proposal);
 }
 
 /**
  * Whether this node is the primary being adopted and must keep serving clients. Recruiting it stops PostgreSQL, so it
  * is recruited last, when no missing reply can prolong the downtime. If another node has more WAL, it is never stopped.
  */
-function servesUntilLast(ctx: StepContext, election: Recruiting, electorate: readonly NodeId[]): boolean {
+function mustKeepServing(ctx: StepContext, election: Recruiting, electorate: readonly NodeId[]): boolean {
   const { unadopted } = ctx.postgres;
   if (unadopted === null) return false;
   return electorate.some((id) => {
     if (id === ctx.self) return false;
-    const answer = lookUp(election.answers, id);
+    const answer = lookUp(election.replies, id);
     return answer === undefined || !answer.voter || comparePositions(answer.position, unadopted.position) > 0;
   });
 }

@@ -11,45 +11,45 @@ import { establishWithinMs } from "../lease_bounds.js";
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { hasPassed, heardMsOf, isLeaderlessFor, isSilentFor, leaderlessSinceMs } from "../state/clock.js";
+import { hasPassed, isLeaderlessFor, isUnresponsiveFor, lastContactMsOf, leaderlessSinceMs } from "../state/clock.js";
 import type { Peer, State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isExpectedBack, type KnownLeader, knownLeader, seesLeader } from "../view/leaders.js";
-import { membersHeard } from "../view/membership.js";
-import { patience, silenceBorneMs } from "../view/patience.js";
+import { hasActiveLeader, isExpectedBack, type KnownLeader, knownLeader } from "../view/leaders.js";
+import { membersWithStatus } from "../view/membership.js";
+import { busyPeerTimeoutMs, timeoutFactor } from "../view/patience.js";
 import { isFresh } from "../view/peers.js";
 
 /** Tracks whether an active leader is observed, and when one was last observed. */
-export function noteLeader(ctx: StepContext): void {
-  const isSeen = seesLeader(ctx.state());
+export function trackLeader(ctx: StepContext): void {
+  const isSeen = hasActiveLeader(ctx.state());
   if (isSeen === (ctx.volatile.leaderSeenMs === null)) return;
   ctx.set({ leaderSeenMs: isSeen ? null : ctx.lastStepMs });
 }
 
 /** A suspicion whose cause is formatted only if the suspicion is new. */
-interface Found extends Pick<Suspicion, "term" | "leader" | "firstHand"> {
+interface Finding extends Pick<Suspicion, "term" | "leader" | "firstHand"> {
   readonly cause: () => string;
 }
 
 /** Re-evaluates the suspicion. Called after every event. */
-export function detect(ctx: StepContext): void {
-  const found = suspect(ctx.state(), knownLeader(ctx.state()));
+export function detectFailure(ctx: StepContext): void {
+  const finding = suspect(ctx.state(), knownLeader(ctx.state()));
   const before = ctx.volatile.suspicion;
-  if (found === null) {
+  if (finding === null) {
     if (before !== null) ctx.set({ suspicion: null });
     return;
   }
-  const { term, leader, firstHand } = found;
+  const { term, leader, firstHand } = finding;
   if (before !== null && before.term === term && before.firstHand === firstHand) return;
-  const cause = found.cause();
+  const cause = finding.cause();
   ctx.set({ suspicion: { term, leader, firstHand, cause, sinceMs: ctx.nowMs } });
-  ctx.note("warn", firstHand ? "suspected_first_hand" : "suspected", cause, { term: Number(term), leader });
+  ctx.logEvent("warn", firstHand ? "suspected_first_hand" : "suspected", cause, { term: Number(term), leader });
 }
 
-function suspect(state: State, known: KnownLeader | null): Found | null {
+function suspect(state: State, known: KnownLeader | null): Finding | null {
   const { volatile, config } = state;
   if (volatile.stopping) return null;
-  if (known === null) return suspectNobodyLeads(state);
+  if (known === null) return suspectNoLeader(state);
   const { leader, term, sinceMs } = known;
   if (leader === config.self) return null;
   const peer = lookUp(volatile.peers, leader);
@@ -61,20 +61,24 @@ function suspect(state: State, known: KnownLeader | null): Found | null {
   }
   const { timings } = config;
   const wasEstablished = peer?.status?.role === "leader" && peer.status.term === term && peer.status.established;
-  const borneMs = deafMs(state) + (wasEstablished ? timings.detectMs : silenceBorneMs(state, peer));
-  const isSilent = hasPassed(state, sinceMs, borneMs) && (peer === undefined || isSilentFor(state, peer, borneMs));
-  if (isSilent && !isExpectedBack(state, known)) {
-    const heardMs = Math.max(heardMsOf(volatile, leader), sinceMs);
+  const toleratedMs = stallGraceMs(state) + (wasEstablished ? timings.detectMs : busyPeerTimeoutMs(state, peer));
+  const isUnresponsive =
+    hasPassed(state, sinceMs, toleratedMs) && (peer === undefined || isUnresponsiveFor(state, peer, toleratedMs));
+  if (isUnresponsive && !isExpectedBack(state, known)) {
+    const lastContactMs = Math.max(lastContactMsOf(volatile, leader), sinceMs);
     const cause = () =>
-      `no heartbeat from ${leader}, leader of term ${term}, for ${Math.round(volatile.nowMs - heardMs)} ms`;
+      `no heartbeat from ${leader}, leader of term ${term}, for ${Math.round(volatile.nowMs - lastContactMs)} ms`;
     return { term, leader, firstHand: false, cause };
   }
   // A node without data may be waiting for the initdb of a new cluster, which takes longer.
-  const patienceMs =
-    volatile.postgres.data === "absent" ? timings.foundMs : establishWithinMs(timings, toldToAwaitMs(known, peer));
+  const establishTimeoutMs =
+    volatile.postgres.data === "absent"
+      ? timings.bootstrapMs
+      : establishWithinMs(timings, reportedLeaseWaitMs(known, peer));
   // The leader may be waiting for this node's clone, which takes time proportional to the data size.
   const cloning = volatile.postgres.clone?.term === term;
-  if (wasEstablished || cloning || !isLeaderlessFor(state, patienceMs * patience(state), sinceMs)) return null;
+  if (wasEstablished || cloning || !isLeaderlessFor(state, establishTimeoutMs * timeoutFactor(state), sinceMs))
+    return null;
   const cause = () => {
     const unestablishedMs = Math.round(volatile.nowMs - leaderlessSinceMs(volatile, sinceMs));
     return `${leader} was chosen for term ${term} but is still not established as leader after ${unestablishedMs} ms`;
@@ -83,7 +87,7 @@ function suspect(state: State, known: KnownLeader | null): Found | null {
 }
 
 /** How long the leader reports that it waits for earlier leases; 0 if its last status was for another term. */
-function toldToAwaitMs({ term }: KnownLeader, peer: Peer | undefined): number {
+function reportedLeaseWaitMs({ term }: KnownLeader, peer: Peer | undefined): number {
   const { role, term: led, awaitsMs } = peer?.status ?? {};
   return role === "leader" && led === term ? (awaitsMs ?? 0) : 0;
 }
@@ -91,7 +95,7 @@ function toldToAwaitMs({ term }: KnownLeader, peer: Peer | undefined): number {
 /**
  * With no known leader, as after a power failure, raises a suspicion once all nodes are reachable or after `detect`.
  */
-function suspectNobodyLeads(state: State): Found | null {
+function suspectNoLeader(state: State): Finding | null {
   const { volatile, config } = state;
   const others = config.initial.nodes.map((n) => n.id).filter((id) => id !== config.self);
   const settled = (id: NodeId) => {
@@ -101,12 +105,12 @@ function suspectNobodyLeads(state: State): Found | null {
   // While one coordinator is recruiting, a second would only outbid it.
   const electing =
     volatile.election.stage !== "idle" ||
-    membersHeard(state).some(([, peer]) => isFresh(state, peer) && peer.status.electing > TERM_NONE);
+    membersWithStatus(state).some(([, peer]) => isFresh(state, peer) && peer.status.electing > TERM_NONE);
   const all =
     !electing &&
     others.every(settled) &&
     (volatile.postgres.data === "absent" || volatile.postgres.finalPosition !== null);
-  if (!all && !isLeaderlessFor(state, config.timings.detectMs + deafMs(state))) return null;
+  if (!all && !isLeaderlessFor(state, config.timings.detectMs + stallGraceMs(state))) return null;
   const cause = () =>
     all
       ? "all nodes are reachable and none is the leader"
@@ -118,14 +122,14 @@ function suspectNobodyLeads(state: State): Found | null {
  * Handles a stall of this sidecar. Messages that arrived meanwhile are read only after the timers have run, so missing
  * heartbeats are not yet evidence of a failure.
  */
-export function wasHeldUp(ctx: StepContext, lateMs: number): void {
+export function onLocalStall(ctx: StepContext, lateMs: number): void {
   const { detectMs } = ctx.config.timings;
-  ctx.set({ deafUntilMs: ctx.nowMs + Math.min(lateMs, detectMs) });
+  ctx.set({ suspendDetectionUntilMs: ctx.nowMs + Math.min(lateMs, detectMs) });
 }
 
 /**
  * Extra heartbeat timeout after a local stall, in ms. It is bounded, so a node that stalls repeatedly still suspects.
  */
-function deafMs({ volatile, config }: State): number {
-  return hasPassed({ volatile }, volatile.deafUntilMs) ? 0 : config.timings.detectMs;
+function stallGraceMs({ volatile, config }: State): number {
+  return hasPassed({ volatile }, volatile.suspendDetectionUntilMs) ? 0 : config.timings.detectMs;
 }

@@ -6,45 +6,52 @@
 import { TERM_REAL_MAX } from "../limits.js";
 import { TERM_NONE } from "../log/position.js";
 import { lookUp, withEntry } from "../look_up.js";
-import { BOOT_UNKNOWN, type Move, type NodeStatus, type PromiseMade, type Seen } from "../messages/nodes.js";
+import {
+  type NodeStatus,
+  type PeerRecord,
+  type PromiseRecord,
+  type Relocation,
+  SIDECAR_START_UNKNOWN,
+} from "../messages/nodes.js";
 import { type Incarnation, memberOf, type NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../same_items.js";
-import { hasForgotten } from "../state/durable.js";
+import { hasLostPromise } from "../state/durable.js";
 import type { Peer } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isNewer, moveIn } from "../view/copied.js";
-import { mayCoordinate, rulesKnown } from "../view/membership.js";
+import { isNewerRelocation, relocationOf } from "../view/copied.js";
+import { mayCoordinate, newestTrustedRulesets } from "../view/membership.js";
 import { isAwaited } from "../view/patience.js";
 
 /**
  * Tracks and logs whether this node is a member. A node in no ruleset in effect is an observer or was removed. It
  * follows and promises like a member, but coordinates no election and never counts toward the quorum.
  */
-export function noteMembership(ctx: StepContext): void {
+export function trackMembership(ctx: StepContext): void {
   const outside = !mayCoordinate(ctx.state(), ctx.self, ctx.durable.incarnation);
-  if (outside === ctx.volatile.notInCohort) return;
-  ctx.set({ notInCohort: outside });
+  if (outside === ctx.volatile.notMember) return;
+  ctx.set({ notMember: outside });
   if (outside && ctx.durable.givenUp !== true) {
-    const named = rulesKnown(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
-    const waits = named
+    const named =
+      newestTrustedRulesets(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
+    const consequence = named
       ? "it does not start elections or count toward the quorum"
       : `waiting for \`quorate join ${ctx.self}\``;
-    ctx.note("info", "outside", `this node is not a member of the cluster: ${waits}`, {});
+    ctx.logEvent("info", "outside", `this node is not a member of the cluster: ${consequence}`, {});
   }
-  if (!outside) ctx.note("info", "inside", "this node is a member of the cluster", {});
+  if (!outside) ctx.logEvent("info", "inside", "this node is a member of the cluster", {});
 }
 
 /**
  * Records that the cluster exists, so that this node never bootstraps another. An established leader or a decided
  * ruleset proves it; a failed bootstrap has neither.
  */
-export function rememberCluster(ctx: StepContext, status: NodeStatus): void {
+export function recordClusterExists(ctx: StepContext, status: NodeStatus): void {
   const { hadData: held, sawCluster, adopting } = ctx.durable;
   // Adopted data has no ruleset yet, and must not bootstrap a second cluster either.
   if ((held && adopting == null) || sawCluster === true) return;
   if (!status.established && !status.rulesets.some((record) => record.state === "decided")) return;
   ctx.promise({ sawCluster: true });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "saw_cluster",
     `${status.node} reports that the cluster exists; bootstrap is permanently disabled on this node`,
@@ -55,19 +62,19 @@ export function rememberCluster(ctx: StepContext, status: NodeStatus): void {
 }
 
 /** Stores a peer's status and the last promise that the peer has reported. */
-export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void {
-  const known = lookUp(ctx.volatile.peers, id) ?? neverHeard(ctx, id);
+export function recordPeerStatus(ctx: StepContext, id: NodeId, status: NodeStatus): void {
+  const known = lookUp(ctx.volatile.peers, id) ?? newPeer(ctx, id);
   // Time spent waiting for this node's reply does not count against a coordinator, which still needs time to use the
   // reply.
-  const isNews =
+  const resetsElectionTimer =
     known.status?.electing !== status.electing ||
     (status.electing > TERM_NONE && isAwaited(ctx)) ||
-    (ctx.config.witness === true && catchesUp(known.status, status));
+    (ctx.config.witness === true && isCatchUpProgressing(known.status, status));
   const isReal = known.seen !== null && known.seen.term <= TERM_REAL_MAX;
   const seen = isReal && known.seen?.incarnation === status.incarnation ? known.seen : null;
-  const forgot = seen !== null && isForgotten(status, seen);
-  if (forgot && !known.forgotPromise) {
-    ctx.note(
+  const lostPromise = seen !== null && isForgotten(status, seen);
+  if (lostPromise && !known.lostPromise) {
+    ctx.logEvent(
       "error",
       "peer_from_the_past",
       `${id} was restored from a snapshot: it reports a promise for term ${status.promise}, but its promise for ` +
@@ -79,34 +86,39 @@ export function hearPeer(ctx: StepContext, id: NodeId, status: NodeStatus): void
       },
     );
   }
-  const heard: Peer = {
+  const updated: Peer = {
     id,
     status: known.status !== null && isRenewal(known.status, status) ? known.status : status,
     connected: true,
     lost: null,
-    electingSinceMs: isNews ? ctx.nowMs : known.electingSinceMs,
+    electingSinceMs: resetsElectionTimer ? ctx.nowMs : known.electingSinceMs,
     // Keep the record of a lost promise until the peer repeats it.
-    seen: forgot || (seen !== null && status.promise < seen.term) ? seen : shownBy(id, status, seen),
-    forgotPromise: forgot,
+    seen: lostPromise || (seen !== null && status.promise < seen.term) ? seen : reportedPromise(id, status, seen),
+    lostPromise,
   };
-  if (!sameFields(known, heard)) ctx.set({ peers: withEntry(ctx.volatile.peers, id, heard) });
+  if (!sameFields(known, updated)) ctx.set({ peers: withEntry(ctx.volatile.peers, id, updated) });
 }
 
 /**
  * Whether a coordinator's catch-up is progressing. Having promised its own term, it receives WAL from no leader, so its
  * replay will end soon. An election by a witness would only restart the same catch-up.
  */
-function catchesUp(was: NodeStatus, is: NodeStatus): boolean {
-  return is.electing === is.promise && was.replayLsn !== null && is.replayLsn !== null && is.replayLsn > was.replayLsn;
+function isCatchUpProgressing(previous: NodeStatus, current: NodeStatus): boolean {
+  return (
+    current.electing === current.promise &&
+    previous.replayLsn !== null &&
+    current.replayLsn !== null &&
+    current.replayLsn > previous.replayLsn
+  );
 }
 
 /** Whether a status differs only in its lease fields, which `exchangeLease` reads from the message itself. */
-function isRenewal(was: NodeStatus, is: NodeStatus): boolean {
-  if (was === is) return true;
-  if (Object.keys(was).length !== Object.keys(is).length) return false;
-  for (const name in is) {
+function isRenewal(previous: NodeStatus, current: NodeStatus): boolean {
+  if (previous === current) return true;
+  if (Object.keys(previous).length !== Object.keys(current).length) return false;
+  for (const name in current) {
     const key = name as keyof NodeStatus;
-    if (was[key] !== is[key] && key !== "leaseAsk" && key !== "leaseGrant") return false;
+    if (previous[key] !== current[key] && key !== "leaseAsk" && key !== "leaseGrant") return false;
   }
   return true;
 }
@@ -115,18 +127,18 @@ function isRenewal(was: NodeStatus, is: NodeStatus): boolean {
  * Whether a peer has lost a promise that it reported earlier. A lower promise from the same sidecar process proves
  * nothing, because that status is merely older.
  */
-function isForgotten(status: NodeStatus, seen: Seen & { readonly under: string }): boolean {
-  return seen.term > status.promise ? status.sidecarStart !== seen.under : hasForgotten(status.promises, seen);
+function isForgotten(status: NodeStatus, seen: PeerRecord & { readonly under: string }): boolean {
+  return seen.term > status.promise ? status.sidecarStart !== seen.under : hasLostPromise(status.promises, seen);
 }
 
 /**
  * @param before The previous record for this incarnation. It is returned if nothing changed, so that `===` detects
  * changes.
  */
-function shownBy(id: NodeId, status: NodeStatus, before: Peer["seen"]): NonNullable<Peer["seen"]> {
+function reportedPromise(id: NodeId, status: NodeStatus, before: Peer["seen"]): NonNullable<Peer["seen"]> {
   const { incarnation, promise, promises, sidecarStart } = status;
   const last = promises.at(-1);
-  const made: PromiseMade = last?.term === promise ? last : { term: promise, sidecarStart: BOOT_UNKNOWN };
+  const made: PromiseRecord = last?.term === promise ? last : { term: promise, sidecarStart: SIDECAR_START_UNKNOWN };
   if (
     before !== null &&
     before.term === made.term &&
@@ -137,12 +149,12 @@ function shownBy(id: NodeId, status: NodeStatus, before: Peer["seen"]): NonNulla
   return { node: id, incarnation, ...made, end: null, under: sidecarStart };
 }
 
-export function losePeer(ctx: StepContext, id: NodeId, reason: string): void {
-  const known = lookUp(ctx.volatile.peers, id) ?? neverHeard(ctx, id);
+export function markPeerDisconnected(ctx: StepContext, id: NodeId, reason: string): void {
+  const known = lookUp(ctx.volatile.peers, id) ?? newPeer(ctx, id);
   ctx.set({ peers: { ...ctx.volatile.peers, [id]: { ...known, connected: false, lost: reason } } });
 }
 
-function neverHeard(ctx: StepContext, id: NodeId): Peer {
+function newPeer(ctx: StepContext, id: NodeId): Peer {
   return {
     id,
     status: null,
@@ -150,7 +162,7 @@ function neverHeard(ctx: StepContext, id: NodeId): Peer {
     lost: null,
     electingSinceMs: ctx.nowMs,
     seen: null,
-    forgotPromise: false,
+    lostPromise: false,
   };
 }
 
@@ -159,17 +171,20 @@ function neverHeard(ctx: StepContext, id: NodeId): Peer {
  * stale instance may appear after they restart and while the current one is unreachable. They also propagate it,
  * because a node may reach only one of the instances.
  */
-export function rememberMoves(ctx: StepContext, { node, incarnation, moved, seen }: NodeStatus): void {
-  if (moved !== undefined) remember(ctx, node, incarnation, moved);
-  for (const of of seen) if (of.moved !== undefined) remember(ctx, of.node, of.incarnation, of.moved);
+export function recordRelocations(ctx: StepContext, { node, incarnation, moved, seen }: NodeStatus): void {
+  if (moved !== undefined) recordRelocation(ctx, node, incarnation, moved);
+  for (const record of seen)
+    if (record.moved !== undefined) recordRelocation(ctx, record.node, record.incarnation, record.moved);
 }
 
-function remember(ctx: StepContext, node: NodeId, incarnation: Incarnation, move: Move): void {
-  const rules = rulesKnown(ctx.state());
+function recordRelocation(ctx: StepContext, node: NodeId, incarnation: Incarnation, move: Relocation): void {
+  const rules = newestTrustedRulesets(ctx.state());
   // Without the incarnation check, records of a member that has since been wiped would circulate forever.
   if (node === ctx.self || rules === undefined || memberOf(rules.newest, node)?.incarnation !== incarnation) return;
   const kept = ctx.durable.moves ?? [];
-  const before = kept.find((one) => one.node === node);
-  if (before?.incarnation === incarnation && !isNewer(move, before)) return;
-  ctx.promise({ moves: [...kept.filter((one) => one.node !== node), { node, incarnation, ...moveIn(move) }] });
+  const before = kept.find((entry) => entry.node === node);
+  if (before?.incarnation === incarnation && !isNewerRelocation(move, before)) return;
+  ctx.promise({
+    moves: [...kept.filter((entry) => entry.node !== node), { node, incarnation, ...relocationOf(move) }],
+  });
 }

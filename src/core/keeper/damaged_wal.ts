@@ -11,7 +11,7 @@ import { POSITION_EMPTY } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { WalDamage } from "../messages/postgres_facts.js";
 import { satisfiedAll } from "../quorum/policy.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 import { STOPPED } from "../state/postgres.js";
@@ -20,11 +20,11 @@ import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 
 /** Called after an operation failed. Each start is diagnosed again, and a failed swap may have replaced the data. */
-export function noteWalDamage(ctx: StepContext, failed: string | null, damage: WalDamage | undefined): void {
+export function recordWalDamage(ctx: StepContext, failed: string | null, damage: WalDamage | undefined): void {
   if (failed !== "revoke" && failed !== "swap") return;
   if (damage === undefined || !isReplaceable(ctx, damage)) return clearWalDamage(ctx);
   if (ctx.postgres.walDamage === null)
-    ctx.note("error", "wal_damaged", `WAL is damaged, so this node cannot vote: ${damage.detail}`, {});
+    ctx.logEvent("error", "wal_damaged", `WAL is damaged, so this node cannot vote: ${damage.detail}`, {});
   ctx.setPostgres({
     data: "wal_damaged",
     walDamage: damage,
@@ -50,7 +50,7 @@ function isReplaceable({ durable, postgres }: StepContext, { systemIdentifier }:
 /** Whether a clone may start or continue. If not, the standby manager tries to start PostgreSQL again. */
 export function mayReclone(ctx: StepContext, following: Following): boolean {
   const { clone, walDamage } = ctx.postgres;
-  if (following.ready === null || walDamage?.obstacle !== null) return false;
+  if (following.ready === null || walDamage?.blocker !== null) return false;
   return clone?.term === following.term || hasQuorumWithoutSelf(ctx, following);
 }
 
@@ -60,10 +60,10 @@ function hasQuorumWithoutSelf(ctx: StepContext, { leader, term }: Following): bo
   const { peers } = ctx.volatile;
   const holders: Record<NodeId, Incarnation> = {};
   for (const [id, peer] of Object.entries(peers)) {
-    if (!isFresh(state, peer) || peer.forgotPromise || !peer.status.voter || peer.status.term !== term) continue;
+    if (!isFresh(state, peer) || peer.lostPromise || !peer.status.voter || peer.status.term !== term) continue;
     if (id === leader ? peer.status.established : peer.status.streaming) holders[id] = peer.status.incarnation;
   }
-  const rules = inForce(lookUp(peers, leader)?.status?.rulesets ?? [])?.rulesInForce;
+  const rules = effectiveRulesetsOf(lookUp(peers, leader)?.status?.rulesets ?? [])?.effectiveRulesets;
   if (rules === undefined || lookUp(holders, leader) === undefined) return false;
   return satisfiedAll(withLiveIncarnations(rules, holders), leader, new Set(Object.keys(holders)));
 }

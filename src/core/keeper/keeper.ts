@@ -11,27 +11,27 @@ import type { Lsn } from "../log/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { PostgresAction } from "../messages/postgres.js";
-import { nothingCopied } from "../messages/postgres_facts.js";
-import { firstRules } from "../proposal/decide.js";
+import { initialCopyProgress } from "../messages/postgres_facts.js";
+import { buildInitialRuleset } from "../proposal/decide.js";
 import { enforcementFor } from "../quorum/enforcement.js";
-import { formatNames } from "../quorum/sync_standby_names.js";
-import { inForce } from "../ruleset/in_force.js";
+import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { followerIdentities } from "../ruleset/members.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { whyNotRecruited, whyNotTimelines } from "../view/end_of_log.js";
-import { seesLeader } from "../view/leaders.js";
+import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/end_of_log.js";
+import { hasActiveLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
-import { hasLostItsData } from "../view/self.js";
+import { hasLostData } from "../view/self.js";
 import { mayReclone, swapDamaged } from "./damaged_wal.js";
-import { cloneSource, isCloneDue, lastHour, withFailure } from "./next_clone.js";
-import { divergedText, rewindsInstead } from "./rewind.js";
+import { cloneSource, failuresInLastHour, isCloneDue, withFailure } from "./next_clone.js";
+import { describeDivergence, tryRewind } from "./rewind.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
-export function keep(ctx: StepContext): void {
+export function manageStandby(ctx: StepContext): void {
   const { volatile, postgres } = ctx;
   if (volatile.leading !== null || postgres.op !== null) return;
   if (volatile.stopping) {
@@ -39,13 +39,13 @@ export function keep(ctx: StepContext): void {
       ctx.operate({ kind: "fence" }, ctx.durable.promise.term);
     return;
   }
-  if (handedOver(ctx)) {
+  if (hasSwitchedOver(ctx)) {
     ctx.operate({ kind: "fence" }, ctx.durable.promise.term);
     ctx.setPostgres({ restartAtMs: ctx.nowMs + ctx.config.timings.restartByMs });
     return;
   }
   if (!hasPassed(ctx, postgres.retryAtMs)) return;
-  if (leavesRoom(ctx)) return;
+  if (delaysRestart(ctx)) return;
   const { following } = volatile;
   if (postgres.data === "wrong_system_id" || postgres.data === "unadopted") return;
   if (postgres.data === "rewind_incomplete") {
@@ -53,47 +53,53 @@ export function keep(ctx: StepContext): void {
     return;
   }
   if (postgres.data === "wal_damaged")
-    return following !== null && mayReclone(ctx, following) ? cloneOrSwap(ctx, following) : standStill(ctx);
+    return following !== null && mayReclone(ctx, following) ? cloneOrSwap(ctx, following) : stopReplication(ctx);
   if (postgres.data === "absent") {
-    if (following?.ready != null && !hasLostItsData(ctx.state())) cloneOrSwap(ctx, following);
+    if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
     return;
   }
-  const elsewhere = postgres.receiver !== null && postgres.receiver.term !== following?.term;
+  const streamsFromOtherTerm = postgres.receiver !== null && postgres.receiver.term !== following?.term;
   const replays = waitsForOwnReplay(ctx);
-  const refused = !replays && refusedByItsLeader(ctx);
+  const refused = !replays && isUnservedByLeader(ctx);
   if (refused && following !== null && isServed(ctx, following)) ctx.setPostgres({ slotLostInTerm: following.term });
-  const mustStandStill =
-    volatile.pending !== null || following === null || elsewhere || refused || postgres.process !== "running";
-  if (postgres.finalPosition === null && (mustStandStill || replays || postgres.receiver === null))
-    return standStill(ctx);
-  const astray = whyNotRecruited(ctx);
-  if (astray !== null) return startAfresh(ctx, astray);
-  if (ctx.durable.givenUp === true && postgres.door === "open") {
+  const mustStopReplication =
+    volatile.pending !== null ||
+    following === null ||
+    streamsFromOtherTerm ||
+    refused ||
+    postgres.process !== "running";
+  if (postgres.finalPosition === null && (mustStopReplication || replays || postgres.receiver === null))
+    return stopReplication(ctx);
+  const restartReason = restartReasonForRecruitment(ctx);
+  if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
+  if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
     ctx.operate({ kind: "set_door", open: false }, ctx.durable.promise.term);
     return;
   }
   if (following === null || volatile.pending !== null) return;
   if (following.ready === null) connectAhead(ctx, following);
-  else if (postgres.finalPosition !== null) join(ctx, following);
-  else settle(ctx);
+  else if (postgres.finalPosition !== null) rejoinLeader(ctx, following);
+  else finishRejoin(ctx);
 }
 
 /**
  * Restarts PostgreSQL from its last complete WAL record. A running server would request WAL from beyond that record.
  */
-function startAfresh(ctx: StepContext, why: string): void {
+function restartFromLastRecord(ctx: StepContext, reason: string): void {
   const position = formatPosition(ctx.postgres.finalPosition?.position ?? POSITION_EMPTY);
-  ctx.note("info", "started_afresh", `restarting PostgreSQL from WAL position ${position}: ${why}`, { position });
-  ctx.setPostgres({ afresh: true, finalPosition: null });
-  standStill(ctx);
+  ctx.logEvent("info", "started_afresh", `restarting PostgreSQL from WAL position ${position}: ${reason}`, {
+    position,
+  });
+  ctx.setPostgres({ restartFirst: true, finalPosition: null });
+  stopReplication(ctx);
 }
 
-function standStill(ctx: StepContext): void {
+function stopReplication(ctx: StepContext): void {
   const { hadData, adopting, promise } = ctx.durable;
-  const afresh = ctx.postgres.afresh ? ({ afresh: true } as const) : {};
+  const afresh = ctx.postgres.restartFirst ? ({ afresh: true } as const) : {};
   // Before the first ruleset, only a complete replay shows whether the data counts at all.
-  const early = hadData && adopting == null && !ctx.postgres.afresh ? ({ acceptsUnreplayed: true } as const) : {};
-  ctx.operate({ kind: "revoke", ...ifChosen(ctx), ...afresh, ...early }, promise.term);
+  const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
+  ctx.operate({ kind: "revoke", ...promotionSettings(ctx), ...afresh, ...early }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 
@@ -101,18 +107,18 @@ function standStill(ctx: StepContext): void {
  * Whether to delay the start of a former leader's PostgreSQL until its successor is established, to leave CPU time to
  * the successor. A `Recruit` ends the delay.
  */
-function leavesRoom(ctx: StepContext): boolean {
+function delaysRestart(ctx: StepContext): boolean {
   const { restartAtMs } = ctx.postgres;
   if (hasPassed(ctx, restartAtMs) || ctx.volatile.pending !== null) return false;
   const { restartDelayMs, restartByMs } = ctx.config.timings;
-  return !hasPassed(ctx, restartAtMs - restartByMs + restartDelayMs) || !seesLeader(ctx.state());
+  return !hasPassed(ctx, restartAtMs - restartByMs + restartDelayMs) || !hasActiveLeader(ctx.state());
 }
 
 /**
  * Whether this former leader has switched over. Once fenced, its PostgreSQL starts late to leave CPU time to the
  * successor.
  */
-function handedOver({ volatile, postgres }: StepContext): boolean {
+function hasSwitchedOver({ volatile, postgres }: StepContext): boolean {
   const { leaderTransfer } = volatile;
   return (
     leaderTransfer?.kind === "switchover" &&
@@ -125,28 +131,28 @@ function handedOver({ volatile, postgres }: StepContext): boolean {
 /**
  * The settings that a promotion of this node would need. Applying them while replication stops shortens the promotion.
  */
-function ifChosen(
+function promotionSettings(
   ctx: StepContext,
 ): Pick<Extract<PostgresAction, { kind: "revoke" }>, "syncStandbyNames" | "followers"> {
   const nothing = { syncStandbyNames: null, followers: [] };
   const { pending } = ctx.volatile;
   if (pending === null || ctx.config.witness === true) return nothing;
   // An adopted server has no ruleset yet, and is promoted under the initial one.
-  const first = ctx.durable.adopting == null ? [] : [firstRules(ctx.config.initial)];
-  const rules = inForce(ctx.postgres.rulesets)?.rulesInForce ?? first;
+  const first = ctx.durable.adopting == null ? [] : [buildInitialRuleset(ctx.config.initial)];
+  const rules = effectiveRulesetsOf(ctx.postgres.rulesets)?.effectiveRulesets ?? first;
   if (rules.length === 0) return nothing;
   const compiled = enforcementFor(rules, ctx.self);
   if (!compiled.ok) return nothing;
   // At bootstrap, followers can log in only after the leader's first record.
   const followers = ctx.durable.adopting == null ? followerIdentities(rules, ctx.self) : [];
-  return { syncStandbyNames: formatNames(compiled.rule, pending.term), followers };
+  return { syncStandbyNames: formatSyncStandbyNames(compiled.rule, pending.term), followers };
 }
 
 /**
  * Whether a reachable leader has not served this follower for too long. The required WAL or the slot is then gone, and
  * only a clone helps, although the position is contained in the leader's history.
  */
-function refusedByItsLeader(ctx: StepContext): boolean {
+function isUnservedByLeader(ctx: StepContext): boolean {
   return isDisconnectedFor(ctx, ctx.config.timings.unservedMs);
 }
 
@@ -166,9 +172,9 @@ function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
   const { receiver, streaming } = ctx.postgres;
   if (following === null || receiver === null || receiver.term !== following.term || streaming) return false;
   const leader = lookUp(ctx.volatile.peers, following.leader);
-  const there =
+  const isLeaderReachable =
     isFresh(ctx.state(), leader) && leader.status.role === "leader" && leader.status.term === following.term;
-  return there && hasPassed(ctx, receiver.dialledMs, ms);
+  return isLeaderReachable && hasPassed(ctx, receiver.connectStartedMs, ms);
 }
 
 /**
@@ -176,14 +182,14 @@ function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
  * served only while they receive `Follow`; connecting or cloning without it would only add load to the leader.
  */
 function isServed(ctx: StepContext, { calledMs }: Following): boolean {
-  return !ctx.volatile.notInCohort || !hasPassed(ctx, calledMs, ctx.config.timings.detectMs);
+  return !ctx.volatile.notMember || !hasPassed(ctx, calledMs, ctx.config.timings.detectMs);
 }
 
 /**
  * Starts streaming: immediately if the position is contained in the leader's history, otherwise after a rewind or
  * clone.
  */
-function join(ctx: StepContext, following: Following): void {
+function rejoinLeader(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   if (finalPosition === null || following.ready === null) return;
   const unserved = ctx.postgres.slotLostInTerm === following.term;
@@ -195,13 +201,13 @@ function join(ctx: StepContext, following: Following): void {
     // A rewind determines the point of divergence from the replayed WAL.
     if (!unserved && finalPosition.replayLsn !== null) return;
     if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
-      return keepAdopted(ctx, following.leader);
+      return reportDivergedAdoption(ctx, following.leader);
     // Data that counts as empty may belong to another system, so it cannot be rewound.
-    if (!unserved && !isEmptyPosition(finalPosition.position) && rewindsInstead(ctx, following)) return;
+    if (!unserved && !isEmptyPosition(finalPosition.position) && tryRewind(ctx, following)) return;
     cloneOrSwap(ctx, following);
     return;
   }
-  dial(ctx, following, following.ready.history.ancestors.at(-1)?.end ?? null);
+  connectToLeader(ctx, following, following.ready.history.ancestors.at(-1)?.end ?? null);
 }
 
 /**
@@ -215,9 +221,9 @@ function connectAhead(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   const { beginsAt } = following;
   if (finalPosition === null || beginsAt === null || needsInterimReceiver(finalPosition, following)) return;
-  const held = finalPosition.position;
-  if (isEmptyPosition(held)) return;
-  if (held.timeline === beginsAt.timeline && held.lsn <= beginsAt.lsn) dial(ctx, following, beginsAt.lsn);
+  const local = finalPosition.position;
+  if (isEmptyPosition(local)) return;
+  if (local.timeline === beginsAt.timeline && local.lsn <= beginsAt.lsn) connectToLeader(ctx, following, beginsAt.lsn);
 }
 
 /**
@@ -229,17 +235,18 @@ function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosit
 }
 
 /** @param begins The LSN at which the leader's timeline begins. */
-function dial(ctx: StepContext, following: Following, begins: Lsn | null): void {
-  if (!isServed(ctx, following) || asksInVain(ctx, following)) return;
+function connectToLeader(ctx: StepContext, following: Following, timelineStart: Lsn | null): void {
+  if (!isServed(ctx, following) || recoverFromUnavailableWal(ctx, following)) return;
   const { leader, term } = following;
-  const held = ctx.postgres.finalPosition;
-  const endsThere = held?.partialRecord === false && held.position.timeline < term && held.position.lsn === begins;
-  if (held !== null && needsInterimReceiver(held, following))
-    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: held.position }, term);
-  else ctx.operate({ kind: "follow", leader, term, begins: endsThere ? begins : null }, term);
+  const local = ctx.postgres.finalPosition;
+  const endsAtTimelineStart =
+    local?.partialRecord === false && local.position.timeline < term && local.position.lsn === timelineStart;
+  if (local !== null && needsInterimReceiver(local, following))
+    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position }, term);
+  else ctx.operate({ kind: "follow", leader, term, begins: endsAtTimelineStart ? timelineStart : null }, term);
   ctx.setPostgres({
     finalPosition: null,
-    receiver: { leader: following.leader, term: following.term, dialledMs: ctx.nowMs, streamsSinceMs: null },
+    receiver: { leader: following.leader, term: following.term, connectStartedMs: ctx.nowMs, streamsSinceMs: null },
     streaming: false,
   });
 }
@@ -248,15 +255,15 @@ function dial(ctx: StepContext, following: Following, begins: Lsn | null): void 
  * Whether PostgreSQL would endlessly request WAL that this leader does not have. If so, restarts it from its last
  * complete record, or clones if a restart did not help.
  */
-function asksInVain(ctx: StepContext, following: Following): boolean {
-  const held = ctx.postgres.finalPosition;
-  if (held === null) return false;
+function recoverFromUnavailableWal(ctx: StepContext, following: Following): boolean {
+  const local = ctx.postgres.finalPosition;
+  if (local === null) return false;
   const { ready, term } = following;
   // Before its promotion, the leader has no timeline that this node could have switched to.
   const timelines = ready === null ? [] : [term, ...ready.history.ancestors.map(({ timeline }) => timeline)];
-  const why = whyNotTimelines(ctx, timelines);
-  if (why === null) return false;
-  if (!held.afresh) startAfresh(ctx, why);
+  const reason = restartReasonForTimelines(ctx, timelines);
+  if (reason === null) return false;
+  if (!local.restarted) restartFromLastRecord(ctx, reason);
   else if (ready !== null) {
     ctx.setPostgres({ slotLostInTerm: term });
     cloneOrSwap(ctx, following);
@@ -268,13 +275,13 @@ function asksInVain(ctx: StepContext, following: Following): boolean {
  * Adopted data that has diverged from the leader is never replaced, because no ruleset has given the leader's WAL
  * precedence over it.
  */
-function keepAdopted(ctx: StepContext, leader: NodeId): void {
+function reportDivergedAdoption(ctx: StepContext, leader: NodeId): void {
   const fault =
     `adopted data has diverged from leader ${leader} and is left unchanged. Hint: check which data is correct. To ` +
     "clone this node from the leader, move its data directory and state directory aside.";
   if (ctx.postgres.fault === fault) return;
   ctx.setPostgres({ fault });
-  ctx.note("error", "adopted_apart", fault, { leader });
+  ctx.logEvent("error", "adopted_apart", fault, { leader });
 }
 
 function cloneOrSwap(ctx: StepContext, following: Following): void {
@@ -288,10 +295,10 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   const old = postgres.data !== "present" ? POSITION_EMPTY : (postgres.finalPosition?.position ?? null);
   // A clone replaces the data only if it is at or beyond the old position and contained in the leader's history
   // (docs/development/protocol.md#h7).
-  const fits =
+  const isSafe =
     old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
-  if (!fits || ready.systemIdentifier !== following.ready.systemIdentifier) {
-    ctx.note(
+  if (!isSafe || ready.systemIdentifier !== following.ready.systemIdentifier) {
+    ctx.logEvent(
       "warn",
       "clone_unfit",
       `discarding the clone at WAL position ${formatPosition(ready.position)}: it cannot safely replace the data ` +
@@ -318,7 +325,7 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
   const source = cloneSource(ctx, { leader, term });
   const op = ctx.background({ kind: "clone", leader, term, ...(source === leader ? {} : { source }) });
   ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null } });
-  const [code, why] =
+  const [code, reason] =
     postgres.data === "absent"
       ? ["no_data", "this node has no data"]
       : postgres.data === "rewind_incomplete"
@@ -326,25 +333,25 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
         : postgres.data === "wal_damaged"
           ? ["wal_damaged", "the local WAL is damaged"]
           : postgres.slotLostInTerm === term
-            ? ["wal_unavailable", notServedText(postgres.finalPosition)]
-            : ["diverged", divergedText(postgres.finalPosition?.position ?? POSITION_EMPTY)];
-  const attempt = lastHour(postgres.clonesFailed, nowMs).length + 1;
-  const work = { source, attempt, reason: why, ...nothingCopied("waiting") };
+            ? ["wal_unavailable", describeUnavailableWal(postgres.finalPosition)]
+            : ["diverged", describeDivergence(postgres.finalPosition?.position ?? POSITION_EMPTY)];
+  const attempt = failuresInLastHour(postgres.clonesFailed, nowMs).length + 1;
+  const work = { source, attempt, reason, ...initialCopyProgress("waiting") };
   ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
-  ctx.note("info", "cloning", `cloning from ${source}: ${why}`, { term: Number(term), leader, code });
+  ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, { term: Number(term), leader, code });
 }
 
-function notServedText(held: FinalPosition | null): string {
-  return held !== null && held.emptyTimelines.length > 0
+function describeUnavailableWal(local: FinalPosition | null): string {
+  return local !== null && local.emptyTimelines.length > 0
     ? "PostgreSQL requests WAL that the leader does not have, even after a restart"
     : "streaming from the leader does not start, so the required WAL is assumed to have been removed";
 }
 
 /** Once this follower is streaming, opens client access and removes the data that a clone replaced. */
-function settle(ctx: StepContext): void {
+function finishRejoin(ctx: StepContext): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;
-  if (postgres.door === "shut" && ctx.config.witness !== true) {
+  if (postgres.clientAccess === "shut" && ctx.config.witness !== true) {
     ctx.operate({ kind: "set_door", open: true }, postgres.receiver.term);
     return;
   }

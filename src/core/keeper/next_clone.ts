@@ -15,11 +15,11 @@ import { isFresh } from "../view/peers.js";
 const HOUR_MS = 3_600_000;
 
 /** Appends a failure to those that still count toward the limit, oldest first. */
-export function withFailure(failed: readonly CloneFailure[], now: CloneFailure): readonly CloneFailure[] {
-  return [...lastHour(failed, now.atMs), now].slice(-CLONES_FAILED_PER_HOUR_MAX);
+export function withFailure(failed: readonly CloneFailure[], latest: CloneFailure): readonly CloneFailure[] {
+  return [...failuresInLastHour(failed, latest.atMs), latest].slice(-CLONES_FAILED_PER_HOUR_MAX);
 }
 
-export function lastHour(failed: readonly CloneFailure[], nowMs: number): readonly CloneFailure[] {
+export function failuresInLastHour(failed: readonly CloneFailure[], nowMs: number): readonly CloneFailure[] {
   return failed.filter(({ atMs }) => nowMs - atMs < HOUR_MS);
 }
 
@@ -38,9 +38,14 @@ export function isCloneDue({ postgres, nowMs, config }: StepContext, term: Term)
 }
 
 /** The retry information that `quorate status` shows after a failed clone. */
-export function nextCloneText(failed: readonly CloneFailure[], term: Term, retryMs: number, nowMs: number): string {
+export function describeCloneRetry(
+  failed: readonly CloneFailure[],
+  term: Term,
+  retryMs: number,
+  nowMs: number,
+): string {
   const seconds = Math.max(0, Math.ceil((cloneDueMs(failed, term, retryMs) - nowMs) / 1000));
-  const count = lastHour(failed, nowMs).length;
+  const count = failuresInLastHour(failed, nowMs).length;
   return `next attempt in ${seconds} s (failed clones in the last hour: ${count}, limit ${CLONES_FAILED_PER_HOUR_MAX})`;
 }
 
@@ -51,7 +56,7 @@ export function nextCloneText(failed: readonly CloneFailure[], term: Term, retry
  */
 export function cloneSource(ctx: StepContext, { leader, term }: Pick<Following, "leader" | "term">): NodeId {
   const { postgres, nowMs, volatile } = ctx;
-  const corrupt = new Set(lastHour(postgres.clonesFailed, nowMs).map((failure) => failure.corruptSource));
+  const corrupt = new Set(failuresInLastHour(postgres.clonesFailed, nowMs).map((failure) => failure.corruptSource));
   if (!corrupt.has(leader)) return leader;
   let best: { readonly id: NodeId; readonly flushed: bigint } | null = null;
   for (const [id, peer] of Object.entries(volatile.peers)) {

@@ -2,17 +2,17 @@
 
 import { LEADER_FAILURES_MAX } from "../limits.js";
 import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
-import type { KeeperReport } from "../messages/postgres.js";
-import { compact, inForce } from "../ruleset/in_force.js";
+import type { ServerReport } from "../messages/postgres.js";
+import { compact, effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { clearWalDamage, noteWalDamage } from "./damaged_wal.js";
-import { nextCloneText, withFailure } from "./next_clone.js";
+import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
+import { describeCloneRetry, withFailure } from "./next_clone.js";
 import { dataAfterFailure, onRewound } from "./rewind.js";
 
 /** `step` has already dropped stale reports, except clone and progress reports, which are checked here. */
-export function onReport(ctx: StepContext, report: KeeperReport): void {
+export function onReport(ctx: StepContext, report: ServerReport): void {
   switch (report.kind) {
     case "revoked":
     case "caught_up":
@@ -21,7 +21,7 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
     case "names_set":
       return;
     case "door_set":
-      ctx.setPostgres({ door: report.open ? "open" : "shut" });
+      ctx.setPostgres({ clientAccess: report.open ? "open" : "shut" });
       return;
     case "cloned":
       onCloned(ctx, report);
@@ -48,10 +48,10 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
       ctx.setPostgres({ settings: report.settings });
       return;
     case "troubles_seen":
-      ctx.setPostgres({ troubles: report.troubles });
+      ctx.setPostgres({ troubles: report.problems });
       return;
     case "room_seen":
-      ctx.setPostgres({ room: report.room });
+      ctx.setPostgres({ room: report.diskSpace });
       return;
     case "reach_seen":
       ctx.setPostgres({ unreached: report.unreached });
@@ -88,16 +88,16 @@ export function onReport(ctx: StepContext, report: KeeperReport): void {
  * PostgreSQL reconnects by itself when streaming ends, so the timeout for being served restarts. A stream that ends
  * immediately does not count: PostgreSQL connects first, and only then finds that the required WAL is gone.
  */
-export function noteStream(ctx: StepContext, streaming: boolean): void {
+export function trackStreaming(ctx: StepContext, streaming: boolean): void {
   const { receiver, streaming: before } = ctx.postgres;
   if (receiver === null || streaming === before) return;
-  const { streamsSinceMs, dialledMs } = receiver;
+  const { streamsSinceMs, connectStartedMs } = receiver;
   const served = streamsSinceMs !== null && ctx.nowMs - streamsSinceMs >= ctx.config.timings.detectMs;
   ctx.setPostgres({
     receiver: {
       ...receiver,
       streamsSinceMs: streaming ? ctx.nowMs : null,
-      dialledMs: served ? ctx.nowMs : dialledMs,
+      connectStartedMs: served ? ctx.nowMs : connectStartedMs,
       ...(served ? { wasServed: true } : {}),
     },
   });
@@ -107,39 +107,39 @@ export function noteStream(ctx: StepContext, streaming: boolean): void {
  * Restarts the timeout for being served, because the leader has the WAL that this witness needs. A new copy would not
  * fit on the disk either, and might begin later than the current one.
  */
-export function noteServed(ctx: StepContext): void {
+export function resetUnservedTimeout(ctx: StepContext): void {
   const { receiver } = ctx.postgres;
-  if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, dialledMs: ctx.nowMs } });
+  if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, connectStartedMs: ctx.nowMs } });
 }
 
 /** Progress is only shown by `quorate status`; no decision depends on it. */
-function onProgress(ctx: StepContext, { percent, progress }: Extract<KeeperReport, { percent: unknown }>): void {
+function onProgress(ctx: StepContext, { percent, progress }: Extract<ServerReport, { percent: unknown }>): void {
   const { rejoin } = ctx.volatile;
   if (rejoin === null) return;
   const work = rejoin.work === null || progress === undefined ? rejoin.work : { ...rejoin.work, ...progress };
   ctx.set({ rejoin: { ...rejoin, percent, work } });
 }
 
-function onRevoked(ctx: StepContext, report: Extract<KeeperReport, { position: unknown; rulesets: unknown }>): void {
+function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: unknown; rulesets: unknown }>): void {
   clearWalDamage(ctx);
   // Data without a ruleset record counts as empty, because none of its commits was acknowledged. Adopted data is the
   // exception.
-  const ruled = inForce(report.rulesets) !== undefined;
+  const hasRuleset = effectiveRulesetsOf(report.rulesets) !== undefined;
   const { hadData, systemIdentifier, adopting } = ctx.durable;
   if (hadData && systemIdentifier !== null && systemIdentifier !== report.systemIdentifier) {
     return quarantine(ctx, report.systemIdentifier);
   }
   // A node whose rulesets were deleted from data that once counted cannot vote. For other purposes, the last known
   // rulesets apply.
-  const dropped = hadData && !ruled && adopting == null;
+  const dropped = hadData && !hasRuleset && adopting == null;
   if (dropped)
-    ctx.note(
+    ctx.logEvent(
       "error",
       "rulesets_dropped",
       "the ruleset table is empty or missing. Hint: check whether the schema quorate was dropped.",
       {},
     );
-  const position = hadData || ruled ? report.position : POSITION_EMPTY;
+  const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;
   const rulesets = dropped ? ctx.postgres.rulesets : compact(report.rulesets);
   ctx.setPostgres({
     process: "running",
@@ -151,25 +151,25 @@ function onRevoked(ctx: StepContext, report: Extract<KeeperReport, { position: u
       partialRecord: report.partialRecord === true,
       receivedMore: report.receivedMore === true,
       emptyTimelines: report.emptyTimelines ?? [],
-      afresh: ctx.postgres.afresh,
+      restarted: ctx.postgres.restartFirst,
     },
-    afresh: false,
+    restartFirst: false,
     receiver: null,
     streaming: false,
     position,
     rulesets,
     rejoinOptions: report.rejoinOptions ?? null,
     walFrom: report.walFrom ?? null,
-    door: report.door,
+    clientAccess: report.clientAccess,
     failures: 0,
     fault: null,
   });
   // The bootstrap record may be on disk although the sidecar died before receiving the report. A superseded operation
   // may also have swapped in a clone.
-  if (ruled && (!hadData || systemIdentifier === null)) {
+  if (hasRuleset && (!hadData || systemIdentifier === null)) {
     ctx.promise({ hadData: true, founding: TERM_NONE, joining: TERM_NONE, systemIdentifier: report.systemIdentifier });
   }
-  if (ruled && adopting != null) ctx.promise({ adopting: null });
+  if (hasRuleset && adopting != null) ctx.promise({ adopting: null });
 }
 
 /** Leaves a data directory untouched and unreported if its system identifier differs from the one in the state file. */
@@ -183,10 +183,10 @@ function quarantine(ctx: StepContext, found: string): void {
     ...NOT_STREAMING,
     fault: reason,
   });
-  ctx.note("error", "foreign_data", reason, { found, expected: ctx.durable.systemIdentifier });
+  ctx.logEvent("error", "foreign_data", reason, { found, expected: ctx.durable.systemIdentifier });
 }
 
-function onCloned(ctx: StepContext, report: Extract<KeeperReport, { kind: "cloned" }>): void {
+function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "cloned" }>): void {
   const { clone } = ctx.postgres;
   if (clone === null || clone.op !== report.op) return;
   ctx.setPostgres({
@@ -215,10 +215,15 @@ function onSwapped(ctx: StepContext): void {
     joining: TERM_NONE,
     ...(ready != null ? { systemIdentifier: ready.systemIdentifier } : {}),
   });
-  ctx.note("info", "swapped", `replaced the data directory with the clone; the old data is kept until ${until}`, {});
+  ctx.logEvent(
+    "info",
+    "swapped",
+    `replaced the data directory with the clone; the old data is kept until ${until}`,
+    {},
+  );
 }
 
-function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "failed" }>): void {
+function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "failed" }>): void {
   const { op, reason, data } = report;
   const { postgres, volatile } = ctx;
   const failures = postgres.failures + 1;
@@ -229,13 +234,13 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
   const corruptSource = report.sourceIsCorrupt === true ? (clone?.source ?? null) : null;
   const clonesFailed =
     cloneFailed && clone !== null ? withFailure(before, { term: clone.term, atMs: ctx.nowMs, corruptSource }) : before;
-  const was = ctx.before.postgres.op;
-  const what = was?.id === op ? was.what : null;
+  const previousOp = ctx.before.postgres.op;
+  const what = previousOp?.id === op ? previousOp.what : null;
   const { leading } = volatile;
-  const founds = leading?.stage === "writing" && leading.request.founding;
-  if (cloneFailed) ctx.note("error", "clone_failed", `could not clone: ${reason}`, { reason, failures });
-  else if (!founds || reason !== postgres.fault)
-    ctx.note("error", "postgres_failed", `operation on the local PostgreSQL server failed: ${reason}`, {
+  const isBootstrapping = leading?.stage === "writing" && leading.request.founding;
+  if (cloneFailed) ctx.logEvent("error", "clone_failed", `could not clone: ${reason}`, { reason, failures });
+  else if (!isBootstrapping || reason !== postgres.fault)
+    ctx.logEvent("error", "postgres_failed", `operation on the local PostgreSQL server failed: ${reason}`, {
       reason,
       failures,
     });
@@ -244,14 +249,14 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
     failures,
     fault:
       cloneFailed && clone !== null
-        ? `${reason}; ${nextCloneText(clonesFailed, clone.term, retryMs, ctx.nowMs)}`
+        ? `${reason}; ${describeCloneRetry(clonesFailed, clone.term, retryMs, ctx.nowMs)}`
         : reason,
     clonesFailed,
     retryAtMs: ctx.nowMs + pause,
     // After a failed clone, the follower tries to connect to its leader again.
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
   });
-  noteWalDamage(ctx, what, report.walDamage);
+  recordWalDamage(ctx, what, report.walDamage);
   // The next position report shows whether the clone replaced the data. If not, the node clones again.
   if (what === "swap") {
     ctx.background({ kind: "cancel_clone" });
@@ -263,21 +268,21 @@ function onFailed(ctx: StepContext, report: Extract<KeeperReport, { kind: "faile
     return stepDown(ctx, "promotion_failed", `could not promote PostgreSQL: ${reason}`);
   // At bootstrap, PostgreSQL would reject the first transaction in another term too. If only this node cannot write, it
   // steps down after the bootstrap timeout.
-  if (failures >= LEADER_FAILURES_MAX && !founds)
+  if (failures >= LEADER_FAILURES_MAX && !isBootstrapping)
     return stepDown(ctx, "postgres_failed", `${failures} consecutive PostgreSQL operations failed: ${reason}`);
   // The value of `synchronous_standby_names` is now unknown, so the leader sets it again.
   if (what === "set_names") ctx.set({ leading: { ...leading, syncStandbyNames: "" } });
-  if (leading.mark === "writing") ctx.set({ leading: { ...leading, mark: "none" } });
+  if (leading.decidedMarker === "writing") ctx.set({ leading: { ...leading, decidedMarker: "none" } });
 }
 
 function onExited(ctx: StepContext, reason: string): void {
-  const led = ctx.volatile.leading !== null;
-  ctx.note("warn", "postgres_exited", `PostgreSQL exited: ${reason}`, { reason });
+  const wasLeader = ctx.volatile.leading !== null;
+  ctx.logEvent("warn", "postgres_exited", `PostgreSQL exited: ${reason}`, { reason });
   ctx.setPostgres({
     ...STOPPED,
     postmasterPid: null,
     // The other nodes are electing. Restarting the former leader immediately would take CPU time from them.
-    restartAtMs: led ? ctx.nowMs + ctx.config.timings.restartByMs : ctx.nowMs,
+    restartAtMs: wasLeader ? ctx.nowMs + ctx.config.timings.restartByMs : ctx.nowMs,
   });
   stepDown(ctx, "postgres_exited", reason);
 }

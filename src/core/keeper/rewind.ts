@@ -13,9 +13,9 @@ import type { Position } from "../log/position.js";
 import { formatPosition, POSITION_EMPTY } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { RejoinOptions } from "../messages/postgres_facts.js";
-import { nothingCopied } from "../messages/postgres_facts.js";
+import { initialCopyProgress } from "../messages/postgres_facts.js";
 import { suffices } from "../quorum/sufficiency.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import type { Incarnation, NodeId, Ruleset } from "../ruleset/ruleset.js";
 import type { LocalPostgres } from "../state/postgres.js";
@@ -44,12 +44,12 @@ export interface RejoinChoiceFacts {
 }
 
 export type RejoinMethod =
-  | { readonly way: "rewind" | "wait" }
-  | { readonly way: "clone"; readonly code: string; readonly why: string };
+  | { readonly method: "rewind" | "wait" }
+  | { readonly method: "clone"; readonly code: string; readonly why: string };
 
 export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   const { rejoinOptions, fromBytes, waitedMs } = facts;
-  const clone = (code: string, why: string): RejoinMethod => ({ way: "clone", code, why });
+  const clone = (code: string, reason: string): RejoinMethod => ({ method: "clone", code, why: reason });
   if (rejoinOptions === null) return clone("options_unknown", "could not determine whether the data can be rewound");
   if (facts.tried) return clone("rewind_ineffective", "the data is still diverged after a rewind in this term");
   if (rejoinOptions.noRewind !== null) return clone("rewind_unavailable", rejoinOptions.noRewind);
@@ -65,10 +65,10 @@ export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
       "vote_needed",
       "this node's vote may be needed, because the other streaming voters could not elect a leader",
     );
-  if (facts.others === "suffice" && facts.checkpointed) return { way: "rewind" };
+  if (facts.others === "suffice" && facts.checkpointed) return { method: "rewind" };
   if (waitedMs >= facts.checkpointWithinMs)
     return clone("no_checkpoint", "the leader has not completed a checkpoint in its term");
-  return { way: "wait" };
+  return { method: "wait" };
 }
 
 function megabytes(bytes: number): string {
@@ -76,24 +76,24 @@ function megabytes(bytes: number): string {
 }
 
 /** Starts a rewind or waits for its preconditions. Returns false, and logs the reason, if the node must clone. */
-export function rewindsInstead(ctx: StepContext, following: Following): boolean {
+export function tryRewind(ctx: StepContext, following: Following): boolean {
   const { postgres } = ctx;
   if (postgres.clone !== null || postgres.finalPosition === null) return false;
-  const way = chooseRejoinMethod(factsOf(ctx, following));
-  if (way.way !== "clone") {
-    if (way.way === "rewind") beginRewind(ctx, following);
-    else noteWait(ctx, following);
+  const method = chooseRejoinMethod(rejoinFacts(ctx, following));
+  if (method.method !== "clone") {
+    if (method.method === "rewind") beginRewind(ctx, following);
+    else reportRewindWait(ctx, following);
     return true;
   }
   if (postgres.rejoinOptions !== null && isCloneDue(ctx, following.term))
-    ctx.note("info", "clone_instead_of_rewind", `cloning instead of rewinding: ${way.why}`, {
+    ctx.logEvent("info", "clone_instead_of_rewind", `cloning instead of rewinding: ${method.why}`, {
       leader: following.leader,
-      code: way.code,
+      code: method.code,
     });
   return false;
 }
 
-function factsOf(ctx: StepContext, following: Following): RejoinChoiceFacts {
+function rejoinFacts(ctx: StepContext, following: Following): RejoinChoiceFacts {
   const { config, postgres, nowMs, volatile } = ctx;
   const leader = lookUp(volatile.peers, following.leader);
   const status = isFresh(ctx.state(), leader) ? leader.status : null;
@@ -102,7 +102,9 @@ function factsOf(ctx: StepContext, following: Following): RejoinChoiceFacts {
     rejoinOptions: postgres.rejoinOptions,
     fromBytes: config.rewindFromBytes ?? REWIND_FROM_BYTES,
     tried: postgres.rewindTerm === following.term,
-    others: hasVote(ctx) ? othersOf(ctx, following, inForce(status?.rulesets ?? [])?.all ?? []) : "suffice",
+    others: hasVote(ctx)
+      ? sufficiencyWithoutSelf(ctx, following, effectiveRulesetsOf(status?.rulesets ?? [])?.all ?? [])
+      : "suffice",
     checkpointed: leads && status.established && status.checkpointed,
     waitedMs: nowMs - following.sinceMs,
     othersWithinMs: config.timings.detectMs,
@@ -115,19 +117,19 @@ function factsOf(ctx: StepContext, following: Following): RejoinChoiceFacts {
  * the leader and its streaming followers count, since none of them can be about to rewind too. If the leader is
  * unreachable, the rulesets are unknown and the result is `too_few`.
  */
-function othersOf(
+function sufficiencyWithoutSelf(
   ctx: StepContext,
   { leader, term }: Following,
   rulesets: readonly Ruleset[],
 ): RejoinChoiceFacts["others"] {
   const state = ctx.state();
-  const heard: NodeId[] = [];
+  const reachable: NodeId[] = [];
   const streaming: NodeId[] = [];
   const liveIncarnations: Record<NodeId, Incarnation> = {};
   for (const [id, peer] of Object.entries(ctx.volatile.peers)) {
-    if (!isFresh(state, peer) || peer.forgotPromise || !peer.status.voter || peer.status.term !== term) continue;
+    if (!isFresh(state, peer) || peer.lostPromise || !peer.status.voter || peer.status.term !== term) continue;
     liveIncarnations[id] = peer.status.incarnation;
-    heard.push(id);
+    reachable.push(id);
     if (id === leader || peer.status.streaming) streaming.push(id);
   }
   const rules = withLiveIncarnations(rulesets, liveIncarnations);
@@ -135,23 +137,23 @@ function othersOf(
     const set = new Set(ids);
     return rules.length > 0 && ids.some((candidate) => suffices(rules, set, candidate));
   };
-  return suffice(streaming) ? "suffice" : suffice(heard) ? "not_yet" : "too_few";
+  return suffice(streaming) ? "suffice" : suffice(reachable) ? "not_yet" : "too_few";
 }
 
 /** Describes why a diverged node cannot stream. */
-export function divergedText(position: Position): string {
+export function describeDivergence(position: Position): string {
   return `WAL position ${formatPosition(position)} has diverged from the leader's timeline history`;
 }
 
-function noteWait(ctx: StepContext, { leader, term }: Following): void {
+function reportRewindWait(ctx: StepContext, { leader, term }: Following): void {
   if (ctx.volatile.rejoin?.term === term) return;
   const old = ctx.postgres.finalPosition?.position ?? POSITION_EMPTY;
-  const work = { source: leader, attempt: 1, reason: divergedText(old), ...nothingCopied("waiting") };
+  const work = { source: leader, attempt: 1, reason: describeDivergence(old), ...initialCopyProgress("waiting") };
   ctx.set({ rejoin: { term, method: "rewind", ms: 0, percent: 0, work } });
   const text =
     `waiting to rewind from ${leader} until ${leader} has completed a checkpoint in term ${term} and the other ` +
     "voters are streaming";
-  ctx.note("info", "rewind_awaited", text, { term: Number(term), leader });
+  ctx.logEvent("info", "rewind_awaited", text, { term: Number(term), leader });
 }
 
 /** Persists the loss of the vote first: once the rewind starts, this node has no valid WAL to vote with. */
@@ -168,29 +170,36 @@ function beginRewind(ctx: StepContext, { leader, term }: Following): void {
     replayLsn: null,
     postmasterPid: null,
   });
-  const why = divergedText(old);
-  const work = { source: leader, attempt: 1, reason: why, ...nothingCopied("copying") };
+  const reason = describeDivergence(old);
+  const work = { source: leader, attempt: 1, reason, ...initialCopyProgress("copying") };
   ctx.set({ rejoin: { term, method: "rewind", ms: 0, percent: 0, work } });
-  ctx.note("info", "rewinding", `rewinding from ${leader}: ${why}. This node cannot vote until it has caught up.`, {
-    term: Number(term),
-    leader,
-    from: formatPosition(old),
-  });
+  ctx.logEvent(
+    "info",
+    "rewinding",
+    `rewinding from ${leader}: ${reason}. This node cannot vote until it has caught up.`,
+    {
+      term: Number(term),
+      leader,
+      from: formatPosition(old),
+    },
+  );
 }
 
 /** The data is usable again, and stopping replication reports its position. `regainVote` restores the vote later. */
 export function onRewound(ctx: StepContext): void {
   ctx.setPostgres({ data: "present", process: "stopped", finalPosition: null });
-  ctx.note("info", "rewound", "rewind complete; following the leader again", {});
+  ctx.logEvent("info", "rewound", "rewind complete; following the leader again", {});
 }
 
 /** The state of the data after a failed operation. Data from a failed rewind stays unusable, whatever fails later. */
 export function dataAfterFailure(
   before: LocalPostgres["data"],
   failed: string | null,
-  left: "absent" | "present",
+  remaining: "absent" | "present",
 ): LocalPostgres["data"] {
   if (before === "wrong_system_id") return "wrong_system_id";
-  if (before === "wal_damaged" && left === "present") return "wal_damaged";
-  return left === "present" && (before === "rewind_incomplete" || failed === "rewind") ? "rewind_incomplete" : left;
+  if (before === "wal_damaged" && remaining === "present") return "wal_damaged";
+  return remaining === "present" && (before === "rewind_incomplete" || failed === "rewind")
+    ? "rewind_incomplete"
+    : remaining;
 }

@@ -22,23 +22,23 @@ import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 
 /** Updates the state of one follower's connection from a new observation. */
-export function senderSeen(
+export function updateSenderState(
   ctx: StepContext,
   before: SenderState | undefined,
-  seen: { readonly pid: number; readonly flushLsn: Lsn },
+  observed: { readonly pid: number; readonly flushLsn: Lsn },
   leaderFlushLsn: Lsn,
   quorumLsn: Lsn,
 ): SenderState {
-  const goesOn = before?.pid === seen.pid && !isSlow(ctx, before);
-  const changed = before === undefined || before.flushLsn !== seen.flushLsn;
-  const owes = seen.flushLsn < leaderFlushLsn;
-  const lags = seen.flushLsn + LAG_CAUGHT_UP_BYTES < quorumLsn;
+  const isSameConnection = before?.pid === observed.pid && !isSlow(ctx, before);
+  const changed = before === undefined || before.flushLsn !== observed.flushLsn;
+  const hasPendingWal = observed.flushLsn < leaderFlushLsn;
+  const lags = observed.flushLsn + LAG_CAUGHT_UP_BYTES < quorumLsn;
   const now: SenderState = {
-    pid: seen.pid,
-    flushLsn: seen.flushLsn,
-    sinceMs: goesOn ? before.sinceMs : ctx.nowMs,
+    pid: observed.pid,
+    flushLsn: observed.flushLsn,
+    sinceMs: isSameConnection ? before.sinceMs : ctx.nowMs,
     changedMs: changed ? ctx.nowMs : before.changedMs,
-    owesSinceMs: owes ? (changed ? ctx.nowMs : (before.owesSinceMs ?? ctx.nowMs)) : null,
+    stalledSinceMs: hasPendingWal ? (changed ? ctx.nowMs : (before.stalledSinceMs ?? ctx.nowMs)) : null,
     lagsSinceMs: lags ? (before?.lagsSinceMs ?? ctx.nowMs) : null,
   };
   return before !== undefined && sameFields(before, now) ? before : now;
@@ -46,29 +46,33 @@ export function senderSeen(
 
 /** The followers from which the synchronous standbys are now chosen. */
 export function countedFollowers(ctx: StepContext, leading: Leading, senders: Leading["senders"]): Leading["counted"] {
-  const { counted, rulesInForce, liveIncarnations } = leading;
-  const best = enforcementFor(rulesInForce, ctx.self, liveIncarnations);
+  const { counted, effectiveRulesets, liveIncarnations } = leading;
+  const best = enforcementFor(effectiveRulesets, ctx.self, liveIncarnations);
   if (!best.ok || best.rule.exact) return counted;
-  const there = Object.entries(senders)
+  const responsive = Object.entries(senders)
     .filter(([, sender]) => !isSlow(ctx, sender))
     .map(([id]) => id)
     .sort();
-  const holds = (ids: readonly NodeId[]) =>
-    satisfiedAll(withLiveIncarnations(rulesInForce, liveIncarnations), ctx.self, new Set([ctx.self, ...ids]));
+  const isQuorum = (ids: readonly NodeId[]) =>
+    satisfiedAll(withLiveIncarnations(effectiveRulesets, liveIncarnations), ctx.self, new Set([ctx.self, ...ids]));
   // With too few followers, commits wait under any setting.
-  if (!holds(there)) return counted;
-  const staying = there.filter((id) => counted?.includes(id));
-  const mayWait = leading.stage === "established" && counted !== null && holds(staying);
+  if (!isQuorum(responsive)) return counted;
+  const staying = responsive.filter((id) => counted?.includes(id));
+  const mayWait = leading.stage === "established" && counted !== null && isQuorum(staying);
   const next = mayWait
-    ? there.filter((id) => staying.includes(id) || isSteady(ctx, leading, lookUp(senders, id)))
-    : there;
+    ? responsive.filter((id) => staying.includes(id) || isSteady(ctx, leading, lookUp(senders, id)))
+    : responsive;
   if (counted === null) return next;
   const isNoneGone = mayWait && staying.length === counted.length;
-  return sameItems(next, counted) || (isNoneGone && !isWorthIt(ctx, leading, next)) ? counted : next;
+  return sameItems(next, counted) || (isNoneGone && !relaxesSetting(ctx, leading, next)) ? counted : next;
 }
 
-function isWorthIt(ctx: StepContext, { rulesInForce, liveIncarnations, counted }: Leading, next: readonly NodeId[]) {
-  const [now, then] = [counted, next].map((ids) => enforcementFor(rulesInForce, ctx.self, liveIncarnations, ids));
+function relaxesSetting(
+  ctx: StepContext,
+  { effectiveRulesets, liveIncarnations, counted }: Leading,
+  next: readonly NodeId[],
+) {
+  const [now, then] = [counted, next].map((ids) => enforcementFor(effectiveRulesets, ctx.self, liveIncarnations, ids));
   return now?.ok === true && then?.ok === true && isLooser(then.rule, now.rule);
 }
 
@@ -76,21 +80,21 @@ function isWorthIt(ctx: StepContext, { rulesInForce, liveIncarnations, counted }
  * The fraction of `detect` after which a slow follower is dropped. The leader needs the rest to detect this and change
  * the setting, so commits wait for `detect` in total.
  */
-const PATIENCE = 0.9;
+const SLOW_FOLLOWER_TIMEOUT_FRACTION = 0.9;
 /** The fraction of that timeout after which the leader polls frequently, to detect its expiry in time. */
-const NEARLY = 0.8;
+const FAST_POLL_FRACTION = 0.8;
 
 /**
  * Whether a follower has for too long flushed none of the pending WAL, or lagged far behind the quorum LSN. Commits
  * would then wait for this follower alone.
  */
 function isSlow(ctx: StepContext, sender: SenderState): boolean {
-  return patienceUsed(ctx, sender) >= 1;
+  return timeoutFractionUsed(ctx, sender) >= 1;
 }
 
-function patienceUsed({ nowMs, config }: StepContext, { owesSinceMs, lagsSinceMs }: SenderState): number {
-  const sinceMs = Math.min(owesSinceMs ?? nowMs, lagsSinceMs ?? nowMs);
-  return (nowMs - sinceMs) / (config.timings.detectMs * PATIENCE);
+function timeoutFractionUsed({ nowMs, config }: StepContext, { stalledSinceMs, lagsSinceMs }: SenderState): number {
+  const sinceMs = Math.min(stalledSinceMs ?? nowMs, lagsSinceMs ?? nowMs);
+  return (nowMs - sinceMs) / (config.timings.detectMs * SLOW_FOLLOWER_TIMEOUT_FRACTION);
 }
 
 function isSteady({ nowMs, config }: StepContext, { quorumLsn }: Leading, sender: SenderState | undefined): boolean {
@@ -102,20 +106,20 @@ function isSteady({ nowMs, config }: StepContext, { quorumLsn }: Leading, sender
  * Whether the leader should poll PostgreSQL now: a follower on which commits depend is about to time out, or its
  * sidecar has reported, ahead of PostgreSQL, that it stopped streaming.
  */
-export function mayHaveLostOne(ctx: StepContext): boolean {
+export function mayHaveLostSyncStandby(ctx: StepContext): boolean {
   const state = ctx.state();
   return neededFollowers(ctx).some(([id, sender]) => {
     const peer = lookUp(ctx.volatile.peers, id);
-    const used = patienceUsed(ctx, sender);
-    return (used >= NEARLY && used <= 1) || !(isFresh(state, peer) && peer.status.streaming);
+    const used = timeoutFractionUsed(ctx, sender);
+    return (used >= FAST_POLL_FRACTION && used <= 1) || !(isFresh(state, peer) && peer.status.streaming);
   });
 }
 
 /** Whether commits may be waiting for a single follower, because it has unflushed WAL or clients wrote recently. */
-export function mayWaitForOne(ctx: StepContext): boolean {
+export function mayWaitForSingleStandby(ctx: StepContext): boolean {
   const { detectMs } = ctx.config.timings;
   return neededFollowers(ctx).some(
-    ([, { owesSinceMs, changedMs }]) => owesSinceMs !== null || !hasPassed(ctx, changedMs, detectMs),
+    ([, { stalledSinceMs, changedMs }]) => stalledSinceMs !== null || !hasPassed(ctx, changedMs, detectMs),
   );
 }
 
@@ -123,7 +127,7 @@ export function mayWaitForOne(ctx: StepContext): boolean {
 function neededFollowers(ctx: StepContext): readonly [NodeId, SenderState][] {
   const { leading } = ctx.volatile;
   if (leading?.stage !== "established") return [];
-  const found = enforcementFor(leading.rulesInForce, ctx.self, leading.liveIncarnations, leading.counted);
-  if (!found.ok || found.rule.exact) return [];
-  return Object.entries(leading.senders).filter(([id]) => found.rule.followers.includes(id));
+  const enforcement = enforcementFor(leading.effectiveRulesets, ctx.self, leading.liveIncarnations, leading.counted);
+  if (!enforcement.ok || enforcement.rule.exact) return [];
+  return Object.entries(leading.senders).filter(([id]) => enforcement.rule.followers.includes(id));
 }

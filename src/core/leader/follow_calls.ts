@@ -8,12 +8,12 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { beginsAt } from "../term/office.js";
-import { isUnawareOfItsMove } from "../view/copied.js";
+import { earlyConnectPosition } from "../term/office.js";
+import { isStaleInstance } from "../view/copied.js";
 import { followersToServe } from "./followers.js";
-import { servedAs } from "./slots.js";
+import { servedIncarnation } from "./slots.js";
 
-export function callFollowers(ctx: StepContext): void {
+export function repeatFollowCalls(ctx: StepContext): void {
   sendFollow(ctx, false);
 }
 
@@ -27,15 +27,15 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
   for (const id of followersToServe(ctx, leading)) {
     const peer = lookUp(peers, id);
     const last = lookUp(sent, id);
-    const due = urgently || last === undefined || hasPassed(ctx, last, ctx.config.timings.followAgainMs);
-    if (!due || (!urgently && follows(ctx, leading, id))) continue;
-    const incarnation = servedAs(leading, id);
+    const due = urgently || last === undefined || hasPassed(ctx, last, ctx.config.timings.followIntervalMs);
+    if (!due || (!urgently && isFollowing(ctx, leading, id))) continue;
+    const incarnation = servedIncarnation(leading, id);
     // A wiped node must not stream under its old name, which would count toward the quorum
     // (docs/development/protocol.md#h8).
     if (incarnation === undefined || (peer?.status != null && peer.status.incarnation !== incarnation)) continue;
     if (!urgently && peer?.connected !== true) continue;
     if (peer?.status != null && peer.status.promise > leading.term) continue;
-    if (isUnawareOfItsMove(ctx.state(), id)) continue;
+    if (isStaleInstance(ctx.state(), id)) continue;
     sent = withEntry(sent, id, ctx.nowMs);
     ctx.emit({ kind: "send_follow", to: id, request: followRequest(ctx, leading, incarnation) });
   }
@@ -45,18 +45,18 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
 export function onFollowResult(ctx: StepContext, peer: NodeId, result: FollowResult | Unreachable): void {
   const { leading } = ctx.volatile;
   if (leading === null || result.ok === "unreachable") return;
-  const { [peer]: noted, ...others } = leading.followRefused;
+  const { [peer]: loggedReason, ...others } = leading.followRefused;
   if (result.ok) {
-    if (noted !== undefined) updateLeading(ctx, { followRefused: others });
+    if (loggedReason !== undefined) updateLeading(ctx, { followRefused: others });
     return;
   }
   const { code, reason } = result.refusal;
-  if (noted === reason) return;
+  if (loggedReason === reason) return;
   updateLeading(ctx, { followRefused: { ...others, [peer]: reason } });
-  ctx.note("info", "follow_refused", `${peer} refused to follow this leader: ${reason}`, { peer, code });
+  ctx.logEvent("info", "follow_refused", `${peer} refused to follow this leader: ${reason}`, { peer, code });
 }
 
-function follows(ctx: StepContext, leading: Leading, id: NodeId): boolean {
+function isFollowing(ctx: StepContext, leading: Leading, id: NodeId): boolean {
   const status = lookUp(ctx.volatile.peers, id)?.status;
   return (
     status != null &&
@@ -75,6 +75,6 @@ function followRequest(ctx: StepContext, leading: Leading, memberIncarnation: In
     leaderIncarnation: ctx.durable.incarnation,
     memberIncarnation,
     ready: history === null || systemIdentifier === null ? null : { history, systemIdentifier },
-    beginsAt: beginsAt(request),
+    beginsAt: earlyConnectPosition(request),
   };
 }

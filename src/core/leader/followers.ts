@@ -6,10 +6,10 @@
 import { OBSERVERS_MAX } from "../limits.js";
 import { lookUp } from "../look_up.js";
 import { followersOf } from "../ruleset/members.js";
-import { findNamesake } from "../ruleset/node_names.js";
+import { findConflictingName } from "../ruleset/node_names.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import type { RulesWanted } from "../state/change.js";
-import { isSilentFor } from "../state/clock.js";
+import type { RequestedRuleset } from "../state/change.js";
+import { isUnresponsiveFor } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 
@@ -17,53 +17,53 @@ import type { StepContext } from "../state/step_context.js";
  * Only an operator request gives new nodes access to data and passwords. They may clone while the request waits, and
  * even after it was refused, until the term ends.
  */
-export function invitedWith(leading: Leading | null, { cohort }: Pick<RulesWanted, "cohort">): readonly NodeId[] {
+export function invitedWith(leading: Leading | null, { cohort }: Pick<RequestedRuleset, "cohort">): readonly NodeId[] {
   return [...new Set([...(leading?.invited ?? []), ...(cohort ?? []).map(({ id }) => id)])].sort();
 }
 
 /** The observers with recent contact. One that is down for longer loses its slot, because a slot retains WAL. */
-function observersNow(ctx: StepContext, { invited }: Leading): readonly NodeId[] {
+function activeObservers(ctx: StepContext, { invited }: Leading): readonly NodeId[] {
   const { admitObservers, observers, timings } = ctx.config;
   if (!admitObservers || invited.length + observers.length === 0) return [];
-  const { forgetObserverMs } = timings;
+  const { observerTimeoutMs } = timings;
   return [...new Set([...observers, ...invited])].filter((id) => {
     const peer = lookUp(ctx.volatile.peers, id);
-    return peer !== undefined && peer.status !== null && !isSilentFor(ctx, peer, forgetObserverMs);
+    return peer !== undefined && peer.status !== null && !isUnresponsiveFor(ctx, peer, observerTimeoutMs);
   });
 }
 
 /**
- * The last result of `namedBy` for each list of rulesets in effect. The list keeps its identity until the rulesets
+ * The last result of `memberFollowers` for each list of rulesets in effect. The list keeps its identity until the rulesets
  * change.
  */
-const lastNamed = new WeakMap<
-  Leading["rulesInForce"],
+const memberFollowersCache = new WeakMap<
+  Leading["effectiveRulesets"],
   { readonly ruleset: Leading["ruleset"]; readonly leader: NodeId; readonly ids: readonly NodeId[] }
 >();
 
 /** The followers in the current rulesets, sorted. Cached, because the leader needs them several times per step. */
-function namedBy({ rulesInForce, ruleset }: Leading, leader: NodeId): readonly NodeId[] {
-  const last = lastNamed.get(rulesInForce);
+function memberFollowers({ effectiveRulesets, ruleset }: Leading, leader: NodeId): readonly NodeId[] {
+  const last = memberFollowersCache.get(effectiveRulesets);
   if (last?.ruleset === ruleset && last.leader === leader) return last.ids;
-  const ids = followersOf([...rulesInForce, ruleset], leader);
-  lastNamed.set(rulesInForce, { ruleset, leader, ids });
+  const ids = followersOf([...effectiveRulesets, ruleset], leader);
+  memberFollowersCache.set(effectiveRulesets, { ruleset, leader, ids });
   return ids;
 }
 
 /** All nodes that the leader sends `Follow` to and serves, sorted. */
 export function followersToServe(ctx: StepContext, leading: Leading): readonly NodeId[] {
-  const named = namedBy(leading, ctx.self);
-  const asked = leading.change?.request.cohort ?? [];
-  const observing = observersNow(ctx, leading);
-  if (asked.length === 0 && observing.length === 0) return named;
-  const ids = new Set(named);
-  for (const { id } of asked) ids.add(id);
+  const members = memberFollowers(leading, ctx.self);
+  const requested = leading.change?.request.cohort ?? [];
+  const observing = activeObservers(ctx, leading);
+  if (requested.length === 0 && observing.length === 0) return members;
+  const ids = new Set(members);
+  for (const { id } of requested) ids.add(id);
   ids.delete(ctx.self);
   // An observer that is already served keeps its slot, even during a short outage. New observers rank after it.
   const serves = new Set([...Object.keys(leading.senders), ...leading.served.map(({ id }) => id)]);
   const has = (id: NodeId) => Number(serves.has(id));
   // PostgreSQL would count an observer toward the quorum if its name is equivalent to a member's.
-  const mayObserve = (id: NodeId) => !ids.has(id) && findNamesake(id, [...ids]) === undefined;
+  const mayObserve = (id: NodeId) => !ids.has(id) && findConflictingName(id, [...ids]) === undefined;
   const observers = observing.filter(mayObserve).sort((a, b) => has(b) - has(a) || (a < b ? -1 : 1));
   return [...ids, ...observers.slice(0, OBSERVERS_MAX)].sort();
 }

@@ -12,25 +12,25 @@ import { type Lsn, maxLsn } from "../log/lsn.js";
 import { isEmptyPosition, TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { Observation, OpId } from "../messages/postgres.js";
-import { leaveInOrder } from "../orders/switchover.js";
+import { stepDownGracefully } from "../orders/switchover.js";
 import { quorumLsn } from "../quorum/policy.js";
 import { followerName } from "../quorum/sync_standby_names.js";
-import { compact, inForce, recordsInForce } from "../ruleset/in_force.js";
+import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { compareNumbers, type NodeId, type RulesetRecord, sameRuleset } from "../ruleset/ruleset.js";
-import { entriesAsBefore } from "../same_items.js";
+import { reuseIfEqual } from "../same_items.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading, SenderState } from "../state/leading.js";
 import { type StepContext, updateLeading } from "../state/step_context.js";
 import { mayBeEstablished } from "../term/lease_held.js";
 import { canOutbid } from "../view/leaders.js";
-import { isHandingOver, namesWanted } from "../view/office.js";
+import { isSwitchingOver, requiredSyncStandbyNames } from "../view/office.js";
 import { isFresh } from "../view/peers.js";
 import { advanceChange, onChangeRecord } from "./change/change.js";
-import { countedFollowers, senderSeen } from "./counted.js";
+import { countedFollowers, updateSenderState } from "./counted.js";
 import { sendFollow } from "./follow_calls.js";
 import { followersToServe } from "./followers.js";
 import { replaceWiped } from "./replace_wiped.js";
-import { admitNewIncarnations, serve } from "./slots.js";
+import { admitNewIncarnations, reconcileSlots } from "./slots.js";
 
 /** The first checkpoint after the promotion is complete, so other nodes may now rewind from this leader. */
 export function onCheckpointed(ctx: StepContext, op: OpId): void {
@@ -42,12 +42,12 @@ export function onCheckpointed(ctx: StepContext, op: OpId): void {
 /** The promotion is complete and verified. Followers may connect, and the first record is written next. */
 export function onPromoted(ctx: StepContext, history: NonNullable<Leading["history"]>, systemIdentifier: string): void {
   const { leading } = ctx.volatile;
-  ctx.setPostgres({ data: "present", process: "running", door: "shut" });
+  ctx.setPostgres({ data: "present", process: "running", clientAccess: "shut" });
   if (leading === null || leading.stage !== "promoting") return;
   assert(history.timeline === leading.term, `promoted to timeline ${history.timeline} in term ${leading.term}`);
   updateLeading(ctx, { stage: "writing", history, systemIdentifier, promotedMs: ctx.nowMs });
   ctx.set({ leaderSeenMs: ctx.nowMs });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "promoted",
     `promoted to timeline ${history.timeline}; rejecting client connections until this node is established as leader`,
@@ -60,12 +60,12 @@ export function onPromoted(ctx: StepContext, history: NonNullable<Leading["histo
 export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
-  if (leading.mark === "durable" && leading.change !== null) return onChangeRecord(ctx, leading.change, lsn);
-  const written = recordDue(ctx, leading);
+  if (leading.decidedMarker === "durable" && leading.change !== null) return onChangeRecord(ctx, leading.change, lsn);
+  const written = nextRecord(ctx, leading);
   ctx.setPostgres({ rulesets: compact([...ctx.postgres.rulesets, written]) });
   if (written.state === "void") {
     updateLeading(ctx, { voidWritten: true });
-    return ctx.note("warn", "found_voided", "voided a ruleset change that an earlier leader left undecided", {
+    return ctx.logEvent("warn", "found_voided", "voided a ruleset change that an earlier leader left undecided", {
       term: Number(leading.term),
     });
   }
@@ -79,50 +79,50 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
     if (ctx.durable.adopting != null) ctx.promise({ adopting: null });
     // Followers of a new cluster can log in only now.
     if (leading.request.founding) sendFollow(ctx, true);
-  } else if (leading.mark === "writing") {
-    updateLeading(ctx, { mark: lsn });
-  } else if (leading.mark === "lost") {
-    updateLeading(ctx, { mark: "none" });
+  } else if (leading.decidedMarker === "writing") {
+    updateLeading(ctx, { decidedMarker: lsn });
+  } else if (leading.decidedMarker === "lost") {
+    updateLeading(ctx, { decidedMarker: "none" });
   }
 }
 
 /** Handles the followers' flush positions as observed on the primary. */
-export function onObserved(ctx: StepContext, seen: Observation): void {
+export function onObserved(ctx: StepContext, observation: Observation): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage === "promoting") return;
   const senders: Record<NodeId, SenderState> = {};
   let connected = false;
   for (const id of followersToServe(ctx, leading)) {
-    const found = seen.senders.find((s) => s.name === followerName(id, leading.term) && s.streaming);
-    if (found === undefined) continue;
+    const observedSender = observation.senders.find((s) => s.name === followerName(id, leading.term) && s.streaming);
+    if (observedSender === undefined) continue;
     const before = lookUp(leading.senders, id);
-    if (before === undefined || before.pid !== found.pid) connected = true;
-    senders[id] = senderSeen(
+    if (before === undefined || before.pid !== observedSender.pid) connected = true;
+    senders[id] = updateSenderState(
       ctx,
       before,
-      { pid: found.pid, flushLsn: found.flushLsn },
-      seen.flushLsn,
+      { pid: observedSender.pid, flushLsn: observedSender.flushLsn },
+      observation.flushLsn,
       leading.quorumLsn,
     );
   }
-  const flushed = new Map<NodeId, Lsn>([[ctx.self, seen.flushLsn]]);
+  const flushed = new Map<NodeId, Lsn>([[ctx.self, observation.flushLsn]]);
   for (const [id, sender] of Object.entries(senders)) flushed.set(id, sender.flushLsn);
   // A follower's position stops counting when it disconnects, but WAL that a quorum once had stays durable.
   const quorum = maxLsn(
     leading.quorumLsn,
-    quorumLsn(leading.rulesInForce, ctx.self, flushed, leading.liveIncarnations),
+    quorumLsn(leading.effectiveRulesets, ctx.self, flushed, leading.liveIncarnations),
   );
-  const catchUpTargets = catchUpTargetsFor(ctx, leading, seen.flushLsn);
+  const catchUpTargets = catchUpTargetsFor(ctx, leading, observation.flushLsn);
   const counted = countedFollowers(ctx, leading, senders);
   updateLeading(ctx, {
-    senders: entriesAsBefore(leading.senders, senders),
+    senders: reuseIfEqual(leading.senders, senders),
     counted,
-    flushLsn: seen.flushLsn,
+    flushLsn: observation.flushLsn,
     quorumLsn: quorum,
-    catchUpTargets: entriesAsBefore(leading.catchUpTargets, catchUpTargets),
+    catchUpTargets: reuseIfEqual(leading.catchUpTargets, catchUpTargets),
   });
   if (connected) ctx.background({ kind: "write_wal_heartbeat" });
-  holdNames(ctx, seen.syncStandbyNames);
+  revertExternalSyncStandbyNames(ctx, observation.syncStandbyNames);
 }
 
 /**
@@ -147,21 +147,24 @@ function catchUpTargetsFor(ctx: StepContext, leading: Leading, flushLsn: Lsn): L
 }
 
 /** Reverts an external change of `synchronous_standby_names`, under which commits may not satisfy the policy (I6). */
-function holdNames(ctx: StepContext, shown: string | null): void {
+function revertExternalSyncStandbyNames(ctx: StepContext, actual: string | null): void {
   const { leading } = ctx.volatile;
-  if (leading?.stage !== "established" || shown === null || ctx.postgres.op !== null) return;
-  if (leading.syncStandbyNames === "" || shown === leading.syncStandbyNames) return;
+  if (leading?.stage !== "established" || actual === null || ctx.postgres.op !== null) return;
+  if (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames) return;
   // A switchover is already in progress.
-  if (shown === "" && isHandingOver(ctx)) return;
+  if (actual === "" && isSwitchingOver(ctx)) return;
   const what =
-    shown === ""
+    actual === ""
       ? "cleared externally: commits do not wait for any standby"
-      : `changed externally to '${shown}'; reverting the change`;
-  ctx.note("error", "foreign_names", `synchronous_standby_names was ${what}`, { term: Number(leading.term), shown });
+      : `changed externally to '${actual}'; reverting the change`;
+  ctx.logEvent("error", "foreign_names", `synchronous_standby_names was ${what}`, {
+    term: Number(leading.term),
+    shown: actual,
+  });
   // After an empty value, PostgreSQL enforces a new one late (docs/development/postgres.md#trap-16). Only a new term is
   // safe.
-  if (shown === "")
-    return leaveInOrder(
+  if (actual === "")
+    return stepDownGracefully(
       ctx,
       "standby_names_emptied",
       "synchronous_standby_names was cleared, so commits do not wait for any standby",
@@ -188,7 +191,7 @@ export function establish(ctx: StepContext): void {
       establishMs: Math.round(ctx.nowMs - leading.promotedMs),
     },
   });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "established",
     `established as leader of term ${leading.term}: a quorum has flushed the term's first WAL record`,
@@ -206,26 +209,30 @@ export function advanceLeader(ctx: StepContext): void {
   if (leading === null || postgres.op !== null || !hasPassed(ctx, postgres.retryAtMs) || ctx.volatile.stopping) return;
   if (leading.stage === "writing") return writeRecord(ctx, leading);
   // During a switchover, the leader only maintains `synchronous_standby_names` (I6).
-  if (isHandingOver(ctx)) return enforce(ctx);
+  if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);
   if (leading.stage !== "established") return;
-  if (postgres.door === "shut") {
+  if (postgres.clientAccess === "shut") {
     // A failed follower in `synchronous_standby_names` would stall the first commits.
-    enforce(ctx);
+    applySyncStandbyNames(ctx);
     if (ctx.volatile.postgres.op !== null) return;
     ctx.operate({ kind: "set_door", open: true }, leading.term);
     return;
   }
-  if (voidsFirst(leading) || leading.mark === "lost") return writeRecord(ctx, leading);
-  if (leading.mark === "none") {
-    updateLeading(ctx, { mark: "writing" });
+  if (isVoidDue(leading) || leading.decidedMarker === "lost") return writeRecord(ctx, leading);
+  if (leading.decidedMarker === "none") {
+    updateLeading(ctx, { decidedMarker: "writing" });
     return writeRecord(ctx, leading);
   }
   // The marker must predate this step, because a quorum may have it before the local write is reported.
-  const { mark } = ctx.before.leading ?? leading;
-  if (typeof mark === "bigint" && leading.mark === mark && leading.quorumLsn >= mark) {
+  const { decidedMarker } = ctx.before.leading ?? leading;
+  if (
+    typeof decidedMarker === "bigint" &&
+    leading.decidedMarker === decidedMarker &&
+    leading.quorumLsn >= decidedMarker
+  ) {
     // Only a durable marker ends the older rulesets (docs/development/protocol.md#the-decided-mark).
-    updateLeading(ctx, { mark: "durable", rulesInForce: [leading.ruleset] });
-    ctx.note("info", "decided", `ruleset (${leading.term}, 0) is decided`, { term: Number(leading.term) });
+    updateLeading(ctx, { decidedMarker: "durable", effectiveRulesets: [leading.ruleset] });
+    ctx.logEvent("info", "decided", `ruleset (${leading.term}, 0) is decided`, { term: Number(leading.term) });
   }
   const { checkpoint, establishedMs } = leading;
   if (checkpoint === "due" && hasPassed(ctx, establishedMs ?? ctx.nowMs, ctx.config.timings.checkpointAfterMs))
@@ -233,31 +240,31 @@ export function advanceLeader(ctx: StepContext): void {
   admitNewIncarnations(ctx);
   replaceWiped(ctx);
   advanceChange(ctx);
-  enforce(ctx);
-  serve(ctx);
+  applySyncStandbyNames(ctx);
+  reconcileSlots(ctx);
 }
 
 /** Sets `synchronous_standby_names` as the rulesets in effect require. */
-function enforce(ctx: StepContext): void {
+function applySyncStandbyNames(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
   if (leading === null || postgres.op !== null) return;
-  const names = namesWanted(leading, ctx.self);
-  if (names === leading.syncStandbyNames) return;
-  updateLeading(ctx, { syncStandbyNames: names });
-  ctx.operate({ kind: "set_names", syncStandbyNames: names }, leading.term);
+  const syncStandbyNames = requiredSyncStandbyNames(leading, ctx.self);
+  if (syncStandbyNames === leading.syncStandbyNames) return;
+  updateLeading(ctx, { syncStandbyNames });
+  ctx.operate({ kind: "set_names", syncStandbyNames }, leading.term);
 }
 
 function writeRecord(ctx: StepContext, leading: Leading): void {
   const { founding, position, cause } = leading.request;
   const first = leading.stage === "writing";
-  const record = recordDue(ctx, leading);
-  const before = recordsInForce(ctx.postgres.rulesets);
+  const record = nextRecord(ctx, leading);
+  const before = effectiveRecordsOf(ctx.postgres.rulesets);
   ctx.operate(
     {
       kind: "write_record",
       term: leading.term,
       record,
-      recordsInForce: before,
+      effectiveRecords: before,
       founding: founding && first,
       cause,
       ...(founding && !isEmptyPosition(position) ? { adopted: true } : {}),
@@ -271,22 +278,23 @@ function writeRecord(ctx: StepContext, leading: Leading): void {
  * void record for a ruleset that the recruitment proved void, and then the decided marker. It repeats the proposal if
  * its records were deleted.
  */
-function recordDue(ctx: StepContext, leading: Leading): RulesetRecord {
+function nextRecord(ctx: StepContext, leading: Leading): RulesetRecord {
   const { voids } = leading.request;
-  if (voids !== null && voidsFirst(leading))
-    return { number: voids, state: "void", ruleset: null, writtenBy: ctx.self };
-  return leading.stage === "writing" || leading.mark === "lost" ? proposal(ctx, leading) : mark(ctx, leading);
+  if (voids !== null && isVoidDue(leading)) return { number: voids, state: "void", ruleset: null, writtenBy: ctx.self };
+  return leading.stage === "writing" || leading.decidedMarker === "lost"
+    ? proposalRecord(ctx, leading)
+    : mark(ctx, leading);
 }
 
 /**
  * Only an established leader voids: until then, an earlier leader may hold a lease under the old rulesets
  * (docs/development/protocol.md#h13).
  */
-function voidsFirst(leading: Leading): boolean {
+function isVoidDue(leading: Leading): boolean {
   return leading.stage === "established" && leading.request.voids !== null && !leading.voidWritten;
 }
 
-function proposal(ctx: StepContext, leading: Leading): RulesetRecord {
+function proposalRecord(ctx: StepContext, leading: Leading): RulesetRecord {
   const { number, ruleset, request } = leading;
   const { givenUp } = request;
   const record: RulesetRecord = { number, state: "proposed", ruleset, writtenBy: ctx.self };
@@ -324,14 +332,14 @@ export function watchMembers(ctx: StepContext): void {
  * proposal is the first one and thus counts as decided. A leader that has been replaced writes only WAL that no quorum
  * receives.
  */
-export function onRecordsSeen(ctx: StepContext, records: readonly RulesetRecord[]): void {
+export function onRecordsObserved(ctx: StepContext, records: readonly RulesetRecord[]): void {
   const { leading } = ctx.volatile;
-  if (leading?.stage !== "established" || leading.mark !== "durable" || leading.change !== null) return;
-  const stands = (state: RulesetRecord["state"]) =>
+  if (leading?.stage !== "established" || leading.decidedMarker !== "durable" || leading.change !== null) return;
+  const hasRecord = (state: RulesetRecord["state"]) =>
     records.some((record) => record.state === state && compareNumbers(record.number, leading.number) === 0);
-  if (stands("proposed") && stands("decided") && saysOurs(records, leading)) return;
-  ctx.set({ leading: { ...leading, mark: "lost" } });
-  ctx.note(
+  if (hasRecord("proposed") && hasRecord("decided") && matchesOwnRuleset(records, leading)) return;
+  ctx.set({ leading: { ...leading, decidedMarker: "lost" } });
+  ctx.logEvent(
     "error",
     "records_lost",
     `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted or replaced in ` +
@@ -341,8 +349,8 @@ export function onRecordsSeen(ctx: StepContext, records: readonly RulesetRecord[
 }
 
 /** Whether an election that reads these records would use this leader's ruleset and no other. */
-function saysOurs(records: readonly RulesetRecord[], { number, ruleset }: Leading): boolean {
-  const rules = inForce(records);
+function matchesOwnRuleset(records: readonly RulesetRecord[], { number, ruleset }: Leading): boolean {
+  const rules = effectiveRulesetsOf(records);
   if (rules === undefined || !rules.newestDecided) return false;
   return compareNumbers(rules.decidedNumber, number) === 0 && sameRuleset(rules.decided, ruleset);
 }

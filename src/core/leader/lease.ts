@@ -5,30 +5,30 @@
  * is marked as decided, every recruitment must satisfy the old ruleset, so a lease under that ruleset is enough.
  */
 
-import { LEAVE_WITHIN_MS } from "../lease_bounds.js";
+import { EXTENDED_LEASE_TIMEOUT_MS } from "../lease_bounds.js";
 import type { Joint } from "../state/change.js";
-import { mayBeGivenUp } from "../state/change.js";
+import { canRollBack } from "../state/change.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { holdsLease, mustFenceAtMs, rulesOf, silentGranters, stillAwaited } from "../term/lease_held.js";
+import { awaitedLeases, holdsLease, leaseRulesets, missingGrantors, mustFenceAtMs } from "../term/lease_held.js";
 import { servesUntilMs } from "../term/lease_limits.js";
 import { stepDown } from "../term/office.js";
-import { knownLeader, seesLeader } from "../view/leaders.js";
+import { hasActiveLeader, knownLeader } from "../view/leaders.js";
 
 /** Steps down if the lease has expired. */
-export function keepLease(ctx: StepContext): void {
+export function stepDownIfLeaseExpired(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null || leading.stage !== "established") return;
   // The previous sidecar's lease was granted under the rulesets of that time. It applies only until this sidecar has
   // its own grants.
-  if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(ctx, rulesOf(leading)))
+  if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(ctx, leaseRulesets(leading)))
     ctx.set({ lease: { ...ctx.volatile.lease, servesUntilMs: 0 } });
   if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;
-  const silent = silentGranters(ctx, rulesOf(leading));
-  ctx.note(
+  const silent = missingGrantors(ctx, leaseRulesets(leading));
+  ctx.logEvent(
     "warn",
     "lease_lost",
     `leader lease expired: no renewal from ${silent.join(" and ")}, so another leader may be elected`,
@@ -45,10 +45,10 @@ export function leaseTicksMs(state: State): number[] {
   const { config, volatile } = state;
   const { leading, lease } = volatile;
   if (config.timings.leaseMs === 0 || leading === null) return [];
-  const due = lease.askedMs === null ? [] : [lease.askedMs + config.timings.leaseRenewMs];
-  if (lease.leavingSinceMs !== null) due.push(lease.leavingSinceMs + LEAVE_WITHIN_MS);
-  if (leading.stage === "established") due.push(servesUntilMs(state, leading), mustGiveUpAtMs(state, leading));
-  else due.push(...stillAwaited(state).map((w) => w.untilMs));
+  const due = lease.requestedMs === null ? [] : [lease.requestedMs + config.timings.leaseRenewMs];
+  if (lease.extendingSinceMs !== null) due.push(lease.extendingSinceMs + EXTENDED_LEASE_TIMEOUT_MS);
+  if (leading.stage === "established") due.push(servesUntilMs(state, leading), mustRollBackAtMs(state, leading));
+  else due.push(...awaitedLeases(state).map((w) => w.untilMs));
   return due.filter((at) => Number.isFinite(at) && at > volatile.nowMs);
 }
 
@@ -57,12 +57,12 @@ export function leaseTicksMs(state: State): number[] {
  * it would forever accept writes that no quorum acknowledges. Since its successor is established, it has no quorum and
  * loses nothing by stepping down.
  */
-export function leaveIfLeftOut(ctx: StepContext): void {
-  const { leading, notInCohort } = ctx.volatile;
-  if (!notInCohort || leading === null) return;
+export function stepDownIfRemoved(ctx: StepContext): void {
+  const { leading, notMember } = ctx.volatile;
+  if (!notMember || leading === null) return;
   const state = ctx.state();
   const known = knownLeader(state);
-  if (known === null || known.term <= leading.term || !seesLeader(state, known)) return;
+  if (known === null || known.term <= leading.term || !hasActiveLeader(state, known)) return;
   stepDown(
     ctx,
     "removed",
@@ -71,27 +71,27 @@ export function leaveIfLeftOut(ctx: StepContext): void {
 }
 
 /** Flags the change for rollback, which `advanceChange` performs. */
-export function giveUpChange(ctx: StepContext, change: Joint, why: string): void {
-  updateLeading(ctx, { change: { ...change, givenUp: true } });
-  ctx.note("warn", "change_given_up", `rolling back the ruleset change: ${why}`, {
+export function rollBackChange(ctx: StepContext, change: Joint, reason: string): void {
+  updateLeading(ctx, { change: { ...change, aborted: true } });
+  ctx.logEvent("warn", "change_given_up", `rolling back the ruleset change: ${reason}`, {
     term: Number(change.number.term),
     subterm: change.number.subterm,
   });
 }
 
 /** Rolls back a ruleset change if the lease is expiring under the joint rulesets but is valid under the old one. */
-export function keepLeaseWithoutChange(ctx: StepContext): void {
+export function rollBackChangeToKeepLease(ctx: StepContext): void {
   const { leading } = ctx.volatile;
-  if (leading === null || !mayBeGivenUp(leading.change)) return;
-  if (!hasPassed(ctx, mustGiveUpAtMs(ctx.state(), leading)) || !holdsLease(ctx, [leading.change.before])) return;
-  giveUpChange(ctx, leading.change, "the leader lease under the old and new rulesets is about to expire");
+  if (leading === null || !canRollBack(leading.change)) return;
+  if (!hasPassed(ctx, mustRollBackAtMs(ctx.state(), leading)) || !holdsLease(ctx, [leading.change.before])) return;
+  rollBackChange(ctx, leading.change, "the leader lease under the old and new rulesets is about to expire");
 }
 
 /**
  * When to roll back a change, early enough that the main loop does not fence first. Infinity without a change or a
  * lease.
  */
-export function mustGiveUpAtMs(state: State, leading: Leading): number {
-  if (!mayBeGivenUp(leading.change)) return Number.POSITIVE_INFINITY;
-  return mustFenceAtMs(state, rulesOf(leading)) - state.config.timings.leaseFenceMs;
+export function mustRollBackAtMs(state: State, leading: Leading): number {
+  if (!canRollBack(leading.change)) return Number.POSITIVE_INFINITY;
+  return mustFenceAtMs(state, leaseRulesets(leading)) - state.config.timings.leaseFenceMs;
 }

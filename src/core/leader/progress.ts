@@ -11,24 +11,24 @@ import { formatLsn } from "../log/lsn.js";
 import { lookUp } from "../look_up.js";
 import type { ProbeKind, ProbeReport } from "../messages/probes.js";
 import { decide } from "../proposal/decide.js";
-import { answersFromStatuses, byRank } from "../proposal/from_statuses.js";
+import { byRank, predictReplies } from "../proposal/from_statuses.js";
 import { satisfiedAll } from "../quorum/policy.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { mayBeGivenUp } from "../state/change.js";
+import { canRollBack } from "../state/change.js";
 import { hasPassed } from "../state/clock.js";
-import type { Answer } from "../state/election.js";
+import type { NodeReply } from "../state/election.js";
 import type { Leading, ProbeFailure } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { PROBE_KINDS, probedAs, refusesConnections, troubleOf } from "../view/health.js";
+import { PROBE_KINDS, probedAs, probeProblem, refusesConnections } from "../view/health.js";
 import { isConnected } from "../view/office.js";
-import { giveUpChange } from "./lease.js";
+import { rollBackChange } from "./lease.js";
 
-const SETTLING_TIMES = 4;
+const NEW_LEADER_STALL_FACTOR = 4;
 
 /** Steps down if a health probe of the primary keeps failing while another node passes its probes. */
-export function leaveIfUnhealthy(ctx: StepContext): void {
+export function stepDownIfUnhealthy(ctx: StepContext): void {
   for (const probe of PROBE_KINDS) {
     const { leading, progress } = ctx.volatile;
     const failure = progress.probes[probe];
@@ -37,97 +37,111 @@ export function leaveIfUnhealthy(ctx: StepContext): void {
     const { stallMs, detectMs } = ctx.config.timings;
     const mayBeLoad = failure.error === null && !hasPassed(ctx, progress.mustLeadUntilMs);
     if (mayBeLoad && !hasPassed(ctx, failure.sinceMs, stallMs + detectMs)) continue;
-    yieldIfOthersCan(ctx, leading, "probe_failed", troubleOf(probe, failure).text, { isUnhealthy: true });
+    stepDownIfReplaceable(ctx, leading, "probe_failed", probeProblem(probe, failure).text, { isUnhealthy: true });
   }
 }
 
 export function watchProgress(ctx: StepContext): void {
   const { leading, progress } = ctx.volatile;
-  const { demandEveryMs, detectMs, stallMs } = ctx.config.timings;
-  if (demandEveryMs === 0 || leading === null || leading.stage !== "established") return;
-  const { silentSinceMs } = progress;
-  if (silentSinceMs !== null) {
+  const { walHeartbeatIntervalMs, detectMs, stallMs } = ctx.config.timings;
+  if (walHeartbeatIntervalMs === 0 || leading === null || leading.stage !== "established") return;
+  const { unresponsiveSinceMs } = progress;
+  if (unresponsiveSinceMs !== null) {
     // The quorum LSN is unknown while PostgreSQL does not respond.
-    if (!hasPassed(ctx, silentSinceMs, stallMs)) return;
-    const silentMs = Math.round(ctx.nowMs - silentSinceMs);
-    return yieldIfOthersCan(ctx, leading, "postgres_unresponsive", `PostgreSQL has not responded for ${silentMs} ms`);
+    if (!hasPassed(ctx, unresponsiveSinceMs, stallMs)) return;
+    const unresponsiveMs = Math.round(ctx.nowMs - unresponsiveSinceMs);
+    return stepDownIfReplaceable(
+      ctx,
+      leading,
+      "postgres_unresponsive",
+      `PostgreSQL has not responded for ${unresponsiveMs} ms`,
+    );
   }
-  const owed = leading.flushLsn > leading.quorumLsn;
+  const hasPendingWal = leading.flushLsn > leading.quorumLsn;
   const { term, quorumLsn } = leading;
   if (progress.term !== term || quorumLsn > progress.quorumLsn) {
-    const demandedMs = owed ? ctx.nowMs : null;
-    return ctx.set({ progress: { ...progress, term, quorumLsn, advancedMs: ctx.nowMs, demandedMs } });
+    const demandedMs = hasPendingWal ? ctx.nowMs : null;
+    return ctx.set({
+      progress: { ...progress, term, quorumLsn, advancedMs: ctx.nowMs, walWaitingSinceMs: demandedMs },
+    });
   }
-  if (progress.demandedMs !== null) {
-    const times = wasSettling(ctx, leading, progress.demandedMs) ? SETTLING_TIMES : 1;
-    if (hasPassed(ctx, progress.demandedMs, detectMs * times))
-      yieldIfOthersCan(ctx, leading, "quorum_stalled", stalled(leading, ctx.nowMs - progress.demandedMs), {
-        helpsItself: takesBackAChange,
-      });
+  if (progress.walWaitingSinceMs !== null) {
+    const factor = wasNewlyEstablished(ctx, leading, progress.walWaitingSinceMs) ? NEW_LEADER_STALL_FACTOR : 1;
+    if (hasPassed(ctx, progress.walWaitingSinceMs, detectMs * factor))
+      stepDownIfReplaceable(
+        ctx,
+        leading,
+        "quorum_stalled",
+        describeStall(leading, ctx.nowMs - progress.walWaitingSinceMs),
+        {
+          tryRemedy: rollBackStalledChange,
+        },
+      );
     return;
   }
-  const idle = !owed && hasPassed(ctx, progress.advancedMs, demandEveryMs);
+  const idle = !hasPendingWal && hasPassed(ctx, progress.advancedMs, walHeartbeatIntervalMs);
   if (idle) ctx.background({ kind: "write_wal_heartbeat" });
-  if (idle || owed) ctx.set({ progress: { ...progress, demandedMs: ctx.nowMs } });
+  if (idle || hasPendingWal) ctx.set({ progress: { ...progress, walWaitingSinceMs: ctx.nowMs } });
 }
 
 /**
  * Whether `atMs` is soon after establishment: within as much time as establishment took. A slow host is still busy then
  * and its followers are starting, so another leader would be no faster.
  */
-function wasSettling(ctx: StepContext, { startedMs, establishedMs }: Leading, atMs: number): boolean {
+function wasNewlyEstablished(ctx: StepContext, { startedMs, establishedMs }: Leading, atMs: number): boolean {
   if (establishedMs === null) return false;
-  return atMs < establishedMs + Math.min(establishedMs - startedMs, ctx.config.timings.foundMs);
+  return atMs < establishedMs + Math.min(establishedMs - startedMs, ctx.config.timings.bootstrapMs);
 }
 
 /**
  * Rolls back a ruleset change if commits wait only for nodes of the new ruleset, since another leader would do no
  * better. The stall timer then restarts.
  */
-function takesBackAChange(ctx: StepContext, leading: Leading): boolean {
+function rollBackStalledChange(ctx: StepContext, leading: Leading): boolean {
   const { change } = leading;
-  if (!mayBeGivenUp(change) || !isConnected(ctx, leading, [change.before])) return false;
-  giveUpChange(ctx, change, "the joint quorum of the old and new rulesets is making no progress");
-  ctx.set({ progress: { ...ctx.volatile.progress, demandedMs: ctx.nowMs } });
+  if (!canRollBack(change) || !isConnected(ctx, leading, [change.before])) return false;
+  rollBackChange(ctx, change, "the joint quorum of the old and new rulesets is making no progress");
+  ctx.set({ progress: { ...ctx.volatile.progress, walWaitingSinceMs: ctx.nowMs } });
   return true;
 }
 
 /** A poll of PostgreSQL that started `ms` ago has had no response. */
-export function onUnanswered(ctx: StepContext, ms: number): void {
+export function onPollUnanswered(ctx: StepContext, ms: number): void {
   const { leading, progress, nowMs } = ctx.volatile;
-  if (leading === null || progress.silentSinceMs !== null) return;
-  ctx.set({ progress: { ...progress, silentSinceMs: nowMs - ms } });
+  if (leading === null || progress.unresponsiveSinceMs !== null) return;
+  ctx.set({ progress: { ...progress, unresponsiveSinceMs: nowMs - ms } });
 }
 
-export function onAnswered(ctx: StepContext): void {
+export function onPollAnswered(ctx: StepContext): void {
   const { progress } = ctx.volatile;
-  const { silentSinceMs, demandedMs } = progress;
-  if (silentSinceMs === null) return;
+  const { unresponsiveSinceMs, walWaitingSinceMs } = progress;
+  if (unresponsiveSinceMs === null) return;
   // The time during which the server stalled does not count against its quorum.
-  const since = demandedMs === null ? null : Math.min(ctx.nowMs, demandedMs + ctx.nowMs - silentSinceMs);
-  ctx.set({ progress: { ...progress, silentSinceMs: null, demandedMs: since } });
+  const since =
+    walWaitingSinceMs === null ? null : Math.min(ctx.nowMs, walWaitingSinceMs + ctx.nowMs - unresponsiveSinceMs);
+  ctx.set({ progress: { ...progress, unresponsiveSinceMs: null, walWaitingSinceMs: since } });
 }
 
-function stalled({ quorumLsn }: Leading, ms: number): string {
+function describeStall({ quorumLsn }: Leading, ms: number): string {
   return `the quorum LSN has not advanced beyond ${formatLsn(quorumLsn)} for ${Math.round(ms)} ms`;
 }
 
-interface Yielding {
+interface StepDownOptions {
   /** Tries a remedy that keeps the term, and returns whether one was applied. */
-  readonly helpsItself?: (ctx: StepContext, leading: Leading) => boolean;
+  readonly tryRemedy?: (ctx: StepContext, leading: Leading) => boolean;
   /** The fault is known to be in this node's own server. */
   readonly isUnhealthy?: boolean;
 }
 
-function yieldIfOthersCan(
+function stepDownIfReplaceable(
   ctx: StepContext,
   leading: Leading,
   code: string,
-  why: string,
-  { helpsItself = () => false, isUnhealthy = false }: Yielding = {},
+  reason: string,
+  { tryRemedy = () => false, isUnhealthy = false }: StepDownOptions = {},
 ): void {
   const { progress, nowMs, election } = ctx.volatile;
-  const { detectMs, stallAgainMs } = ctx.config.timings;
+  const { detectMs, stallCooldownMs } = ctx.config.timings;
   // While elections are paused, there would be no successor.
   const stays = (!isUnhealthy && nowMs < progress.mustLeadUntilMs) || ctx.durable.pause.paused;
   const { successor, waitsForDisks } = stays ? NO_SUCCESSOR : successorWithout(ctx, leading, isUnhealthy);
@@ -135,19 +149,19 @@ function yieldIfOthersCan(
   // Disks that have just recovered need time to flush their backlog.
   const disksCatchUp = progress.disksBusyMs !== null && !hasPassed(ctx, progress.disksBusyMs, detectMs);
   if (disksCatchUp && !refusesConnections(ctx)) return;
-  if (successor === null || helpsItself(ctx, leading)) return;
+  if (successor === null || tryRemedy(ctx, leading)) return;
   const notBeforeMs = nowMs + detectMs;
   ctx.set({
     progress: {
       ...progress,
-      demandedMs: null,
-      silentSinceMs: null,
-      standsDownUntilMs: notBeforeMs,
-      mustLeadUntilMs: nowMs + stallAgainMs,
+      walWaitingSinceMs: null,
+      unresponsiveSinceMs: null,
+      abstainUntilMs: notBeforeMs,
+      mustLeadUntilMs: nowMs + stallCooldownMs,
     },
   });
   if (election.stage === "idle") ctx.set({ election: { ...election, notBeforeMs } });
-  stepDown(ctx, code, `${why}, and ${successor} can take over as leader`);
+  stepDown(ctx, code, `${reason}, and ${successor} can take over as leader`);
 }
 
 interface Successor {
@@ -165,8 +179,8 @@ const NO_SUCCESSOR: Successor = { successor: null, waitsForDisks: false };
  */
 function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boolean): Successor {
   const reason = { term: leading.term, leader: ctx.self, firstHand: true, cause: "", sinceMs: ctx.nowMs };
-  const all = answersFromStatuses(ctx.state(), reason);
-  const rules = withLiveIncarnations(leading.rulesInForce, leading.liveIncarnations);
+  const all = predictReplies(ctx.state(), reason);
+  const rules = withLiveIncarnations(leading.effectiveRulesets, leading.liveIncarnations);
   const statusOf = (id: NodeId) => lookUp(ctx.volatile.peers, id)?.status;
   // A walreceiver is often busy under heavy writes. That explains a stalled quorum, but not a fault of the primary.
   const isBusy = (id: NodeId) =>
@@ -174,9 +188,9 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
   const others = all.map(({ id }) => id).filter((id) => id !== ctx.self);
   // A follower's slow disk does not explain an error on the primary, and waiting would not fix it.
   const busy = refusesConnections(ctx) ? [] : others.filter(isBusy);
-  const quick = new Set([...(isUnhealthy ? [] : [ctx.self]), ...others.filter((id) => !isBusy(id))]);
+  const responsive = new Set([...(isUnhealthy ? [] : [ctx.self]), ...others.filter((id) => !isBusy(id))]);
   let waitsForDisks = false;
-  const elected = (answers: readonly Answer[]): NodeId | null => {
+  const elected = (answers: readonly NodeReply[]): NodeId | null => {
     const decision = decide(answers, ctx.config.initial, byRank(ctx.state()));
     if (!decision.ok || decision.proposal.founding) return null;
     const { candidate } = decision.proposal;
@@ -185,14 +199,16 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
       return null;
     }
     // A successor whose quorum needs the busy nodes would wait for the same disks.
-    if (busy.length === 0 || (quick.has(candidate) && satisfiedAll(rules, candidate, quick))) return candidate;
+    if (busy.length === 0 || (responsive.has(candidate) && satisfiedAll(rules, candidate, responsive)))
+      return candidate;
     waitsForDisks = true;
     return null;
   };
   const without = elected(all.filter((a) => a.id !== ctx.self));
   const voters = all.filter((a) => a.voter && lookUp(leading.liveIncarnations, a.id) === a.incarnation);
-  const heard = new Set([ctx.self, ...voters.map((a) => a.id)]);
-  const successor = without !== null || isUnhealthy || satisfiedAll(rules, ctx.self, heard) ? without : elected(all);
+  const reachable = new Set([ctx.self, ...voters.map((a) => a.id)]);
+  const successor =
+    without !== null || isUnhealthy || satisfiedAll(rules, ctx.self, reachable) ? without : elected(all);
   return { successor, waitsForDisks: successor === null && waitsForDisks };
 }
 
@@ -200,7 +216,8 @@ function successorWithout(ctx: StepContext, leading: Leading, isUnhealthy: boole
 export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void {
   const before = ctx.volatile.progress.probes[probe];
   if (result.kind === "ok") {
-    if (before?.confirmed === true) ctx.note("info", "probe_recovered", `the ${probe} probe succeeds again`, { probe });
+    if (before?.confirmed === true)
+      ctx.logEvent("info", "probe_recovered", `the ${probe} probe succeeds again`, { probe });
     if (before !== null) setFailure(ctx, probe, null);
     return;
   }
@@ -223,8 +240,8 @@ export function watchProbes(ctx: StepContext): void {
       setFailure(ctx, probe, { ...failure, sinceMs: ctx.nowMs, flushLsn: ctx.postgres.flushLsn, confirmed: false });
     else if (!failure.confirmed && hasPassed(ctx, failure.sinceMs, ctx.config.timings.stallMs)) {
       setFailure(ctx, probe, { ...failure, confirmed: true });
-      const { code, text } = troubleOf(probe, failure);
-      ctx.note("error", "probe_failed", text, { probe, code });
+      const { code, text } = probeProblem(probe, failure);
+      ctx.logEvent("error", "probe_failed", text, { probe, code });
     }
   }
 }

@@ -5,7 +5,7 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { shownIncarnation } from "../view/peers.js";
+import { reportedIncarnation } from "../view/peers.js";
 import { startChange } from "./change/change.js";
 
 /**
@@ -14,35 +14,45 @@ import { startChange } from "./change/change.js";
  */
 export function replaceWiped(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
-  if (!ctx.config.admitObservers || leading?.mark !== "durable" || leading.change !== null || postgres.op !== null)
+  if (
+    !ctx.config.admitObservers ||
+    leading?.decidedMarker !== "durable" ||
+    leading.change !== null ||
+    postgres.op !== null
+  )
     return;
   if (!hasPassed(ctx, leading.replaceAtMs) || ctx.volatile.leaderTransfer !== null) return;
   const { cohort } = leading.ruleset;
-  const back = cohort.filter((m) => isBack(ctx, leading, m)).map((m) => m.id);
-  if (back.length === 0) return;
+  const returned = cohort.filter((m) => isWipedAndCaughtUp(ctx, leading, m)).map((m) => m.id);
+  if (returned.length === 0) return;
   // Limits the retry rate if the change fails.
   updateLeading(ctx, { replaceAtMs: ctx.nowMs + 2 * ctx.config.timings.changeMs });
-  ctx.note("info", "replaces_wiped", `restoring the membership of ${back.join(", ")}: wiped earlier, now caught up`, {
-    nodes: back,
-  });
+  ctx.logEvent(
+    "info",
+    "replaces_wiped",
+    `restoring the membership of ${returned.join(", ")}: wiped earlier, now caught up`,
+    {
+      nodes: returned,
+    },
+  );
   startChange(ctx, null, {
     policy: null,
     cohort: cohort.map(({ id }) => ({
       id,
-      again: back.includes(id),
+      readmit: returned.includes(id),
       labels: null,
       eligible: null,
       priority: null,
     })),
     waitMs: 0,
-    cause: `restore the membership of ${back.join(", ")} after loss of data and state`,
+    cause: `restore the membership of ${returned.join(", ")} after loss of data and state`,
   });
 }
 
-function isBack(ctx: StepContext, leading: Leading, { id, incarnation }: Member): boolean {
+function isWipedAndCaughtUp(ctx: StepContext, leading: Leading, { id, incarnation }: Member): boolean {
   const sender = lookUp(leading.senders, id);
   const live = lookUp(leading.liveIncarnations, id);
   if (sender === undefined || live === undefined || live === incarnation) return false;
-  if (shownIncarnation(ctx, id) !== live) return false;
+  if (reportedIncarnation(ctx, id) !== live) return false;
   return sender.flushLsn + LAG_CAUGHT_UP_BYTES >= leading.quorumLsn;
 }

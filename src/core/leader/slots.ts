@@ -14,8 +14,8 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { wasGivenUp } from "../view/membership.js";
-import { shownIncarnation } from "../view/peers.js";
+import { wasForceRemoved } from "../view/membership.js";
+import { reportedIncarnation } from "../view/peers.js";
 import { followersToServe } from "./followers.js";
 
 /**
@@ -26,24 +26,24 @@ export function admitNewIncarnations(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
   for (const id of followersToServe(ctx, leading)) {
-    const shown = shownIncarnation(ctx, id);
-    const now = ctx.volatile.leading;
-    if (shown === undefined || now === null || lookUp(now.liveIncarnations, id) === shown) continue;
+    const reported = reportedIncarnation(ctx, id);
+    const current = ctx.volatile.leading;
+    if (reported === undefined || current === null || lookUp(current.liveIncarnations, id) === reported) continue;
     // `Follow` would make the node clone over what may be the only copy of lost commits.
-    if (wasGivenUp(ctx, { id, incarnation: shown })) continue;
-    if (lookUp(now.liveIncarnations, id) !== undefined && !mayTake(ctx, now, id, shown)) continue;
-    const liveIncarnations = { ...now.liveIncarnations, [id]: shown };
+    if (wasForceRemoved(ctx, { id, incarnation: reported })) continue;
+    if (lookUp(current.liveIncarnations, id) !== undefined && !mayTakeName(ctx, current, id, reported)) continue;
+    const liveIncarnations = { ...current.liveIncarnations, [id]: reported };
     // If no quorum is possible without the old incarnation, the new one must wait.
-    if (!enforcementFor(now.rulesInForce, ctx.self, liveIncarnations).ok) continue;
+    if (!enforcementFor(current.effectiveRulesets, ctx.self, liveIncarnations).ok) continue;
     updateLeading(ctx, { liveIncarnations });
-    ctx.note(
+    ctx.logEvent(
       "info",
       "seated",
-      `allowing ${id} to stream as incarnation ${shown}; it counts toward the quorum only if a ruleset lists ` +
+      `allowing ${id} to stream as incarnation ${reported}; it counts toward the quorum only if a ruleset lists ` +
         "that incarnation",
       {
         peer: id,
-        term: Number(now.term),
+        term: Number(current.term),
       },
     );
   }
@@ -53,22 +53,22 @@ export function admitNewIncarnations(ctx: StepContext): void {
  * A streaming node keeps its name. A free name goes to an incarnation in the ruleset, to a wiped member that is being
  * readmitted, or to an observer.
  */
-function mayTake(ctx: StepContext, leading: Leading, id: NodeId, shown: Incarnation): boolean {
+function mayTakeName(ctx: StepContext, leading: Leading, id: NodeId, reported: Incarnation): boolean {
   if (lookUp(leading.senders, id) !== undefined) return false;
   if (ctx.config.admitObservers) return true;
-  const isNamed = leading.ruleset.cohort.some((m) => m.id === id && m.incarnation === shown);
-  return isNamed || leading.change?.request.cohort?.some((m) => m.id === id && m.again) === true;
+  const isNamed = leading.ruleset.cohort.some((m) => m.id === id && m.incarnation === reported);
+  return isNamed || leading.change?.request.cohort?.some((m) => m.id === id && m.readmit) === true;
 }
 
 /**
  * Updates the slots. `advanceLeader` sets `synchronous_standby_names` first, so that it does not count a wiped node.
  */
-export function serve(ctx: StepContext): void {
+export function reconcileSlots(ctx: StepContext): void {
   const { leading, postgres } = ctx.volatile;
   if (leading === null || postgres.op !== null) return;
   const { sweepAtMs } = leading;
   if (sweepAtMs !== null && !hasPassed(ctx, sweepAtMs)) return;
-  const followers = toServe(ctx, leading);
+  const followers = requiredSlots(ctx, leading);
   if (sweepAtMs === null && sameIdentities(followers, leading.served)) return;
   updateLeading(ctx, { serving: followers });
   ctx.operate({ kind: "set_followers", followers }, leading.term);
@@ -78,26 +78,26 @@ export function serve(ctx: StepContext): void {
 export function onFollowersSet(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
-  const gone = leading.served.map((s) => s.id).filter((id) => !leading.serving.some((s) => s.id === id));
+  const dropped = leading.served.map((s) => s.id).filter((id) => !leading.serving.some((s) => s.id === id));
   updateLeading(ctx, { served: leading.serving, sweepAtMs: null });
-  if (gone.length > 0)
-    ctx.note("info", "released", `dropped the replication slot of ${gone.join(" and ")}`, {
-      nodes: gone,
+  if (dropped.length > 0)
+    ctx.logEvent("info", "released", `dropped the replication slot of ${dropped.join(" and ")}`, {
+      nodes: dropped,
     });
 }
 
 /** Whether exactly the required slots exist. */
-export function isServed(ctx: StepContext, leading: Leading): boolean {
-  return sameIdentities(toServe(ctx, leading), leading.served);
+export function areSlotsCurrent(ctx: StepContext, leading: Leading): boolean {
+  return sameIdentities(requiredSlots(ctx, leading), leading.served);
 }
 
 /** The incarnation that may connect under this name; undefined until its slot exists. */
-export function servedAs(leading: Leading, id: NodeId): Incarnation | undefined {
+export function servedIncarnation(leading: Leading, id: NodeId): Incarnation | undefined {
   const live = lookUp(leading.liveIncarnations, id);
   return leading.served.some((s) => s.id === id && s.incarnation === live) ? live : undefined;
 }
 
-function toServe(ctx: StepContext, leading: Leading): NodeIdentity[] {
+function requiredSlots(ctx: StepContext, leading: Leading): NodeIdentity[] {
   return followersToServe(ctx, leading).flatMap((id) => {
     const incarnation = lookUp(leading.liveIncarnations, id);
     return incarnation === undefined ? [] : [{ id, incarnation }];

@@ -38,16 +38,16 @@ export function switchPoint(history: History): Lsn | undefined {
  * Returns why the history is invalid, or undefined. Ancestor timelines must increase, and their end LSNs must not
  * decrease.
  */
-export function historyFault(history: History): string | undefined {
-  let before: Ancestor | undefined;
+export function validateHistory(history: History): string | undefined {
+  let previous: Ancestor | undefined;
   for (const ancestor of history.ancestors) {
     if (ancestor.timeline >= history.timeline)
       return `ancestor timeline ${ancestor.timeline} is not lower than timeline ${history.timeline}`;
-    if (before !== undefined && ancestor.timeline <= before.timeline)
-      return `ancestor timeline ${ancestor.timeline} is listed after timeline ${before.timeline}`;
-    if (before !== undefined && ancestor.end < before.end)
-      return `timeline ${ancestor.timeline} ends before its parent ${before.timeline}`;
-    before = ancestor;
+    if (previous !== undefined && ancestor.timeline <= previous.timeline)
+      return `ancestor timeline ${ancestor.timeline} is listed after timeline ${previous.timeline}`;
+    if (previous !== undefined && ancestor.end < previous.end)
+      return `timeline ${ancestor.timeline} ends before its parent ${previous.timeline}`;
+    previous = ancestor;
   }
   return undefined;
 }

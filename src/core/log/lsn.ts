@@ -8,14 +8,14 @@ export const LSN_ZERO: Lsn = 0n;
 
 const LSN_MAX = (1n << 64n) - 1n;
 
-const TEXT = /^([0-9A-Fa-f]{1,8})\/([0-9A-Fa-f]{1,8})$/;
+const LSN_PATTERN = /^([0-9A-Fa-f]{1,8})\/([0-9A-Fa-f]{1,8})$/;
 
 /**
  * Parses PostgreSQL's text format (`0/3000060`; zero-padded since PostgreSQL 19).
  * @throws RangeError if the text is not an LSN.
  */
 export function parseLsn(text: string): Lsn {
-  const match = TEXT.exec(text);
+  const match = LSN_PATTERN.exec(text);
   if (match === null) throw new RangeError(`invalid LSN: ${JSON.stringify(text)}`);
   return (BigInt(`0x${match[1]}`) << 32n) | BigInt(`0x${match[2]}`);
 }

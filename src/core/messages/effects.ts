@@ -22,7 +22,7 @@ export type Effect =
   | Reply
   | { readonly kind: "publish"; readonly status: NodeStatus }
   | { readonly kind: "postgres"; readonly op: OpId; readonly action: PostgresAction }
-  | Note;
+  | LogEvent;
 
 /**
  * A request to a node, possibly this one. It arrives as the event of the same name, and its result returns as another
@@ -50,7 +50,7 @@ export type Reply =
   | { readonly kind: "answer_cancel"; readonly call: string; readonly result: CancelResult };
 
 /** A log event: produces one log line, increments one counter, and records one coverage mark in the simulator. */
-export interface Note {
+export interface LogEvent {
   readonly kind: "note";
   readonly level: "debug" | "info" | "warn" | "error";
   /** The stable event name, such as `elected` or `promise_raised`. */

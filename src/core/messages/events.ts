@@ -11,9 +11,15 @@ import type {
   RecruitResult,
   Sender,
 } from "./nodes.js";
-import type { AdoptRequest, CancelRequest, HandoverRequest, RestartRequest, RulesOrder } from "./operators.js";
+import type {
+  AdoptRequest,
+  CancelRequest,
+  HandoverRequest,
+  RestartRequest,
+  RulesetChangeRequest,
+} from "./operators.js";
 import type { Pooler } from "./poolers.js";
-import type { FoundPostgres, PostgresReport } from "./postgres.js";
+import type { PostgresReport, RunningPostgres } from "./postgres.js";
 import type { ProbeReport } from "./probes.js";
 
 /**
@@ -35,7 +41,7 @@ export type Event =
   /** A timer expired. */
   | { readonly kind: "tick"; readonly lateMs?: number }
   /** The first event of a sidecar that started while PostgreSQL was running. */
-  | { readonly kind: "found"; readonly postgres: FoundPostgres }
+  | { readonly kind: "found"; readonly postgres: RunningPostgres }
   | { readonly kind: "peer_status"; readonly peer: NodeId; readonly status: NodeStatus }
   | { readonly kind: "peer_lost"; readonly peer: NodeId; readonly reason: string; readonly refused: boolean }
   | { readonly kind: "recruit"; readonly call: string; readonly from: Sender; readonly request: RecruitRequest }
@@ -78,7 +84,7 @@ export type Event =
   /** An operator pauses or resumes elections. Any node accepts this request. */
   | { readonly kind: "set_pause"; readonly call: string; readonly paused: boolean }
   /** An operator requests a ruleset change. Only an established leader performs it. */
-  | { readonly kind: "change_rules"; readonly call: string; readonly request: RulesOrder }
+  | { readonly kind: "change_rules"; readonly call: string; readonly request: RulesetChangeRequest }
   /** An operator cancels a request that is in progress on this node. */
   | { readonly kind: "cancel_order"; readonly call: string; readonly request: CancelRequest }
   /** The poolers connected to this node. Sent whenever they or their responses change. */

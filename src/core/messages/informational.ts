@@ -4,7 +4,7 @@ import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 
 /** A ruleset change in progress. */
-export interface ChangeShown {
+export interface ChangeSummary {
   readonly stage: string;
   /** Null until the ruleset has been numbered. */
   readonly number: RulesetNumber | null;
@@ -16,7 +16,7 @@ export interface ChangeShown {
 }
 
 /** The leader's `synchronous_standby_names`. */
-export interface Enforced {
+export interface EnforcedSetting {
   readonly names: string;
   /** False if the setting is stricter than the rulesets require, as during a ruleset change. */
   readonly exact: boolean;
@@ -39,9 +39,9 @@ export interface ElectionPhases {
  * To add a finding, add a field here, the check that reports it, a field in `cluster.proto` and in
  * `transport/wire/status.ts`, and its JSON name in `api/schemas.ts`. All other code passes it through.
  */
-export const NOTHING_FOUND = Object.freeze({
+export const NO_FINDINGS = Object.freeze({
   /** Number of non-empty unlogged tables. The next start of PostgreSQL truncates them. */
   unloggedTables: 0,
 });
 
-export type Findings = Readonly<Record<keyof typeof NOTHING_FOUND, number>>;
+export type Findings = Readonly<Record<keyof typeof NO_FINDINGS, number>>;

@@ -7,9 +7,9 @@ import type { History } from "../log/history.js";
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
-import type { ChangeShown, ElectionPhases, Enforced, Findings } from "./informational.js";
-import type { RejoinFacts, Room, SettingsSeen, Trouble } from "./postgres_facts.js";
-import type { Unadopted } from "./unadopted.js";
+import type { ChangeSummary, ElectionPhases, EnforcedSetting, Findings } from "./informational.js";
+import type { DiskSpace, ObservedSettings, Problem, RejoinFacts } from "./postgres_facts.js";
+import type { UnmanagedPostgres } from "./unadopted.js";
 
 /**
  * One coordinator's try at a term. Each attempt has a new nonce, so a restarted coordinator cannot continue an earlier
@@ -58,20 +58,20 @@ export type RefusalCode =
  * A promise, and the sidecar start that made it. If a node loses a promise and makes it again, its peers detect the
  * mismatch.
  */
-export interface PromiseMade {
+export interface PromiseRecord {
   readonly term: Term;
   readonly sidecarStart: string;
 }
 
 /** Placeholder for an unknown sidecar start. */
-export const BOOT_UNKNOWN = "-";
+export const SIDECAR_START_UNKNOWN = "-";
 
 /** The sender's record of another node: the last promise that it observed from that node. */
-export interface Seen extends PromiseMade {
+export interface PeerRecord extends PromiseRecord {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
   /** Absent if no relocation of the node is known. */
-  readonly moved?: Move;
+  readonly moved?: Relocation;
   /** From a leader to a non-voter: the LSN that the non-voter must flush to regain its vote. */
   readonly end: CatchUpEnd | null;
 }
@@ -81,7 +81,7 @@ export interface Seen extends PromiseMade {
  * the higher number is the node (docs/development/protocol.md#copied-nodes). The promise is made only for the
  * relocation: from it, sidecars that do not track relocations detect that the other instance has lost a promise.
  */
-export interface Move extends PromiseMade {
+export interface Relocation extends PromiseRecord {
   readonly number: number;
   /** See `NodeConfig.place`. */
   readonly place: string;
@@ -97,7 +97,7 @@ export interface RecruitRequest {
   readonly term: Term;
   readonly attempt: Attempt;
   /** The coordinator's record of the receiver, which may have lost a promise. */
-  readonly seen: Seen | null;
+  readonly seen: PeerRecord | null;
   /**
    * The system identifier of the data that an operator is adopting. A receiver that has this data takes over its
    * PostgreSQL server.
@@ -113,7 +113,7 @@ export interface RecruitRequest {
 /**
  * The reply of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment).
  */
-export interface RecruitAnswer {
+export interface RecruitReply {
   readonly position: Position;
   /** Set in an unreplayed reply: the LSN that replay has reached. */
   readonly replayLsn?: Lsn;
@@ -129,18 +129,18 @@ export interface RecruitAnswer {
   /** Canonical text of the ruleset with which this node would bootstrap a cluster. */
   readonly initial: string;
   /** Unexpired leases that this node granted to earlier leaders. */
-  readonly leases: readonly LeaseLeft[];
+  readonly leases: readonly RemainingLease[];
   /** This node's recent promises, oldest first, including this one. Empty if an older version did not store them. */
-  readonly promises: readonly PromiseMade[];
+  readonly promises: readonly PromiseRecord[];
   /** This node's records of its peers. */
-  readonly seen: readonly Seen[];
+  readonly seen: readonly PeerRecord[];
 }
 
 /**
  * A lease request, sent with each status of the leader. The lease counts from `stampMs` on the leader's monotonic
  * clock.
  */
-export interface LeaseAsk {
+export interface LeaseRequest {
   readonly stampMs: number;
   readonly leaseMs: number;
 }
@@ -148,13 +148,13 @@ export interface LeaseAsk {
 /**
  * A follower's grant: it supports no other leader until `leaseMs` after the echoed timestamp, on the leader's clock.
  */
-export interface LeaseGrant extends LeaseAsk {
+export interface LeaseGrant extends LeaseRequest {
   readonly leader: NodeId;
   readonly term: Term;
 }
 
 /** The remaining time of a granted lease, in ms from the time of this message. */
-export interface LeaseLeft {
+export interface RemainingLease {
   /** Null if the lease was granted before the grantor's sidecar restarted, so that the holder is unknown. */
   readonly leader: NodeId | null;
   /** The term of the grant. If the holder is unknown, an upper bound; 0 in a reply from an older version. */
@@ -184,7 +184,7 @@ export interface PromoteRequest {
   /** Why the receiver was chosen. Recorded in the history; absent if the coordinator runs an older version. */
   readonly chosen?: string;
   /** Leases that earlier leaders may still hold. The new leader is not established until they expire. */
-  readonly leases: readonly LeaseLeft[];
+  readonly leases: readonly RemainingLease[];
   /** Set if this election force-removes nodes: all nodes ever force-removed. The leader's first record lists them. */
   readonly givenUp?: readonly NodeIdentity[];
   /** The candidate may have a partial record after its position. */
@@ -234,7 +234,7 @@ export interface NodeStatus extends Findings {
   readonly initial: string;
   readonly promise: Term;
   /** This node's recent promises, oldest first. Empty if an older version did not store them. */
-  readonly promises: readonly PromiseMade[];
+  readonly promises: readonly PromiseRecord[];
   readonly role: "leader" | "follower" | "none";
   /** The term in which this node leads or follows; otherwise 0. */
   readonly term: Term;
@@ -277,7 +277,7 @@ export interface NodeStatus extends Findings {
   readonly quorumLsn: Lsn | null;
   readonly blocked: Blocked | null;
   /** Leader only, if leases are enabled. */
-  readonly leaseAsk: LeaseAsk | null;
+  readonly leaseAsk: LeaseRequest | null;
   /** Follower only: its latest grant to the leader that it follows. */
   readonly leaseGrant: LeaseGrant | null;
   /** Leader only: the time from the start of its term until all leases of earlier leaders have expired. Otherwise 0. */
@@ -285,19 +285,19 @@ export interface NodeStatus extends Findings {
   /** The newest request to pause or resume elections that this node has received. */
   readonly pause: Pause;
   /** This node's records of its peers. */
-  readonly seen: readonly Seen[];
+  readonly seen: readonly PeerRecord[];
   /** The last known relocation of this node, by this instance or by a duplicate. */
-  readonly moved?: Move;
+  readonly moved?: Relocation;
   /** Leader only, for display: the ruleset change in progress. */
-  readonly change: ChangeShown | null;
+  readonly change: ChangeSummary | null;
   /** Leader only, for display: its `synchronous_standby_names`. */
-  readonly enforced: Enforced | null;
+  readonly enforced: EnforcedSetting | null;
   /** Settings that are pending a restart of PostgreSQL. Absent if none are known. */
-  readonly settings?: Pick<SettingsSeen, "pending" | "held">;
-  /** Capability: accepts every valid node name. If absent, only names that pass `isPlainName`. */
+  readonly settings?: Pick<ObservedSettings, "pending" | "held">;
+  /** Capability: accepts every valid node name. If absent, only names that pass `isPortableName`. */
   readonly takesAnyName?: boolean;
   /**
-   * Capability: supports all policies, priorities and `COHORT_MAX` members. If absent, only the rulesets of the
+   * Capability: supports all policies, priorities and `MEMBERS_MAX` members. If absent, only the rulesets of the
    * earliest versions.
    */
   readonly takesAnyRules?: boolean;
@@ -306,12 +306,12 @@ export interface NodeStatus extends Findings {
   /** Capability: supports rulesets with witnesses, and sends rulesets to witnesses through the WAL. */
   readonly knowsWitnesses?: boolean;
   /** Set if this node is a witness. */
-  readonly witness?: WitnessLog;
-  readonly unadopted?: Unadopted;
+  readonly witness?: WitnessWal;
+  readonly unadopted?: UnmanagedPostgres;
   /** Absent if there are none. */
-  readonly troubles?: readonly Trouble[];
+  readonly troubles?: readonly Problem[];
   /** Absent before the first disk check, and from earlier versions. */
-  readonly room?: Room;
+  readonly room?: DiskSpace;
   /** Nodes that this node could not follow, because it cannot log in to their servers. Absent if there are none. */
   readonly unreached?: readonly NodeId[];
   /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
@@ -323,7 +323,7 @@ export interface NodeStatus extends Findings {
 }
 
 /** The WAL that a witness retains. */
-export interface WitnessLog {
+export interface WitnessWal {
   /** The start of the retained WAL; null while there is none. */
   readonly from: Lsn | null;
 }
@@ -364,7 +364,7 @@ export interface NodeFacts {
 export const UNREPORTED_VERSION = "0.1.0";
 
 export type RecruitResult =
-  | { readonly ok: true; readonly answer: RecruitAnswer }
+  | { readonly ok: true; readonly answer: RecruitReply }
   | { readonly ok: false; readonly refusal: Refusal };
 
 export type PromoteResult = { readonly ok: true } | { readonly ok: false; readonly refusal: Refusal };

@@ -6,7 +6,7 @@
 import type { Term } from "../log/position.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
-import type { Enforced } from "./informational.js";
+import type { EnforcedSetting } from "./informational.js";
 import type { Pause } from "./nodes.js";
 
 /** A leader change, with the current leader's cooperation (switchover) or without it (failover). */
@@ -22,24 +22,24 @@ export interface HandoverRequest {
   /** Switchover only: terminate long-running transactions instead of refusing the request. */
   readonly force?: boolean;
   /** Failover only: permanently lost members without which no leader can be elected. */
-  readonly giveUp?: GiveUpRequest;
+  readonly giveUp?: ForceRemoveRequest;
 }
 
-export interface GiveUpRequest {
+export interface ForceRemoveRequest {
   readonly nodes: readonly NodeId[];
   /** The policy for the remaining members. If null, the current policy if they can satisfy it, otherwise `majority`. */
   readonly policy: Policy | null;
 }
 
 /** Why a request was refused. A refused request has had no effect. */
-export interface OrderRefusal {
-  readonly code: OrderRefusalCode;
+export interface AdminRefusal {
+  readonly code: AdminRefusalCode;
   readonly reason: string;
   readonly missing: readonly NodeId[];
   readonly nextStep: string;
 }
 
-export type OrderRefusalCode =
+export type AdminRefusalCode =
   | "not_leader"
   | "handover_under_way"
   | "change_under_way"
@@ -89,21 +89,21 @@ export type OrderRefusalCode =
   | "needs_its_host";
 
 /** The result of a request. `Done` holds the details of a success. */
-export type OrderResult<Done extends object> =
+export type AdminResult<Done extends object> =
   | ({ readonly kind: "done" } & Done)
-  | { readonly kind: "refused"; readonly refusal: OrderRefusal }
+  | { readonly kind: "refused"; readonly refusal: AdminRefusal }
   /** The operation was started, and its outcome is unknown. */
   | { readonly kind: "unknown"; readonly reason: string; readonly nextStep: string };
 
-export interface Leads {
+export interface LeaderTerm {
   readonly leader: NodeId;
   readonly term: Term;
 }
 
 export type HandoverResult =
-  | OrderResult<Leads>
+  | AdminResult<LeaderTerm>
   /** The leader change was attempted, but `leader` now leads instead of the target. */
-  | ({ readonly kind: "failed"; readonly reason: string } & Leads);
+  | ({ readonly kind: "failed"; readonly reason: string } & LeaderTerm);
 
 /** Adopts an existing, unmanaged PostgreSQL cluster. Sent to the node that has the primary. */
 export interface AdoptRequest {
@@ -131,7 +131,7 @@ export interface AdoptionPlan {
 export type AdoptResult =
   | Exclude<HandoverResult, { readonly kind: "refused" }>
   /** In a dry run, `plan` describes the adoption that will be possible once its manual steps are done. */
-  | { readonly kind: "refused"; readonly refusal: OrderRefusal; readonly plan?: AdoptionPlan | undefined }
+  | { readonly kind: "refused"; readonly refusal: AdminRefusal; readonly plan?: AdoptionPlan | undefined }
   /** The result of a dry run. */
   | { readonly kind: "planned"; readonly plan: AdoptionPlan };
 
@@ -158,7 +158,7 @@ export type RestartResult =
    * PostgreSQL was restarted, and is streaming or leading. `handedOver` is set if this node was the leader when the
    * request arrived.
    */
-  | OrderResult<Leads & { readonly handedOver: boolean }>
+  | AdminResult<LeaderTerm & { readonly handedOver: boolean }>
   /** `pendingOnly` was set and no setting is pending a restart. */
   | { readonly kind: "not_needed" };
 
@@ -167,41 +167,41 @@ export type RestartResult =
  * or voids the change.
  */
 export type ChangeResult =
-  | OrderResult<{ readonly number: RulesetNumber }>
+  | AdminResult<{ readonly number: RulesetNumber }>
   /** The proposal may have been written, but its void marker is durable, so no leader will ever decide it. */
-  | { readonly kind: "voided"; readonly refusal: OrderRefusal }
+  | { readonly kind: "voided"; readonly refusal: AdminRefusal }
   /** The result of a dry run. */
-  | { readonly kind: "planned"; readonly plan: RulesPlan };
+  | { readonly kind: "planned"; readonly plan: RulesetChangePlan };
 
 /** The rulesets before and after a change, and the `synchronous_standby_names` for each. */
-export interface RulesPlan {
+export interface RulesetChangePlan {
   readonly before: Ruleset;
   readonly after: Ruleset;
   /** `joint` applies during the change. Null if PostgreSQL cannot enforce the ruleset. */
-  readonly enforced: Readonly<Record<"before" | "joint" | "after", Enforced | null>>;
+  readonly enforced: Readonly<Record<"before" | "joint" | "after", EnforcedSetting | null>>;
   /** Why the change could not start now; null if it could. */
-  readonly refusal: OrderRefusal | null;
+  readonly refusal: AdminRefusal | null;
 }
 
 /** An atomic ruleset change: the policy, member attributes, and members to add or remove. */
-export interface RulesOrder extends CohortOrder {
+export interface RulesetChangeRequest extends MembershipRequest {
   /** Null keeps the current policy. */
   readonly policy: Policy | null;
   /** Attribute changes for existing or joining members. */
-  readonly members: readonly MemberOrder[];
+  readonly members: readonly MemberUpdate[];
   /** Return the plan without changing anything. */
   readonly dryRun: boolean;
 }
 
 /** New attributes of a member. Null keeps the current value. */
-export interface MemberOrder {
+export interface MemberUpdate {
   readonly id: NodeId;
   readonly labels: Readonly<Record<string, string>> | null;
   readonly eligible: boolean | null;
   readonly priority: number | null;
 }
 
-export interface CohortOrder {
+export interface MembershipRequest {
   readonly join: readonly string[];
   readonly remove: readonly string[];
   /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the request is refused instead. */
@@ -217,10 +217,10 @@ export interface CancelRequest {
 }
 
 export interface CancelResult {
-  readonly orders: readonly CancelledOrder[];
+  readonly orders: readonly CancelOutcome[];
 }
 
-export interface CancelledOrder {
+export interface CancelOutcome {
   /** Description of the request and its reason, for display. */
   readonly order: string;
   readonly takenBack: boolean;
@@ -237,7 +237,7 @@ export interface ReloadRequest {
 
 export type ReloadResult =
   /** The configuration is valid, and the sidecar is restarting with it. */
-  { readonly kind: "begun" } | { readonly kind: "refused"; readonly refusal: OrderRefusal };
+  { readonly kind: "begun" } | { readonly kind: "refused"; readonly refusal: AdminRefusal };
 
 /**
  * Marks the cause of a term that an operator requested. This is a stored format and must not be reworded: the ruleset history

@@ -6,14 +6,14 @@ import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 import type { Findings } from "./informational.js";
 import type {
   CopyProgress,
+  DiskSpace,
+  ObservedSettings,
+  Problem,
   RejoinOptions,
   RestartRecord,
-  Room,
-  SettingsSeen,
-  Trouble,
   WalDamage,
 } from "./postgres_facts.js";
-import type { Unadopted } from "./unadopted.js";
+import type { UnmanagedPostgres } from "./unadopted.js";
 
 /** Identifies an operation on the local PostgreSQL server. The operation's report carries the same number. */
 export type OpId = number;
@@ -86,7 +86,7 @@ export type PostgresAction =
        * Oldest first. If one of these proposals is missing from the table, all are rewritten before the record, in the
        * same transaction.
        */
-      readonly recordsInForce: readonly RulesetRecord[];
+      readonly effectiveRecords: readonly RulesetRecord[];
       readonly founding: boolean;
       /** Bootstrap from existing data: the superuser keeps its password. */
       readonly adopted?: true;
@@ -149,7 +149,7 @@ export type PostgresAction =
  * recognized.
  */
 export type PostgresReport =
-  | KeeperReport
+  | ServerReport
   | LeaderReport
   | { readonly kind: "observed"; readonly observation: Observation }
   /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
@@ -174,7 +174,7 @@ export type LeaderReport =
   | { readonly kind: "passwords_changed" };
 
 /** Reports about the server itself, in any role. */
-export type KeeperReport =
+export type ServerReport =
   | {
       /**
        * Replication is stopped. After `caught_up` the position is the requested one, unless the source had less WAL or
@@ -185,7 +185,7 @@ export type KeeperReport =
       readonly position: Position;
       readonly rulesets: readonly RulesetRecord[];
       readonly systemIdentifier: string;
-      readonly door: "open" | "shut";
+      readonly clientAccess: "open" | "shut";
       /**
        * A partial record follows the position, and its remainder would be in a later segment. PostgreSQL requests that
        * segment from every leader (docs/development/protocol.md#partial-wal-records).
@@ -233,15 +233,15 @@ export type KeeperReport =
   /** Unsolicited: replay has finished after an unreplayed `revoked`. */
   | { readonly kind: "replay_ended" }
   /** Unsolicited, on every change: the settings that are pending a restart. */
-  | { readonly kind: "settings_seen"; readonly settings: SettingsSeen }
+  | { readonly kind: "settings_seen"; readonly settings: ObservedSettings }
   /** Unsolicited, on every change: all problems of this node. */
-  | { readonly kind: "troubles_seen"; readonly troubles: readonly Trouble[] }
+  | { readonly kind: "troubles_seen"; readonly problems: readonly Problem[] }
   /** Unsolicited, on every change: the free disk space of this node. */
-  | { readonly kind: "room_seen"; readonly room: Room }
+  | { readonly kind: "room_seen"; readonly diskSpace: DiskSpace }
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
   | { readonly kind: "reach_seen"; readonly unreached: readonly NodeId[] }
   /** Unsolicited: a new inspection of an unmanaged server. */
-  | { readonly kind: "unadopted_seen"; readonly unadopted: Unadopted }
+  | { readonly kind: "unadopted_seen"; readonly unadopted: UnmanagedPostgres }
   /** Unsolicited, on every change: the results of the informational checks on the primary. */
   | { readonly kind: "found"; readonly findings: Partial<Findings> }
   /** Unsolicited: the postmaster has exited, or the sidecar's session ended and a new one could not be opened. */
@@ -262,7 +262,7 @@ export interface Observation {
   /** The `synchronous_standby_names` loaded by a primary; null on a standby. */
   readonly syncStandbyNames: string | null;
   /** Primary only: its replication connections, by application name. */
-  readonly senders: readonly SenderSeen[];
+  readonly senders: readonly WalSenderInfo[];
   /** Standby only: the ruleset records that it has replayed; null if they were not read. */
   readonly rulesets: readonly RulesetRecord[] | null;
   /** Witness only: the start of its WAL. */
@@ -271,7 +271,7 @@ export interface Observation {
   readonly cannotWrite?: true;
 }
 
-export interface SenderSeen {
+export interface WalSenderInfo {
   readonly name: string;
   readonly streaming: boolean;
   readonly flushLsn: Lsn;
@@ -282,31 +282,31 @@ export interface SenderSeen {
  * A server that was running when the sidecar started, and is the same process that an earlier sidecar of this node
  * started.
  */
-export interface FoundPostgres {
+export interface RunningPostgres {
   readonly postmasterPid: number;
   readonly systemIdentifier: string;
   /** As a connecting client would experience it. */
-  readonly door: "open" | "shut";
+  readonly clientAccess: "open" | "shut";
   /** The history of the timeline that it writes or receives. */
   readonly history: History;
   readonly flushLsn: Lsn;
   /** All records in its ruleset table, oldest first. On a standby, those replayed so far. */
   readonly rulesets: readonly RulesetRecord[];
-  readonly as: FoundPrimary | FoundStandby;
+  readonly as: RunningPrimary | RunningStandby;
 }
 
-export interface FoundPrimary {
+export interface RunningPrimary {
   readonly kind: "primary";
   /** `synchronous_standby_names` as shown by a new connection. */
   readonly syncStandbyNames: string;
   /** Its replication connections. */
-  readonly senders: readonly SenderSeen[];
+  readonly senders: readonly WalSenderInfo[];
   /** The record written by the previous sidecar or its fencing watchdog, or null. */
-  readonly left: RestartRecord | null;
+  readonly restartRecord: RestartRecord | null;
 }
 
 /** A standby that is streaming from this leader in this term. */
-export interface FoundStandby {
+export interface RunningStandby {
   readonly kind: "standby";
   readonly leader: NodeId;
   readonly term: Term;

@@ -4,7 +4,7 @@
 
 import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
-import type { Unadopted } from "./unadopted.js";
+import type { UnmanagedPostgres } from "./unadopted.js";
 
 /** How this node rejoined, or is rejoining. For display only. */
 export interface RejoinFacts {
@@ -42,7 +42,7 @@ export interface CopyProgress {
   readonly leftMs: number | null;
 }
 
-export function nothingCopied(phase: CopyPhase): CopyProgress {
+export function initialCopyProgress(phase: CopyPhase): CopyProgress {
   return { phase, bytes: null, totalBytes: null, bytesPerS: null, leftMs: null };
 }
 
@@ -66,7 +66,7 @@ export interface HeldSetting {
  * A condition that would affect the next failover, restart or backup, or a part of the configuration that was rejected.
  * A problem makes the cluster degraded, except for a few that cannot be fixed (`isOnlyWarning`).
  */
-export interface Trouble {
+export interface Problem {
   /** Machine-readable code in snake_case. */
   readonly code: string;
   /** One sentence that describes the problem. */
@@ -75,7 +75,7 @@ export interface Trouble {
   readonly next: string;
 }
 
-export interface SettingsSeen {
+export interface ObservedSettings {
   /** The inspected process. The values are obsolete once it has exited. */
   readonly postmasterPid: number;
   /** The running PostgreSQL version. */
@@ -88,24 +88,24 @@ export interface SettingsSeen {
  * A standby with a lower value than its primary for one of these settings pauses replay or refuses to start.
  * https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-ADMIN
  */
-export const AS_HIGH_AS_THE_PRIMARY: ReadonlySet<string> = new Set([
+export const HOT_STANDBY_SETTINGS: ReadonlySet<string> = new Set([
   ...["max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions"],
   "max_locks_per_transaction",
 ]);
 
 /** Whether the standbys must restart with this value before the primary may use it. */
-export function isRaiseForStandbys({ name, from, to }: PendingSetting): boolean {
-  return AS_HIGH_AS_THE_PRIMARY.has(name) && Number(to) > Number(from);
+export function requiresStandbysFirst({ name, from, to }: PendingSetting): boolean {
+  return HOT_STANDBY_SETTINGS.has(name) && Number(to) > Number(from);
 }
 
 /** What the sidecar finds in its data directory before the first step. */
-export interface BootData {
+export interface StartupData {
   readonly present: boolean;
   readonly previousDataKept: boolean;
   /** A rewind was started, and its completion was never recorded. */
   readonly rewindIncomplete?: boolean;
   /** The state file has no record of the existing data, or no sidecar has taken it over yet. */
-  readonly unadopted?: Unadopted;
+  readonly unadopted?: UnmanagedPostgres;
 }
 
 /** PostgreSQL did not start, and WAL that its recovery needs is missing or invalid. */
@@ -114,7 +114,7 @@ export interface WalDamage {
   /** From pg_control. */
   readonly systemIdentifier: string;
   /** Why a clone cannot replace the data now, with a hint; null if it can. */
-  readonly obstacle: string | null;
+  readonly blocker: string | null;
 }
 
 /** The ways in which a diverged node could rejoin, as determined by the adapter. */
@@ -143,7 +143,7 @@ export interface RestartRecord {
 }
 
 /** Free space on the disks that hold a node's data, WAL, tablespaces and state file. */
-export interface Room {
+export interface DiskSpace {
   /** The minimum over all disks, rounded down so that it does not change with every write. */
   readonly freeBytes: number;
   /** Free space is so low that a write by PostgreSQL may fail at any moment. */
@@ -151,12 +151,12 @@ export interface Room {
 }
 
 /** Unknown disk space does not count against a node, because earlier versions do not report it. */
-export function lacksRoom(status: { readonly room?: Room | null } | null | undefined): boolean {
+export function isLowOnDiskSpace(status: { readonly room?: DiskSpace | null } | null | undefined): boolean {
   return status?.room?.lacking === true;
 }
 
 /** The migration state that `quorate move` stores in the local PostgreSQL server. */
-export interface MoveNotes {
+export interface MigrationStatus {
   /** `left`: the migration is complete, and the other cluster has the databases. */
   readonly state: "open" | "shut" | "follows" | "ended" | "left";
   /** The number of cutovers, as recorded in this cluster. */

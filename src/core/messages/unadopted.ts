@@ -8,7 +8,7 @@ import type { Position, Term } from "../log/position.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 
 /** A server of which the node's state file has no record. The sidecar only inspects it. */
-export interface Unadopted {
+export interface UnmanagedPostgres {
   readonly systemIdentifier: string;
   readonly running: boolean;
   /** Whether it is a primary, or was one when it stopped. */
@@ -20,9 +20,9 @@ export interface Unadopted {
   /** A sample of the end of its WAL, for comparison with the primary; null if there is no WAL to read. */
   readonly sample: WalSample | null;
   /** Primary only: the results of comparing the other nodes' samples with its own WAL. */
-  readonly compared: readonly Compared[];
+  readonly compared: readonly SampleComparison[];
   /** Conditions that prevent the adoption. */
-  readonly objections: readonly Objection[];
+  readonly objections: readonly AdoptionBlocker[];
 }
 
 /** A digest of all WAL bytes from `from` to `to`. */
@@ -35,7 +35,7 @@ export interface WalSample {
   readonly parts?: readonly string[] | undefined;
 }
 
-export interface Compared {
+export interface SampleComparison {
   readonly node: NodeId;
   /** The digest of the compared sample. */
   readonly digest: string;
@@ -43,7 +43,7 @@ export interface Compared {
   readonly result: "same" | "differs" | "gone";
 }
 
-export interface Objection {
+export interface AdoptionBlocker {
   readonly code: string;
   readonly reason: string;
   readonly nextStep: string;

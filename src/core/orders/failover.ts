@@ -3,68 +3,68 @@
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import { type HandoverRequest, type OrderRefusal, operatorCause } from "../messages/operators.js";
+import { type AdminRefusal, type HandoverRequest, operatorCause } from "../messages/operators.js";
 import { decide } from "../proposal/decide.js";
 import type { CandidateRule } from "../proposal/decide_again.js";
 import { anyNode } from "../proposal/decide_again.js";
-import { answersFromStatuses, byRank } from "../proposal/from_statuses.js";
-import { inForce } from "../ruleset/in_force.js";
+import { byRank, predictReplies } from "../proposal/from_statuses.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { memberOf, type NodeId } from "../ruleset/ruleset.js";
 import type { LeaderTransfer } from "../state/orders.js";
 import type { State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { fitted } from "../view/blocked.js";
+import { refineBlocked } from "../view/blocked.js";
 import { knownLeader } from "../view/leaders.js";
 import { mayLeadTerm } from "../view/membership.js";
-import { isHandingOver } from "../view/office.js";
+import { isSwitchingOver } from "../view/office.js";
 import { isFresh } from "../view/peers.js";
 import { hasVote } from "../view/self.js";
-import { answerHandover, refuseHandover } from "./answers.js";
-import { areGivenUp, membersToGiveUp, namesOf, whyNotGivenUp } from "./give_up.js";
-import { underWay } from "./switchover.js";
+import { refuseLeaderTransfer, replyToLeaderTransfer } from "./answers.js";
+import { areForceRemoved, checkForceRemoval, formatRemovedNodes, resolveForceRemoval } from "./give_up.js";
+import { transferInProgress } from "./switchover.js";
 
 /** Handles a failover request. It replaces only failure detection; all other conditions of an election apply. */
 export function onFailover(ctx: StepContext, call: string, request: HandoverRequest): void {
   const { leaderTransfer } = ctx.volatile;
   if (leaderTransfer?.call === call) return;
   const known = knownLeader(ctx.state());
-  const gone = request.giveUp === undefined ? null : membersToGiveUp(ctx, request.giveUp);
-  if (gone?.ok === false) return refuseHandover(ctx, call, gone.refusal);
-  const ordered: LeaderTransfer = {
+  const removal = request.giveUp === undefined ? null : resolveForceRemoval(ctx, request.giveUp);
+  if (removal?.ok === false) return refuseLeaderTransfer(ctx, call, removal.refusal);
+  const requested: LeaderTransfer = {
     kind: "failover",
     stage: "electing",
     call,
     to: request.to,
-    looks: 0,
+    polls: 0,
     waitsFor: "",
     from: known?.leader ?? null,
     term: known?.term ?? TERM_NONE,
     cause: request.cause,
     sinceMs: ctx.nowMs,
     untilMs: ctx.nowMs + request.deadlineMs,
-    ...(gone === null ? {} : { givingUp: gone.givingUp }),
+    ...(removal === null ? {} : { givingUp: removal.givingUp }),
   };
-  const refusal = leaderTransfer !== null ? underWay(leaderTransfer) : notPossible(ctx, ordered);
-  if (refusal !== null) return refuseHandover(ctx, call, refusal);
-  ctx.set({ leaderTransfer: ordered });
-  ctx.note(
+  const refusal = leaderTransfer !== null ? transferInProgress(leaderTransfer) : checkFailover(ctx, requested);
+  if (refusal !== null) return refuseLeaderTransfer(ctx, call, refusal);
+  ctx.set({ leaderTransfer: requested });
+  ctx.logEvent(
     "warn",
     "failover_asked",
-    ordered.givingUp === undefined
-      ? `failover${ordered.from === null ? "" : ` from ${ordered.from}`} requested by an operator: ${request.cause}`
-      : `forced removal of ${namesOf(ordered.givingUp)} requested by an operator: ${request.cause}`,
+    requested.givingUp === undefined
+      ? `failover${requested.from === null ? "" : ` from ${requested.from}`} requested by an operator: ${request.cause}`
+      : `forced removal of ${formatRemovedNodes(requested.givingUp)} requested by an operator: ${request.cause}`,
     {
-      term: Number(ordered.term),
+      term: Number(requested.term),
       to: request.to,
     },
   );
 }
 
 /** Runs a pre-vote for the request, which disturbs no node. Returns the refusal if the election would fail. */
-function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | null {
-  const { to, from } = ordered;
-  const refusal = (code: OrderRefusal["code"], reason: string, missing: readonly NodeId[], nextStep: string) => ({
+function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusal | null {
+  const { to, from } = requested;
+  const refusal = (code: AdminRefusal["code"], reason: string, missing: readonly NodeId[], nextStep: string) => ({
     code,
     reason,
     missing,
@@ -72,7 +72,7 @@ function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | 
   });
   if (ctx.volatile.stopping)
     return refusal("stopping", `${ctx.self} is shutting down`, [], "send the request to another node");
-  if (ctx.volatile.notInCohort)
+  if (ctx.volatile.notMember)
     return refusal(
       "not_member",
       `${ctx.self} is not a member, so it cannot coordinate an election`,
@@ -88,10 +88,10 @@ function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | 
     );
   if (to !== null && to === from)
     return refusal("target_leads", `${to} is already the leader`, [to], "specify another node");
-  const answers = answersFromStatuses(ctx.state(), reasonOf(ordered));
+  const answers = predictReplies(ctx.state(), suspicionFor(requested));
   const rank = byRank(ctx.state());
-  if (ordered.givingUp !== undefined) return whyNotGivenUp(ctx, ordered.givingUp, answers);
-  const decision = decide(answers, ctx.config.initial, rank, [], (id) => isWanted(ordered, id));
+  if (requested.givingUp !== undefined) return checkForceRemoval(ctx, requested.givingUp, answers);
+  const decision = decide(answers, ctx.config.initial, rank, [], (id) => isRequestedLeader(requested, id));
   if (decision.ok && !decision.proposal.founding) return null;
   if (decision.ok)
     return refusal(
@@ -100,12 +100,12 @@ function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | 
       [],
       "start all nodes in the configuration to bootstrap the cluster",
     );
-  const anybody = decide(answers, ctx.config.initial, rank);
-  if (!anybody.ok) {
-    const { reason, missing, nextStep } = fitted(ctx.state(), anybody.blocked);
+  const unrestricted = decide(answers, ctx.config.initial, rank);
+  if (!unrestricted.ok) {
+    const { reason, missing, nextStep } = refineBlocked(ctx.state(), unrestricted.blocked);
     return refusal("not_possible", reason, missing, nextStep);
   }
-  const rules = inForce(ctx.postgres.rulesets)?.newest;
+  const rules = effectiveRulesetsOf(ctx.postgres.rulesets)?.newest;
   if (to !== null && rules !== undefined && memberOf(rules, to)?.eligible === false)
     return refusal(
       "target_not_eligible",
@@ -125,19 +125,19 @@ function notPossible(ctx: StepContext, ordered: LeaderTransfer): OrderRefusal | 
   );
 }
 
-function isWanted({ to, from, givingUp }: LeaderTransfer, id: NodeId): boolean {
+function isRequestedLeader({ to, from, givingUp }: LeaderTransfer, id: NodeId): boolean {
   if (givingUp !== undefined) return true;
   return to === null ? id !== from : id === to;
 }
 
-function reasonOf({ kind, call, term, from, cause, sinceMs, givingUp }: LeaderTransfer): Suspicion {
-  const what = givingUp === undefined ? kind : `forced removal of ${namesOf(givingUp)}`;
-  const ordered = call === null ? cause : operatorCause(what, cause);
-  return { term, leader: from, firstHand: true, cause: ordered, sinceMs };
+function suspicionFor({ kind, call, term, from, cause, sinceMs, givingUp }: LeaderTransfer): Suspicion {
+  const what = givingUp === undefined ? kind : `forced removal of ${formatRemovedNodes(givingUp)}`;
+  const requested = call === null ? cause : operatorCause(what, cause);
+  return { term, leader: from, firstHand: true, cause: requested, sinceMs };
 }
 
 /** The cause of the election that an operator requested; null if none is due. */
-export function orderedElection(ctx: StepContext): Suspicion | null {
+export function requestedElection(ctx: StepContext): Suspicion | null {
   const { leaderTransfer, following, leading, suspicion } = ctx.volatile;
   if (leaderTransfer?.stage !== "electing") return null;
   // Another coordinator was faster, and this node is already the leader.
@@ -145,24 +145,24 @@ export function orderedElection(ctx: StepContext): Suspicion | null {
   // The request ends once the new leader is established. While that leader is healthy, another election would only
   // depose it.
   if (following !== null && following.term > leaderTransfer.term && suspicion === null) return null;
-  return reasonOf(leaderTransfer);
+  return suspicionFor(leaderTransfer);
 }
 
 /** Which nodes this coordinator may promote, how it breaks ties, and which members it force-removes. */
 export function candidateRule(ctx: StepContext): CandidateRule {
   const { leaderTransfer } = ctx.volatile;
-  const anybody = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), givingUp: null };
-  if (leaderTransfer?.stage !== "electing") return anybody;
+  const unrestricted = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), givingUp: null };
+  if (leaderTransfer?.stage !== "electing") return unrestricted;
   const { kind, to, from, givingUp } = leaderTransfer;
-  if (givingUp !== undefined) return { ...anybody, givingUp };
-  const { prefer } = anybody;
-  const late = ctx.nowMs >= leaderTransfer.untilMs;
-  const there = to === ctx.self || (to !== null && isFresh(ctx.state(), lookUp(ctx.volatile.peers, to)));
-  if (!late && there) return { ...anybody, mayBeCandidate: (id) => id === to };
+  if (givingUp !== undefined) return { ...unrestricted, givingUp };
+  const { prefer } = unrestricted;
+  const isPastDeadline = ctx.nowMs >= leaderTransfer.untilMs;
+  const isTargetReachable = to === ctx.self || (to !== null && isFresh(ctx.state(), lookUp(ctx.volatile.peers, to)));
+  if (!isPastDeadline && isTargetReachable) return { ...unrestricted, mayBeCandidate: (id) => id === to };
   // The target is unreachable or the deadline has passed, so the old leader is preferred, in a new term.
   if (kind === "switchover")
-    return { ...anybody, prefer: (a, b) => Number(b === ctx.self) - Number(a === ctx.self) || prefer(a, b) };
-  return { ...anybody, mayBeCandidate: late ? anyNode : (id) => id !== from };
+    return { ...unrestricted, prefer: (a, b) => Number(b === ctx.self) - Number(a === ctx.self) || prefer(a, b) };
+  return { ...unrestricted, mayBeCandidate: isPastDeadline ? anyNode : (id) => id !== from };
 }
 
 /**
@@ -174,7 +174,7 @@ export function canElectWithoutSelf(ctx: StepContext): boolean {
   if (leaderTransfer?.kind !== "switchover" || leaderTransfer.stage !== "electing" || leading !== null) return false;
   const { mayBeCandidate, prefer } = candidateRule(ctx);
   if (mayBeCandidate(ctx.self)) return false;
-  const others = answersFromStatuses(ctx.state(), reasonOf(leaderTransfer)).filter(({ id }) => id !== ctx.self);
+  const others = predictReplies(ctx.state(), suspicionFor(leaderTransfer)).filter(({ id }) => id !== ctx.self);
   return decide(others, ctx.config.initial, prefer, [], mayBeCandidate).ok;
 }
 
@@ -184,22 +184,22 @@ export function concludeLeaderTransfer(ctx: StepContext): void {
   if (leaderTransfer === null || (leaderTransfer.stage !== "electing" && !stopping)) return;
   const next = establishedAbove(ctx, leaderTransfer.term);
   const { detectMs, establishMs } = ctx.config.timings;
-  const patienceMs = detectMs + 2 * establishMs;
-  if (next === null && !stopping && ctx.nowMs < leaderTransfer.untilMs + patienceMs) return;
+  const graceMs = detectMs + 2 * establishMs;
+  if (next === null && !stopping && ctx.nowMs < leaderTransfer.untilMs + graceMs) return;
   // The term cannot resume: client access was closed, or is in an unknown state because closing it failed.
-  if (isHandingOver(ctx)) stepDown(ctx, "handover_ended", `the switchover to ${leaderTransfer.to} has ended`);
+  if (isSwitchingOver(ctx)) stepDown(ctx, "handover_ended", `the switchover to ${leaderTransfer.to} has ended`);
   if (next !== null) {
-    if (leaderTransfer.givingUp !== undefined && !areGivenUp(ctx, leaderTransfer.givingUp, next.leader)) {
+    if (leaderTransfer.givingUp !== undefined && !areForceRemoved(ctx, leaderTransfer.givingUp, next.leader)) {
       const reason = `no node was force-removed, because enough nodes were available to elect ${next.leader}`;
-      return answerHandover(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
+      return replyToLeaderTransfer(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
     }
-    if (isWanted(leaderTransfer, next.leader))
-      return answerHandover(ctx, leaderTransfer.call, { kind: "done", ...next });
+    if (isRequestedLeader(leaderTransfer, next.leader))
+      return replyToLeaderTransfer(ctx, leaderTransfer.call, { kind: "done", ...next });
     const reason = `${leaderTransfer.to ?? "another node"} was not elected in time`;
-    return answerHandover(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
+    return replyToLeaderTransfer(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
   }
   const reason = stopping ? `${ctx.self} is shutting down` : "no leader is established yet";
-  answerHandover(ctx, leaderTransfer.call, { kind: "unknown", reason, nextStep: "check quorate status" });
+  replyToLeaderTransfer(ctx, leaderTransfer.call, { kind: "unknown", reason, nextStep: "check quorate status" });
 }
 
 function establishedAbove(ctx: StepContext, term: Term): { leader: NodeId; term: Term } | null {

@@ -3,22 +3,22 @@
  */
 
 import { lookUp } from "../look_up.js";
-import type { GiveUpRequest, OrderRefusal } from "../messages/operators.js";
+import type { AdminRefusal, ForceRemoveRequest } from "../messages/operators.js";
 import { decide } from "../proposal/decide.js";
 import { byRank } from "../proposal/from_statuses.js";
-import { decideGivingUp, isAmong } from "../proposal/give_up.js";
-import { inForce } from "../ruleset/in_force.js";
+import { decideForceRemoval, isAmong } from "../proposal/give_up.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { NodeId, NodeIdentity } from "../ruleset/ruleset.js";
-import type { Answer, GivingUp } from "../state/election.js";
+import type { ForceRemoval, NodeReply } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
-import { isNamedBy, membersKnown } from "../view/membership.js";
-import { isFresh, shownIncarnation } from "../view/peers.js";
+import { isForceRemovedIn, knownMembers } from "../view/membership.js";
+import { isFresh, reportedIncarnation } from "../view/peers.js";
 
-type Named =
-  | { readonly ok: true; readonly givingUp: GivingUp }
-  | { readonly ok: false; readonly refusal: OrderRefusal };
+type ForceRemovalCheck =
+  | { readonly ok: true; readonly givingUp: ForceRemoval }
+  | { readonly ok: false; readonly refusal: AdminRefusal };
 
-export function namesOf({ members }: GivingUp): string {
+export function formatRemovedNodes({ members }: ForceRemoval): string {
   return [...new Set(members.map(({ id }) => id))].join(" and ");
 }
 
@@ -26,17 +26,17 @@ export function namesOf({ members }: GivingUp): string {
  * The members that the request names. A wiped node may be running under its old name; its old incarnation is still
  * gone.
  */
-export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpRequest): Named {
+export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRemoveRequest): ForceRemovalCheck {
   const refused = (
-    code: OrderRefusal["code"],
+    code: AdminRefusal["code"],
     reason: string,
     missing: readonly NodeId[],
     nextStep: string,
-  ): Named => ({
+  ): ForceRemovalCheck => ({
     ok: false,
     refusal: { code, reason, missing, nextStep },
   });
-  const members = membersKnown(ctx.state());
+  const members = knownMembers(ctx.state());
   const gone = members.filter(({ id }) => nodes.includes(id));
   const unknown = nodes.filter((id) => !gone.some((member) => member.id === id));
   if (unknown.length > 0)
@@ -46,11 +46,13 @@ export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpReque
       [],
       "list only members; other nodes cannot be force-removed",
     );
-  const there = gone.filter(({ id, incarnation }) => shownIncarnation(ctx, id) === incarnation).map(({ id }) => id);
-  if (there.length > 0)
+  const running = gone
+    .filter(({ id, incarnation }) => reportedIncarnation(ctx, id) === incarnation)
+    .map(({ id }) => id);
+  if (running.length > 0)
     return refused(
       "not_gone",
-      `cannot force-remove ${there.join(" and ")}: still running`,
+      `cannot force-remove ${running.join(" and ")}: still running`,
       [],
       "force-remove only nodes that will never run again",
     );
@@ -62,7 +64,7 @@ export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpReque
       [],
       "check quorate status",
     );
-  const earlier = members
+  const outdated = members
     .filter((member) => !isAmong(gone, member) && member.id !== ctx.self)
     .map(({ id }) => id)
     .filter(
@@ -70,12 +72,12 @@ export function membersToGiveUp(ctx: StepContext, { nodes, policy }: GiveUpReque
         isFresh(ctx.state(), lookUp(ctx.volatile.peers, id)) &&
         lookUp(ctx.volatile.peers, id)?.status?.knowsGivenUp !== true,
     );
-  if (earlier.length > 0)
+  if (outdated.length > 0)
     return refused(
       "earlier_version",
-      `the version of Quorate on ${earlier.join(" and ")} does not support forced removal`,
+      `the version of Quorate on ${outdated.join(" and ")} does not support forced removal`,
       [],
-      `upgrade Quorate on ${earlier.join(" and ")}, then retry`,
+      `upgrade Quorate on ${outdated.join(" and ")}, then retry`,
     );
   return { ok: true, givingUp: { members: gone, policy, observers: ctx.config.observers } };
 }
@@ -93,10 +95,14 @@ function streamingFrom(ctx: StepContext, gone: readonly NodeIdentity[]): { follo
 }
 
 /** Refuses a forced removal if an ordinary election is possible, or if the election would fail despite the removal. */
-export function whyNotGivenUp(ctx: StepContext, givingUp: GivingUp, answers: readonly Answer[]): OrderRefusal | null {
+export function checkForceRemoval(
+  ctx: StepContext,
+  givingUp: ForceRemoval,
+  answers: readonly NodeReply[],
+): AdminRefusal | null {
   const prefer = byRank(ctx.state());
   const ordinary = decide(answers, ctx.config.initial, prefer);
-  const names = namesOf(givingUp);
+  const names = formatRemovedNodes(givingUp);
   if (ordinary.ok)
     return {
       code: "not_needed",
@@ -104,15 +110,15 @@ export function whyNotGivenUp(ctx: StepContext, givingUp: GivingUp, answers: rea
       missing: [],
       nextStep: `when there is a leader, use quorate remove to remove ${names} from the cluster`,
     };
-  const decision = decideGivingUp(ordinary, answers, givingUp, { prefer, failed: [], mayBeCandidate: () => true });
+  const decision = decideForceRemoval(ordinary, answers, givingUp, { prefer, failed: [], mayBeCandidate: () => true });
   if (decision.ok) return null;
   const { reason, missing, nextStep } = decision.blocked;
   return { code: "not_possible", reason, missing, nextStep };
 }
 
 /** Whether this leader's WAL records all these members as force-removed. */
-export function areGivenUp(ctx: StepContext, { members }: GivingUp, leader: NodeId): boolean {
+export function areForceRemoved(ctx: StepContext, { members }: ForceRemoval, leader: NodeId): boolean {
   const records = leader === ctx.self ? ctx.postgres.rulesets : lookUp(ctx.volatile.peers, leader)?.status?.rulesets;
-  const rules = inForce(records ?? []);
-  return members.every((member) => isNamedBy(rules, member));
+  const rules = effectiveRulesetsOf(records ?? []);
+  return members.every((member) => isForceRemovedIn(rules, member));
 }

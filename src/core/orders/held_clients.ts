@@ -4,81 +4,91 @@
  * docs/connecting/pgbouncer.md.
  */
 
-import { POOLER_SILENT_MS } from "../limits.js";
-import type { OrderRefusal } from "../messages/operators.js";
+import { POOLER_RESPONSE_TIMEOUT_MS } from "../limits.js";
+import type { AdminRefusal } from "../messages/operators.js";
 import type { Pooler } from "../messages/poolers.js";
-import type { LeaderTransfer, RestartOrder } from "../state/orders.js";
+import type { LeaderTransfer, RestartOperation } from "../state/orders.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { refuseHandover, refuseRestart } from "./answers.js";
+import { refuseLeaderTransfer, refuseRestart } from "./answers.js";
 
 /** The poolers that have not confirmed the current pause request. */
-interface Heard {
+interface PendingPoolers {
   /** Poolers with clients that are still in a transaction. */
   readonly running: readonly Pooler[];
-  readonly silent: readonly Pooler[];
+  readonly unresponsive: readonly Pooler[];
 }
 
 /** An operator request that is waiting for poolers. */
-type Asking = Pick<LeaderTransfer, "untilMs" | "firstAskedMs" | "force">;
+type PausingRequest = Pick<LeaderTransfer, "untilMs" | "firstPauseRequestedMs" | "force">;
 
-type Verdict =
+type PauseResult =
   | { readonly kind: "go" }
   | { readonly kind: "wait"; readonly waitsFor: string }
-  | { readonly kind: "refuse"; readonly refusal: OrderRefusal };
+  | { readonly kind: "refuse"; readonly refusal: AdminRefusal };
 
 /**
  * Whether client access may be closed now. If not, the transfer waits, or was refused because of a long transaction.
  */
-export function holdsClients(ctx: StepContext, transfer: LeaderTransfer): boolean {
+export function pausePoolerClients(ctx: StepContext, transfer: LeaderTransfer): boolean {
   const { poolers } = ctx.volatile;
   if (poolers.length === 0) return true;
-  const { askedMs } = transfer;
-  if (askedMs === undefined) {
-    const firstAskedMs = transfer.firstAskedMs ?? ctx.nowMs;
-    ctx.set({ leaderTransfer: { ...transfer, askedMs: ctx.nowMs, firstAskedMs, waitsFor: waitsFor(poolers) } });
+  const { pauseRequestedMs } = transfer;
+  if (pauseRequestedMs === undefined) {
+    const firstAskedMs = transfer.firstPauseRequestedMs ?? ctx.nowMs;
+    ctx.set({
+      leaderTransfer: {
+        ...transfer,
+        pauseRequestedMs: ctx.nowMs,
+        firstPauseRequestedMs: firstAskedMs,
+        waitsFor: waitsFor(poolers),
+      },
+    });
     return false;
   }
-  const verdict = judge(ctx, transfer, askedMs);
-  if (verdict.kind === "refuse") refuseHandover(ctx, transfer.call, verdict.refusal);
-  if (verdict.kind === "wait" && verdict.waitsFor !== transfer.waitsFor)
-    ctx.set({ leaderTransfer: { ...transfer, waitsFor: verdict.waitsFor } });
-  return verdict.kind === "go";
+  const result = evaluatePause(ctx, transfer, pauseRequestedMs);
+  if (result.kind === "refuse") refuseLeaderTransfer(ctx, transfer.call, result.refusal);
+  if (result.kind === "wait" && result.waitsFor !== transfer.waitsFor)
+    ctx.set({ leaderTransfer: { ...transfer, waitsFor: result.waitsFor } });
+  return result.kind === "go";
 }
 
 /**
  * Whether a follower may stop PostgreSQL now. If not, the restart waits, or was refused because of a long transaction.
  */
-export function readersHaveLeft(ctx: StepContext, restart: RestartOrder): boolean {
+export function drainPoolerReaders(ctx: StepContext, restart: RestartOperation): boolean {
   const { poolers } = ctx.volatile;
   if (poolers.length === 0) return true;
-  const { asked } = restart;
-  if (asked === undefined) {
-    ctx.set({ restart: { ...restart, asked: { atMs: ctx.nowMs, waitsFor: waitsFor(poolers) } } });
+  const { rerouteRequest } = restart;
+  if (rerouteRequest === undefined) {
+    ctx.set({ restart: { ...restart, rerouteRequest: { atMs: ctx.nowMs, waitsFor: waitsFor(poolers) } } });
     return false;
   }
-  const verdict = judge(ctx, { ...restart, firstAskedMs: asked.atMs }, asked.atMs);
-  if (verdict.kind === "refuse") refuseRestart(ctx, restart.call, verdict.refusal);
-  if (verdict.kind === "wait" && verdict.waitsFor !== asked.waitsFor)
-    ctx.set({ restart: { ...restart, asked: { ...asked, waitsFor: verdict.waitsFor } } });
-  return verdict.kind === "go";
+  const result = evaluatePause(ctx, { ...restart, firstPauseRequestedMs: rerouteRequest.atMs }, rerouteRequest.atMs);
+  if (result.kind === "refuse") refuseRestart(ctx, restart.call, result.refusal);
+  if (result.kind === "wait" && result.waitsFor !== rerouteRequest.waitsFor)
+    ctx.set({ restart: { ...restart, rerouteRequest: { ...rerouteRequest, waitsFor: result.waitsFor } } });
+  return result.kind === "go";
 }
 
-function judge(ctx: StepContext, order: Asking, askedMs: number): Verdict {
-  const { running, silent } = heard(ctx.volatile.poolers, askedMs);
-  const patient = ctx.nowMs < askedMs + drainMs(order, askedMs);
-  if (patient && (running.length > 0 || silent.some((pooler) => ctx.nowMs < heardByMs(order, pooler, askedMs))))
-    return { kind: "wait", waitsFor: waitsFor([...running, ...silent]) };
-  if (running.length > 0 && order.force !== true) {
+function evaluatePause(ctx: StepContext, request: PausingRequest, askedMs: number): PauseResult {
+  const { running, unresponsive } = pendingPoolers(ctx.volatile.poolers, askedMs);
+  const isWithinDrainTime = ctx.nowMs < askedMs + drainMs(request, askedMs);
+  if (
+    isWithinDrainTime &&
+    (running.length > 0 || unresponsive.some((pooler) => ctx.nowMs < responseDeadlineMs(request, pooler, askedMs)))
+  )
+    return { kind: "wait", waitsFor: waitsFor([...running, ...unresponsive]) };
+  if (running.length > 0 && request.force !== true) {
     const reason =
       `a transaction is still running after ${Math.round((ctx.nowMs - askedMs) / 100) / 10} s: ` +
-      `${running.map(said).join("; ")}`;
+      `${running.map(describePooler).join("; ")}`;
     const nextStep =
       "retry when the transaction has ended, allow more time with --deadline, or terminate it with --force";
     return { kind: "refuse", refusal: { code: "too_slow", reason, missing: [], nextStep } };
   }
-  for (const { name } of silent)
-    ctx.note(
+  for (const { name } of unresponsive)
+    ctx.logEvent(
       "warn",
       "pooler_silent",
       `pooler ${name} did not respond to the pause request; its clients may receive errors`,
@@ -90,17 +100,17 @@ function judge(ctx: StepContext, order: Asking, askedMs: number): Verdict {
 /**
  * Describes the clients that delay a migration cutover; null if all are paused, ignoring poolers that have timed out.
  */
-export function whoseClientsRun(poolers: readonly Pooler[], askedMs: number, nowMs: number): string | null {
-  const { running, silent } = heard(poolers, askedMs);
-  const waited = [...running, ...(nowMs < askedMs + POOLER_SILENT_MS ? silent : [])];
+export function describeUnpausedClients(poolers: readonly Pooler[], askedMs: number, nowMs: number): string | null {
+  const { running, unresponsive } = pendingPoolers(poolers, askedMs);
+  const waited = [...running, ...(nowMs < askedMs + POOLER_RESPONSE_TIMEOUT_MS ? unresponsive : [])];
   return waited.length === 0 ? null : waitsFor(waited);
 }
 
-function heard(poolers: readonly Pooler[], askedMs: number): Heard {
+function pendingPoolers(poolers: readonly Pooler[], askedMs: number): PendingPoolers {
   const answered = (pooler: Pooler) => pooler.answer?.askedMs === askedMs;
   return {
     running: poolers.filter((pooler) => answered(pooler) && pooler.answer?.held === false),
-    silent: poolers.filter((pooler) => !answered(pooler)),
+    unresponsive: poolers.filter((pooler) => !answered(pooler)),
   };
 }
 
@@ -108,33 +118,42 @@ function heard(poolers: readonly Pooler[], askedMs: number): Heard {
  * The deadline for a pooler's response. It is not renewed for a pooler that has responded to no request of this
  * transfer.
  */
-function heardByMs({ firstAskedMs = 0 }: Asking, { answer }: Pooler, askedMs: number): number {
-  return (answer !== null && answer.askedMs >= firstAskedMs ? askedMs : firstAskedMs) + POOLER_SILENT_MS;
+function responseDeadlineMs(
+  { firstPauseRequestedMs = 0 }: PausingRequest,
+  { answer }: Pooler,
+  askedMs: number,
+): number {
+  return (
+    (answer !== null && answer.askedMs >= firstPauseRequestedMs ? askedMs : firstPauseRequestedMs) +
+    POOLER_RESPONSE_TIMEOUT_MS
+  );
 }
 
 /** How long transactions may continue. The other half of the timeout is left for the operation itself. */
-function drainMs({ untilMs }: Asking, askedMs: number): number {
+function drainMs({ untilMs }: PausingRequest, askedMs: number): number {
   return (untilMs - askedMs) / 2;
 }
 
 function waitsFor(poolers: readonly Pooler[]): string {
-  return `clients in a transaction: ${poolers.map(said).join("; ")}`;
+  return `clients in a transaction: ${poolers.map(describePooler).join("; ")}`;
 }
 
-function said({ name, answer }: Pooler): string {
+function describePooler({ name, answer }: Pooler): string {
   return `on pooler ${name}${answer === null || answer.running === "" ? "" : ` ${answer.running}`}`;
 }
 
 /** The pooler deadlines of a switchover, in ms on the clock of `nowMs`. */
-export function holdTicksMs({ volatile: { leaderTransfer } }: State): readonly number[] {
-  if (leaderTransfer?.stage !== "waiting" || leaderTransfer.askedMs === undefined) return [];
-  const { askedMs, firstAskedMs = askedMs } = leaderTransfer;
-  return [firstAskedMs, askedMs].map((ms) => ms + POOLER_SILENT_MS).concat(askedMs + drainMs(leaderTransfer, askedMs));
+export function poolerPauseTicksMs({ volatile: { leaderTransfer } }: State): readonly number[] {
+  if (leaderTransfer?.stage !== "waiting" || leaderTransfer.pauseRequestedMs === undefined) return [];
+  const { pauseRequestedMs, firstPauseRequestedMs = pauseRequestedMs } = leaderTransfer;
+  return [firstPauseRequestedMs, pauseRequestedMs]
+    .map((ms) => ms + POOLER_RESPONSE_TIMEOUT_MS)
+    .concat(pauseRequestedMs + drainMs(leaderTransfer, pauseRequestedMs));
 }
 
 /** The pooler deadlines of a follower's restart. */
-export function readerTicksMs(restart: RestartOrder): readonly number[] {
-  if (restart.stage !== "due" || restart.asked === undefined) return [];
-  const { atMs } = restart.asked;
-  return [atMs + POOLER_SILENT_MS, atMs + drainMs(restart, atMs)];
+export function readerTicksMs(restart: RestartOperation): readonly number[] {
+  if (restart.stage !== "due" || restart.rerouteRequest === undefined) return [];
+  const { atMs } = restart.rerouteRequest;
+  return [atMs + POOLER_RESPONSE_TIMEOUT_MS, atMs + drainMs(restart, atMs)];
 }

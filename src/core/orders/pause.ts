@@ -6,31 +6,31 @@
 
 import type { NodeStatus, Pause } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
-import { otherSystemId } from "../view/self.js";
+import { systemIdMismatch } from "../view/self.js";
 
 /** Handles a request to pause or resume elections. */
 export function onSetPause(ctx: StepContext, call: string, paused: boolean): void {
   const before = ctx.durable.pause;
-  if (before.paused !== paused) adopt(ctx, { paused, number: before.number + 1, by: ctx.self });
+  if (before.paused !== paused) applyPause(ctx, { paused, number: before.number + 1, by: ctx.self });
   ctx.emit({ kind: "answer_pause", call, result: { pause: ctx.durable.pause } });
 }
 
-export function hearPause(ctx: StepContext, { node, incarnation, systemIdentifier, pause }: NodeStatus): void {
-  if (otherSystemId(ctx, { node, incarnation, systemIdentifier }) !== null) return;
-  if (pause.number > ctx.durable.pause.number) adopt(ctx, pause);
+export function receivePause(ctx: StepContext, { node, incarnation, systemIdentifier, pause }: NodeStatus): void {
+  if (systemIdMismatch(ctx, { node, incarnation, systemIdentifier }) !== null) return;
+  if (pause.number > ctx.durable.pause.number) applyPause(ctx, pause);
 }
 
-function adopt(ctx: StepContext, pause: Pause): void {
+function applyPause(ctx: StepContext, pause: Pause): void {
   const before = ctx.durable.pause;
   ctx.promise({ pause });
   if (pause.paused === before.paused) return;
   if (pause.paused)
-    ctx.note("warn", "paused", `elections paused (requested on ${pause.by}): automatic failover is disabled`, {
+    ctx.logEvent("warn", "paused", `elections paused (requested on ${pause.by}): automatic failover is disabled`, {
       by: pause.by,
       number: pause.number,
     });
   else
-    ctx.note("info", "resumed", `elections resumed (requested on ${pause.by})`, {
+    ctx.logEvent("info", "resumed", `elections resumed (requested on ${pause.by})`, {
       by: pause.by,
       number: pause.number,
     });

@@ -8,39 +8,39 @@
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
 import { lookUp } from "../look_up.js";
-import type { HandoverRequest, OrderRefusal } from "../messages/operators.js";
+import type { AdminRefusal, HandoverRequest } from "../messages/operators.js";
 import type { Observation } from "../messages/postgres.js";
 import { decide } from "../proposal/decide.js";
-import { answersFromStatuses, byRank } from "../proposal/from_statuses.js";
+import { byRank, predictReplies } from "../proposal/from_statuses.js";
 import { memberOf, type NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { LeaderTransfer } from "../state/orders.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/office.js";
-import { fitted, hasFullDisk } from "../view/blocked.js";
-import { isHandingOver } from "../view/office.js";
-import { changeInTheWay } from "../view/orders.js";
-import { isDoubted, isFresh } from "../view/peers.js";
-import { refuseHandover } from "./answers.js";
-import { holdsClients } from "./held_clients.js";
+import { hasFullDisk, refineBlocked } from "../view/blocked.js";
+import { isSwitchingOver } from "../view/office.js";
+import { describeConflictingChange } from "../view/orders.js";
+import { isFresh, isNonVoter } from "../view/peers.js";
+import { refuseLeaderTransfer } from "./answers.js";
+import { pausePoolerClients } from "./held_clients.js";
 
 /** Polls required after client access is closed. The first may have started while clients were still writing. */
-const LOOKS_NEEDED = 2;
+const POLLS_NEEDED = 2;
 
 /** Time limit for the switchover of a leader whose commits no longer wait for a quorum, in ms. */
-const HAND_OVER_WITHIN_MS = 1000;
+const FAST_SWITCHOVER_TIMEOUT_MS = 1000;
 
 export function onSwitchover(ctx: StepContext, call: string, request: HandoverRequest): void {
   const { leading, leaderTransfer, following } = ctx.volatile;
   if (leaderTransfer?.call === call) return;
   const refusal =
     leaderTransfer !== null
-      ? underWay(leaderTransfer)
+      ? transferInProgress(leaderTransfer)
       : leading?.stage !== "established"
         ? notLeader(ctx, following?.leader ?? null)
         : null;
-  if (refusal !== null || leading === null) return refuseHandover(ctx, call, refusal ?? notLeader(ctx, null));
+  if (refusal !== null || leading === null) return refuseLeaderTransfer(ctx, call, refusal ?? notLeader(ctx, null));
   ctx.set({
     leaderTransfer: {
       kind: "switchover",
@@ -52,12 +52,12 @@ export function onSwitchover(ctx: StepContext, call: string, request: HandoverRe
       cause: request.cause,
       sinceMs: ctx.nowMs,
       untilMs: ctx.nowMs + request.deadlineMs,
-      looks: 0,
+      polls: 0,
       waitsFor: "",
       ...(request.force === true ? { force: true } : {}),
     },
   });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "switchover_asked",
     `switchover to ${request.to ?? "the best available follower"} requested: ${request.cause}`,
@@ -68,7 +68,7 @@ export function onSwitchover(ctx: StepContext, call: string, request: HandoverRe
   );
 }
 
-export function underWay({ kind, to, stage, cause }: LeaderTransfer): OrderRefusal {
+export function transferInProgress({ kind, to, stage, cause }: LeaderTransfer): AdminRefusal {
   return {
     code: "handover_under_way",
     reason: `another ${kind}${to === null ? "" : ` to ${to}`} is in progress (${stage}): ${cause}`,
@@ -80,7 +80,7 @@ export function underWay({ kind, to, stage, cause }: LeaderTransfer): OrderRefus
   };
 }
 
-function notLeader(ctx: StepContext, leader: NodeId | null): OrderRefusal {
+function notLeader(ctx: StepContext, leader: NodeId | null): AdminRefusal {
   return {
     code: "not_leader",
     reason: `${ctx.self} is not an established leader, so it cannot switch over`,
@@ -90,41 +90,43 @@ function notLeader(ctx: StepContext, leader: NodeId | null): OrderRefusal {
 }
 
 /** Takes the next step of a switchover, up to its election. */
-export function handOver(ctx: StepContext): void {
+export function advanceSwitchover(ctx: StepContext): void {
   const { leaderTransfer, leading } = ctx.volatile;
   if (leaderTransfer?.kind !== "switchover" || leaderTransfer.stage === "electing") return;
-  if (leading === null || leading.term !== leaderTransfer.term) return leftOffice(ctx, leaderTransfer);
+  if (leading === null || leading.term !== leaderTransfer.term) return onLeadershipLost(ctx, leaderTransfer);
   if (leaderTransfer.stage === "waiting") considerDraining(ctx, leading, leaderTransfer);
   else considerElecting(ctx, leaderTransfer);
 }
 
-function leftOffice(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
-  if (leaderTransfer.stage === "waiting") return refuseHandover(ctx, leaderTransfer.call, notLeader(ctx, null));
+function onLeadershipLost(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
+  if (leaderTransfer.stage === "waiting") return refuseLeaderTransfer(ctx, leaderTransfer.call, notLeader(ctx, null));
   // PostgreSQL exited after clients were rejected, or this node was recruited. The target should still be elected.
   ctx.set({ leaderTransfer: { ...leaderTransfer, stage: "electing" } });
 }
 
 function considerDraining(ctx: StepContext, leading: Leading, leaderTransfer: LeaderTransfer): void {
-  const to = leaderTransfer.to ?? bestPlaced(ctx, leading);
-  const obstacle =
-    to === null ? noCandidate(ctx, leading) : (obstacleTo(ctx, leading, to) ?? obstacleNow(ctx, leading, to));
-  if (obstacle !== null) {
+  const to = leaderTransfer.to ?? bestSuccessor(ctx, leading);
+  const blocker =
+    to === null
+      ? noCandidate(ctx, leading)
+      : (findTargetBlocker(ctx, leading, to) ?? findElectionBlocker(ctx, leading, to));
+  if (blocker !== null) {
     const late = ctx.nowMs >= leaderTransfer.untilMs;
-    if (!obstacle.passing || late) return refuseHandover(ctx, leaderTransfer.call, obstacle.refusal);
-    const waitsFor = obstacle.refusal.reason;
+    if (!blocker.isTransient || late) return refuseLeaderTransfer(ctx, leaderTransfer.call, blocker.refusal);
+    const waitsFor = blocker.refusal.reason;
     if (waitsFor === leaderTransfer.waitsFor) return;
     // The wait may be long, so let poolers that have already paused resume their clients.
-    const { askedMs: _, ...rest } = leaderTransfer;
+    const { pauseRequestedMs: _, ...rest } = leaderTransfer;
     return ctx.set({ leaderTransfer: { ...rest, waitsFor } });
   }
-  if (ctx.postgres.op === null && holdsClients(ctx, leaderTransfer))
+  if (ctx.postgres.op === null && pausePoolerClients(ctx, leaderTransfer))
     drain(ctx, { ...leaderTransfer, to, stage: "draining", waitsFor: "" });
 }
 
 function drain(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
   const { to, term, untilMs } = leaderTransfer;
   ctx.set({ leaderTransfer });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "draining",
     `switchover to ${to}: rejecting new client connections and waiting for ${to} to receive the remaining WAL`,
@@ -140,25 +142,25 @@ function drain(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
  * Steps down while PostgreSQL is still running. If another node can take over, it first receives the remaining WAL,
  * because stepping down immediately would end the replication connections.
  */
-export function leaveInOrder(ctx: StepContext, code: string, cause: string): void {
-  if (!handOverByItself(ctx, cause)) stepDown(ctx, code, cause);
+export function stepDownGracefully(ctx: StepContext, code: string, cause: string): void {
+  if (!startAutomaticSwitchover(ctx, cause)) stepDown(ctx, code, cause);
 }
 
 /**
  * Starts an automatic switchover if one is possible now, and returns whether it started.
  * @param suits Selects the acceptable successors.
  */
-export function handOverByItself(
+export function startAutomaticSwitchover(
   ctx: StepContext,
   cause: string,
-  suits: (id: NodeId) => boolean = () => true,
+  isAcceptable: (id: NodeId) => boolean = () => true,
 ): boolean {
   const { leading, leaderTransfer } = ctx.volatile;
   // While elections are paused, a leader starts no automatic switchover.
   const may = leaderTransfer === null && ctx.postgres.op === null && !ctx.durable.pause.paused;
-  const to = leading === null || !may ? null : bestPlaced(ctx, leading, suits);
+  const to = leading === null || !may ? null : bestSuccessor(ctx, leading, isAcceptable);
   if (leading === null || to === null) return false;
-  if (obstacleTo(ctx, leading, to) !== null || obstacleNow(ctx, leading, to) !== null) return false;
+  if (findTargetBlocker(ctx, leading, to) !== null || findElectionBlocker(ctx, leading, to) !== null) return false;
   drain(ctx, {
     kind: "switchover",
     stage: "draining",
@@ -168,34 +170,34 @@ export function handOverByItself(
     term: leading.term,
     cause,
     sinceMs: ctx.nowMs,
-    untilMs: ctx.nowMs + Math.min(ctx.config.timings.detectMs, HAND_OVER_WITHIN_MS),
-    looks: 0,
+    untilMs: ctx.nowMs + Math.min(ctx.config.timings.detectMs, FAST_SWITCHOVER_TIMEOUT_MS),
+    polls: 0,
     waitsFor: "",
   });
   return true;
 }
 
-interface Obstacle {
-  readonly refusal: OrderRefusal;
+interface Blocker {
+  readonly refusal: AdminRefusal;
   /** The blocker may clear by itself, so the request waits until its deadline. */
-  readonly passing: boolean;
+  readonly isTransient: boolean;
 }
 
-function obstacle(passing: boolean, refusal: OrderRefusal): Obstacle {
-  return { passing, refusal };
+function blocker(isTransient: boolean, refusal: AdminRefusal): Blocker {
+  return { isTransient, refusal };
 }
 
-function noCandidate(ctx: StepContext, leading: Leading): Obstacle {
-  const full = ableToLead(ctx, leading).filter((id) => hasFullDisk(ctx.state(), id));
+function noCandidate(ctx: StepContext, leading: Leading): Blocker {
+  const full = possibleSuccessors(ctx, leading).filter((id) => hasFullDisk(ctx.state(), id));
   if (full.length > 0)
-    return obstacle(false, {
+    return blocker(false, {
       code: "nobody_to_lead",
       reason: `all possible leaders are low on disk space: ${full.join(" and ")}`,
       missing: full,
       nextStep: `free up disk space, or specify ${full.join(" or ")} as the target`,
     });
   const reason = "no eligible follower is streaming from this leader";
-  return obstacle(false, {
+  return blocker(false, {
     code: "nobody_to_lead",
     reason,
     missing: [],
@@ -204,24 +206,29 @@ function noCandidate(ctx: StepContext, leading: Leading): Obstacle {
 }
 
 /** Why node `to` cannot take over from this leader. */
-function obstacleTo(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | null {
+function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Blocker | null {
   const member = memberOf(leading.ruleset, to);
-  const no = (code: OrderRefusal["code"], reason: string, nextStep: string) =>
-    obstacle(false, { code, reason, missing: [to], nextStep });
-  if (to === ctx.self) return no("target_leads", `${to} is already the leader`, "specify another node");
-  if (member === undefined) return no("target_unknown", `${to} is not a member of the cluster`, "check quorate status");
+  const permanentBlocker = (code: AdminRefusal["code"], reason: string, nextStep: string) =>
+    blocker(false, { code, reason, missing: [to], nextStep });
+  if (to === ctx.self) return permanentBlocker("target_leads", `${to} is already the leader`, "specify another node");
+  if (member === undefined)
+    return permanentBlocker("target_unknown", `${to} is not a member of the cluster`, "check quorate status");
   if (!member.eligible)
-    return no("target_not_eligible", `${to} is not eligible to lead under the current ruleset`, "specify another node");
+    return permanentBlocker(
+      "target_not_eligible",
+      `${to} is not eligible to lead under the current ruleset`,
+      "specify another node",
+    );
   const sender = lookUp(leading.senders, to);
   const status = lookUp(ctx.volatile.peers, to)?.status;
   if (sender === undefined || lookUp(leading.liveIncarnations, to) !== member.incarnation || status == null)
-    return no(
+    return permanentBlocker(
       "target_not_streaming",
       `${to} is not streaming from ${ctx.self}`,
       `check ${to} in quorate status, or specify another node`,
     );
-  if (isDoubted(lookUp(ctx.volatile.peers, to)))
-    return obstacle(true, {
+  if (isNonVoter(lookUp(ctx.volatile.peers, to)))
+    return blocker(true, {
       code: "target_without_vote",
       reason: `${to} may be missing WAL that it acknowledged, and cannot vote until it has caught up`,
       missing: [to],
@@ -231,7 +238,7 @@ function obstacleTo(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | 
   const unreplayed = (status.flushLsn ?? 0n) - (status.replayLsn ?? status.flushLsn ?? 0n);
   const behind = unflushed > unreplayed ? unflushed : unreplayed;
   if (behind <= LAG_CAUGHT_UP_BYTES) return null;
-  return obstacle(true, {
+  return blocker(true, {
     code: "target_lags",
     reason: `${to} has a replication lag of ${behind} bytes, which would prolong the write downtime`,
     missing: [to],
@@ -242,41 +249,45 @@ function obstacleTo(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | 
 /**
  * Why this leader cannot step down now: a ruleset change is in progress, or too few nodes could elect the successor.
  */
-function obstacleNow(ctx: StepContext, leading: Leading, to: NodeId): Obstacle | null {
+function findElectionBlocker(ctx: StepContext, leading: Leading, to: NodeId): Blocker | null {
   if (leading.change !== null)
-    return obstacle(false, {
+    return blocker(false, {
       code: "change_under_way",
       missing: [],
-      ...changeInTheWay(leading.change),
+      ...describeConflictingChange(leading.change),
     });
-  if (leading.mark !== "durable")
-    return obstacle(true, {
+  if (leading.decidedMarker !== "durable")
+    return blocker(true, {
       code: "not_decided",
       reason: `the first ruleset of term ${leading.term} is not decided yet`,
       missing: [],
       nextStep: "retry shortly",
     });
   const reason = { term: leading.term, leader: ctx.self, firstHand: true, cause: "", sinceMs: ctx.nowMs };
-  const answers = answersFromStatuses(ctx.state(), reason);
+  const answers = predictReplies(ctx.state(), reason);
   const decision = decide(answers, ctx.config.initial, byRank(ctx.state()), [], (id) => id === to);
   if (decision.ok) return null;
-  const { reason: why, missing, nextStep } = fitted(ctx.state(), decision.blocked);
-  return obstacle(false, { code: "not_possible", reason: `${to} cannot be elected: ${why}`, missing, nextStep });
+  const { reason: why, missing, nextStep } = refineBlocked(ctx.state(), decision.blocked);
+  return blocker(false, { code: "not_possible", reason: `${to} cannot be elected: ${why}`, missing, nextStep });
 }
 
 /** The followers that could become leader, now or shortly. */
-function ableToLead(ctx: StepContext, leading: Leading): NodeId[] {
+function possibleSuccessors(ctx: StepContext, leading: Leading): NodeId[] {
   return Object.keys(leading.senders).filter((id) => {
-    const found = obstacleTo(ctx, leading, id);
-    return found === null || found.passing;
+    const targetBlocker = findTargetBlocker(ctx, leading, id);
+    return targetBlocker === null || targetBlocker.isTransient;
   });
 }
 
 /** The possible successor with the most WAL among those with free disk space. Ties are broken by rank. */
-function bestPlaced(ctx: StepContext, leading: Leading, suits: (id: NodeId) => boolean = () => true): NodeId | null {
+function bestSuccessor(
+  ctx: StepContext,
+  leading: Leading,
+  isAcceptable: (id: NodeId) => boolean = () => true,
+): NodeId | null {
   const byName = byRank(ctx.state());
-  const able = ableToLead(ctx, leading).filter((id) => !hasFullDisk(ctx.state(), id) && suits(id));
-  const waiting = new Set(able.filter((id) => obstacleTo(ctx, leading, id) !== null));
+  const able = possibleSuccessors(ctx, leading).filter((id) => !hasFullDisk(ctx.state(), id) && isAcceptable(id));
+  const waiting = new Set(able.filter((id) => findTargetBlocker(ctx, leading, id) !== null));
   const waits = (id: NodeId) => Number(waiting.has(id));
   const lsn = (id: NodeId) => lookUp(leading.senders, id)?.flushLsn ?? 0n;
   able.sort((a, b) => waits(a) - waits(b) || (lsn(a) === lsn(b) ? byName(a, b) : lsn(a) > lsn(b) ? -1 : 1));
@@ -284,21 +295,21 @@ function bestPlaced(ctx: StepContext, leading: Leading, suits: (id: NodeId) => b
 }
 
 /** Once clients are rejected and no commit is waiting, each poll shows whether the target has all WAL. */
-export function onLook(ctx: StepContext, seen: Observation): void {
+export function onSwitchoverPoll(ctx: StepContext, observation: Observation): void {
   const { leaderTransfer, leading } = ctx.volatile;
   if (
     leaderTransfer === null ||
     leaderTransfer.stage !== "draining" ||
-    !isHandingOver(ctx) ||
-    ctx.postgres.door !== "shut"
+    !isSwitchingOver(ctx) ||
+    ctx.postgres.clientAccess !== "shut"
   )
     return;
-  const looks = Math.min(leaderTransfer.looks + 1, LOOKS_NEEDED);
-  const has = lookUp(leading?.senders, leaderTransfer.to ?? "")?.flushLsn ?? -1n;
-  const drained = looks >= LOOKS_NEEDED && has >= seen.flushLsn;
-  ctx.set({ leaderTransfer: { ...leaderTransfer, looks, stage: drained ? "electing" : "draining" } });
+  const looks = Math.min(leaderTransfer.polls + 1, POLLS_NEEDED);
+  const targetFlushLsn = lookUp(leading?.senders, leaderTransfer.to ?? "")?.flushLsn ?? -1n;
+  const drained = looks >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn;
+  ctx.set({ leaderTransfer: { ...leaderTransfer, polls: looks, stage: drained ? "electing" : "draining" } });
   if (!drained) return;
-  ctx.note("info", "drained", `switchover target ${leaderTransfer.to} has received all WAL`, {
+  ctx.logEvent("info", "drained", `switchover target ${leaderTransfer.to} has received all WAL`, {
     term: Number(leaderTransfer.term),
     to: leaderTransfer.to,
   });
@@ -311,10 +322,10 @@ export function onLook(ctx: StepContext, seen: Observation): void {
  */
 function considerElecting(ctx: StepContext, leaderTransfer: LeaderTransfer): void {
   const { postgres, peers } = ctx.volatile;
-  const gone = !isFresh(ctx.state(), lookUp(peers, leaderTransfer.to ?? ""));
-  const failed = postgres.op === null && postgres.door === "open";
-  if (!gone && !failed && ctx.nowMs < leaderTransfer.untilMs) return;
-  const why = gone
+  const isTargetUnreachable = !isFresh(ctx.state(), lookUp(peers, leaderTransfer.to ?? ""));
+  const failed = postgres.op === null && postgres.clientAccess === "open";
+  if (!isTargetUnreachable && !failed && ctx.nowMs < leaderTransfer.untilMs) return;
+  const reason = isTargetUnreachable
     ? `target ${leaderTransfer.to} is unreachable`
     : failed
       ? "could not reject client connections"
@@ -322,15 +333,17 @@ function considerElecting(ctx: StepContext, leaderTransfer: LeaderTransfer): voi
   // Once client access was closed, the term cannot resume. A higher one is won, by this node if the target is not
   // elected in time. If closing failed, the target gets less time, because writes are unavailable until a leader is
   // established.
-  const untilMs = failed ? Math.min(leaderTransfer.untilMs, ctx.nowMs + HAND_OVER_WITHIN_MS) : leaderTransfer.untilMs;
+  const untilMs = failed
+    ? Math.min(leaderTransfer.untilMs, ctx.nowMs + FAST_SWITCHOVER_TIMEOUT_MS)
+    : leaderTransfer.untilMs;
   ctx.set({ leaderTransfer: { ...leaderTransfer, stage: "electing", untilMs } });
-  ctx.note(
+  ctx.logEvent(
     "warn",
     "switchover_failed",
-    `could not complete the switchover as planned: ${why}. Term ${leaderTransfer.term} ends, and a leader will be ` +
+    `could not complete the switchover as planned: ${reason}. Term ${leaderTransfer.term} ends, and a leader will be ` +
       "elected in a higher term.",
     {
-      code: gone ? "target_unreachable" : failed ? "clients_not_rejected" : "deadline",
+      code: isTargetUnreachable ? "target_unreachable" : failed ? "clients_not_rejected" : "deadline",
       term: Number(leaderTransfer.term),
       to: leaderTransfer.to,
     },
@@ -343,17 +356,17 @@ function considerElecting(ctx: StepContext, leaderTransfer: LeaderTransfer): voi
  * The successor needs this many times the leader's free space. Nodes with equal disks fill up together, and a
  * switchover would only pass the fault back and forth.
  */
-const MORE_ROOM = 4;
+const FREE_SPACE_FACTOR = 4;
 
-export function leaveFullDisk(ctx: StepContext): void {
+export function switchOverIfDiskFull(ctx: StepContext): void {
   const { leading, stopping, startedMs } = ctx.volatile;
   const { room } = ctx.postgres;
   if (room?.lacking !== true || leading?.stage !== "established" || stopping) return;
   // At most one switchover per minute, even if the nodes fill up in turn.
-  if (!hasPassed(ctx, leading.establishedMs ?? startedMs, ctx.config.timings.stallAgainMs)) return;
+  if (!hasPassed(ctx, leading.establishedMs ?? startedMs, ctx.config.timings.stallCooldownMs)) return;
   const hasMore = (id: NodeId) => {
-    const theirs = lookUp(ctx.volatile.peers, id)?.status?.room;
-    return theirs !== undefined && !theirs.lacking && theirs.freeBytes >= MORE_ROOM * room.freeBytes;
+    const peerSpace = lookUp(ctx.volatile.peers, id)?.status?.room;
+    return peerSpace !== undefined && !peerSpace.lacking && peerSpace.freeBytes >= FREE_SPACE_FACTOR * room.freeBytes;
   };
-  handOverByItself(ctx, `${ctx.self} is low on disk space`, hasMore);
+  startAutomaticSwitchover(ctx, `${ctx.self} is low on disk space`, hasMore);
 }

@@ -11,10 +11,10 @@
 
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../log/position.js";
 import { enforcementFor } from "../quorum/enforcement.js";
-import { carries, missingFor, revokes } from "../quorum/sufficiency.js";
-import { type InForce, inForce } from "../ruleset/in_force.js";
+import { meetsCandidacy, missingFor, revokes } from "../quorum/sufficiency.js";
+import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/in_force.js";
 import {
-  FOUNDS_NOTHING,
+  BOOTSTRAP_DISABLED,
   type InitialRuleset,
   initialRulesetText,
   memberOf,
@@ -22,8 +22,8 @@ import {
   type Ruleset,
   type RulesetNumber,
 } from "../ruleset/ruleset.js";
-import type { Answer, Decision, FailedCatchUp, Proposal } from "../state/election.js";
-import { ifVoid, writersMissing } from "./void.js";
+import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
+import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
 /**
  * @param prefer Orders candidates with equal positions, best first.
@@ -31,14 +31,14 @@ import { ifVoid, writersMissing } from "./void.js";
  * @param mayBeCandidate The nodes that an operator request permits as leader. It can only remove candidates.
  */
 export function decide(
-  answers: readonly Answer[],
+  answers: readonly NodeReply[],
   initial: InitialRuleset,
   prefer: (a: NodeId, b: NodeId) => number,
   failed: readonly FailedCatchUp[] = [],
   mayBeCandidate: (id: NodeId) => boolean = () => true,
 ): Decision {
-  const voters = answers.filter((a) => a.voter && !a.stranger);
-  const strangers = answers.filter((a) => a.stranger);
+  const voters = answers.filter((a) => a.voter && !a.unknownNode);
+  const unknownNodes = answers.filter((a) => a.unknownNode);
   const withData = voters.filter((a) => !isEmptyPosition(a.position));
   const systems = [...new Set(withData.map((a) => a.systemIdentifier))];
   if (systems.length > 1) {
@@ -51,9 +51,9 @@ export function decide(
     );
   }
   // Data without a ruleset means bootstrap: it is being adopted, or its node would have reported it as empty.
-  if (withData.every((a) => inForce(a.rulesets) === undefined)) {
-    const hadData = answers.filter((a) => !a.stranger && a.systemIdentifier !== null && isEmptyPosition(a.position));
-    return found(voters, strangers, idsOf(hadData), initial, prefer);
+  if (withData.every((a) => effectiveRulesetsOf(a.rulesets) === undefined)) {
+    const hadData = answers.filter((a) => !a.unknownNode && a.systemIdentifier !== null && isEmptyPosition(a.position));
+    return decideBootstrap(voters, unknownNodes, idsOf(hadData), initial, prefer);
   }
   // Any subset of the replies may serve as the recruitment. Among the subsets whose newest position is p, the best one
   // has all nodes at or before p: revocation and candidacy are monotonic, and all nodes at p have the same WAL. One try
@@ -61,7 +61,7 @@ export function decide(
   let first: Decision | undefined;
   for (const position of distinctPositions(withData)) {
     const recruited = voters.filter((a) => comparePositions(a.position, position) <= 0);
-    const decision = decideAt(position, recruited, strangers, { prefer, failed, mayBeCandidate });
+    const decision = decideAt(position, recruited, unknownNodes, { prefer, failed, mayBeCandidate });
     if (decision.ok) return decision;
     first ??= decision;
   }
@@ -74,19 +74,19 @@ export interface Choice {
   readonly mayBeCandidate: (id: NodeId) => boolean;
 }
 
-function distinctPositions(answers: readonly Answer[]): Position[] {
+function distinctPositions(answers: readonly NodeReply[]): Position[] {
   const sorted = answers.map((a) => a.position).sort((a, b) => comparePositions(b, a));
   return sorted.filter((p, i) => i === 0 || comparePositions(p, sorted[i - 1] ?? POSITION_EMPTY) !== 0);
 }
 
 function decideAt(
   position: Position,
-  recruited: readonly Answer[],
-  strangers: readonly Answer[],
-  wish: Choice,
+  recruited: readonly NodeReply[],
+  unknownNodes: readonly NodeReply[],
+  choice: Choice,
 ): Decision {
   const newest = recruited.filter((a) => comparePositions(a.position, position) === 0);
-  const rules = rulesOf(newest);
+  const rules = rulesetsOfReplies(newest);
   if (rules === undefined)
     return blocked(
       "no_ruleset",
@@ -94,30 +94,30 @@ function decideAt(
       [],
       "this is a bug in Quorate; please report it",
     );
-  const asIs = choose(rules, null, position, recruited, wish);
+  const asIs = chooseCandidate(rules, null, position, recruited, choice);
   if (asIs !== null) return { ok: true, proposal: asIs };
   // Complete an undecided ruleset if possible, even if that needs a catch-up. Otherwise void it, if the replies prove
   // it void.
-  const voided = ifVoid(rules, recruited);
-  const without = voided === null ? null : choose(voided, rules.newestNumber, position, recruited, wish);
+  const voided = rulesetsAfterVoiding(rules, recruited);
+  const without = voided === null ? null : chooseCandidate(voided, rules.newestNumber, position, recruited, choice);
   if (without !== null) return { ok: true, proposal: without };
-  return explain(rules, recruited, strangers, newest);
+  return explainBlocked(rules, recruited, unknownNodes, newest);
 }
 
-export function choose(
-  rules: InForce,
+export function chooseCandidate(
+  rules: EffectiveRulesets,
   voids: RulesetNumber | null,
   position: Position,
-  recruited: readonly Answer[],
+  recruited: readonly NodeReply[],
   { prefer, failed, mayBeCandidate }: Choice,
 ): Proposal | null {
   const failures = (id: NodeId) => failed.filter(({ candidate }) => candidate === id).length;
   // Try another candidate before another source, because the candidate may have caused the failed catch-up.
-  const inOrder = [...recruited].sort(
+  const ranked = [...recruited].sort(
     (a, b) => failures(a.id) - failures(b.id) || mostReplayedFirst(a, b) || prefer(a.id, b.id),
   );
-  const sources = inOrder.filter((answer) => comparePositions(answer.position, position) === 0);
-  for (const answer of inOrder) {
+  const sources = ranked.filter((answer) => comparePositions(answer.position, position) === 0);
+  for (const answer of ranked) {
     const candidate = answer.id;
     const isNewest = sources.includes(answer);
     const source = isNewest
@@ -133,7 +133,7 @@ export function choose(
       candidate,
       position,
       catchUpFrom: source?.id ?? null,
-      rulesInForce: rules.rulesInForce,
+      rulesInForce: rules.effectiveRulesets,
       ruleset: rules.newest,
       voids,
       founding: false,
@@ -147,22 +147,22 @@ export function choose(
  * The rulesets of replies with equal positions. They are provisional if no reply has replayed that position
  * (docs/development/protocol.md#replay-lag).
  */
-export function rulesOf(equal: readonly Answer[]): InForce | undefined {
-  return inForce((equal.find(isReplayed) ?? equal[0])?.rulesets ?? []);
+export function rulesetsOfReplies(equal: readonly NodeReply[]): EffectiveRulesets | undefined {
+  return effectiveRulesetsOf((equal.find(isReplayed) ?? equal[0])?.rulesets ?? []);
 }
 
-export function isReplayed({ replayLsn }: Pick<Answer, "replayLsn">): boolean {
+export function isReplayed({ replayLsn }: Pick<NodeReply, "replayLsn">): boolean {
   return replayLsn === undefined;
 }
 
 /** The candidate must replay up to the newest position, whether or not it already has that WAL. */
-function mostReplayedFirst(a: Answer, b: Answer): number {
-  const replayed = ({ position, replayLsn }: Answer) => ({ ...position, lsn: replayLsn ?? position.lsn });
+function mostReplayedFirst(a: NodeReply, b: NodeReply): number {
+  const replayed = ({ position, replayLsn }: NodeReply) => ({ ...position, lsn: replayLsn ?? position.lsn });
   return comparePositions(replayed(b), replayed(a)) || Number(isReplayed(b)) - Number(isReplayed(a));
 }
 
 /** Whether the source still has the WAL that the candidate needs. A witness keeps only recent WAL. */
-function covers({ walFrom }: Answer, { position }: Answer): boolean {
+function covers({ walFrom }: NodeReply, { position }: NodeReply): boolean {
   return walFrom === undefined || walFrom <= position.lsn;
 }
 
@@ -170,7 +170,7 @@ function hasFailed(failed: readonly FailedCatchUp[], candidate: NodeId, source: 
   return failed.some((tried) => tried.candidate === candidate && tried.source === source);
 }
 
-function mayLead(ruleset: Ruleset, answer: Answer): boolean {
+function mayLead(ruleset: Ruleset, answer: NodeReply): boolean {
   const member = memberOf(ruleset, answer.id);
   return member?.eligible === true && member.incarnation === answer.incarnation;
 }
@@ -179,29 +179,29 @@ function mayLead(ruleset: Ruleset, answer: Answer): boolean {
  * A wiped node that returned under its old name does not count in rulesets that list its old incarnation
  * (docs/development/protocol.md#h8).
  */
-function sufficesByIncarnation(rules: InForce, recruited: readonly Answer[], candidate: NodeId): boolean {
+function sufficesByIncarnation(rules: EffectiveRulesets, recruited: readonly NodeReply[], candidate: NodeId): boolean {
   return rules.all.every((ruleset) => {
     const known = membersAmong(ruleset, recruited);
     // A candidate that is not a member of this ruleset needs the quorum of some eligible member
     // (docs/development/protocol.md#h5). If the ruleset lists another incarnation of the candidate, its reply must not
     // count.
     const withCandidate = memberOf(ruleset, candidate) === undefined ? new Set([...known, candidate]) : known;
-    return revokes(ruleset, known) && carries(ruleset, withCandidate, candidate);
+    return revokes(ruleset, known) && meetsCandidacy(ruleset, withCandidate, candidate);
   });
 }
 
-function membersAmong(ruleset: Ruleset, recruited: readonly Answer[]): Set<NodeId> {
+function membersAmong(ruleset: Ruleset, recruited: readonly NodeReply[]): Set<NodeId> {
   return new Set(recruited.filter((a) => memberOf(ruleset, a.id)?.incarnation === a.incarnation).map((a) => a.id));
 }
 
-function explain(
-  rules: InForce,
-  recruited: readonly Answer[],
-  strangers: readonly Answer[],
-  newest: readonly Answer[],
+function explainBlocked(
+  rules: EffectiveRulesets,
+  recruited: readonly NodeReply[],
+  unknownNodes: readonly NodeReply[],
+  newest: readonly NodeReply[],
 ): Decision {
   const known = membersAmong(rules.newest, recruited);
-  const wiped = [...recruited, ...strangers]
+  const wiped = [...recruited, ...unknownNodes]
     .filter((a) => memberOf(rules.newest, a.id) !== undefined && !known.has(a.id))
     .map((a) => a.id);
   if (wiped.length > 0) {
@@ -214,7 +214,7 @@ function explain(
         "the wiped node's old data and state directories",
     );
   }
-  const additions = missingBeside(rules, known);
+  const additions = missingNodeSets(rules, known);
   if (additions.length > 0 && (additions[0]?.length ?? 0) > 0) {
     const missing = [...new Set(additions.flat())].sort();
     const sets = additions.map((a) => a.join(" and ")).join(", or ");
@@ -232,7 +232,7 @@ function explain(
       `bring ${sets} back online (the sidecar must be running and reachable)`,
     );
   }
-  if (newest.every(({ walFrom }) => walFrom !== undefined)) return onWitnessesAlone(idsOf(newest));
+  if (newest.every(({ walFrom }) => walFrom !== undefined)) return newestOnlyOnWitnesses(idsOf(newest));
   return blocked(
     "needs_catch_up",
     `the newest WAL is only on ${newest.map((a) => a.id).join(", ")}, which cannot become leader, and no other ` +
@@ -242,7 +242,7 @@ function explain(
   );
 }
 
-function onWitnessesAlone(witnesses: readonly NodeId[]): Decision {
+function newestOnlyOnWitnesses(witnesses: readonly NodeId[]): Decision {
   const who = witnesses.join(" and ");
   return blocked(
     "needs_catch_up",
@@ -255,12 +255,12 @@ function onWitnessesAlone(witnesses: readonly NodeId[]): Decision {
   );
 }
 
-/** Caches `missingBeside`. A blocked node evaluates it after every event, but its inputs rarely change. */
-const missingKnown = new WeakMap<InForce, Map<string, NodeId[][]>>();
+/** Caches `missingNodeSets`. A blocked node evaluates it after every event, but its inputs rarely change. */
+const missingNodesCache = new WeakMap<EffectiveRulesets, Map<string, NodeId[][]>>();
 
-function missingBeside(rules: InForce, known: ReadonlySet<NodeId>): NodeId[][] {
-  const byKnown = missingKnown.get(rules) ?? new Map<string, NodeId[][]>();
-  missingKnown.set(rules, byKnown);
+function missingNodeSets(rules: EffectiveRulesets, known: ReadonlySet<NodeId>): NodeId[][] {
+  const byKnown = missingNodesCache.get(rules) ?? new Map<string, NodeId[][]>();
+  missingNodesCache.set(rules, byKnown);
   const key = [...known].sort().join();
   const additions = byKnown.get(key) ?? missingFor(rules.all, known);
   byKnown.set(key, additions);
@@ -271,14 +271,14 @@ function missingBeside(rules: InForce, known: ReadonlySet<NodeId>): NodeId[][] {
  * Bootstrap requires all nodes, with the same initial ruleset (docs/development/protocol.md#h9). Either all are empty,
  * or the node with the newest adopted data leads, because only that node has every acknowledged commit.
  */
-function found(
-  voters: readonly Answer[],
-  strangers: readonly Answer[],
+function decideBootstrap(
+  voters: readonly NodeReply[],
+  unknownNodes: readonly NodeReply[],
   hadData: readonly NodeId[],
   initial: InitialRuleset,
   prefer: (a: NodeId, b: NodeId) => number,
 ): Decision {
-  const holders = strangers.filter((a) => !isEmptyPosition(a.position)).map((a) => a.id);
+  const holders = unknownNodes.filter((a) => !isEmptyPosition(a.position)).map((a) => a.id);
   if (holders.length > 0)
     return blocked(
       "founded_already",
@@ -288,10 +288,10 @@ function found(
       "start the nodes that have the data, or add them to the configuration",
     );
   const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));
-  const told = voters.filter((a) => a.initial === FOUNDS_NOTHING).map((a) => a.id);
-  if (told.length > 0) return existsAlready(told, missing);
+  const reporters = voters.filter((a) => a.initial === BOOTSTRAP_DISABLED).map((a) => a.id);
+  if (reporters.length > 0) return clusterAlreadyExists(reporters, missing);
   // If the cluster exists, the hint must not suggest starting the missing nodes as new ones.
-  if (hadData.length > 0 && missing.length > 0) return existsAlready(hadData, missing);
+  if (hadData.length > 0 && missing.length > 0) return clusterAlreadyExists(hadData, missing);
   if (missing.length > 0) {
     return blocked(
       "founding_incomplete",
@@ -310,7 +310,7 @@ function found(
       "install the same configuration file on every host and restart the sidecars",
     );
   }
-  const ruleset = firstRules(initial, voters);
+  const ruleset = buildInitialRuleset(initial, voters);
   const { cohort } = ruleset;
   const ids = cohort.map((m) => m.id);
   const position = newestOf(voters);
@@ -319,7 +319,7 @@ function found(
     .filter((m) => newest.includes(m.id) && m.eligible && enforcementFor([ruleset], m.id).ok)
     .map((m) => m.id)
     .sort(prefer)[0];
-  if (candidate === undefined) return noFounder(isEmptyPosition(position) ? [] : newest);
+  if (candidate === undefined) return noBootstrapNode(isEmptyPosition(position) ? [] : newest);
   return {
     ok: true,
     proposal: {
@@ -335,18 +335,18 @@ function found(
   };
 }
 
-function idsOf(answers: readonly Answer[]): NodeId[] {
+function idsOf(answers: readonly NodeReply[]): NodeId[] {
   return answers.map(({ id }) => id);
 }
 
-function newestOf(answers: readonly Answer[]): Position {
+function newestOf(answers: readonly NodeReply[]): Position {
   return answers.reduce(
     (newest, a) => (comparePositions(a.position, newest) > 0 ? a.position : newest),
     POSITION_EMPTY,
   );
 }
 
-function noFounder(holders: readonly NodeId[]): Decision {
+function noBootstrapNode(holders: readonly NodeId[]): Decision {
   if (holders.length === 0)
     return blocked(
       "nobody",
@@ -364,11 +364,11 @@ function noFounder(holders: readonly NodeId[]): Decision {
 }
 
 /** All responding nodes are empty, but one reports that the cluster exists, so the data is on other nodes. */
-function existsAlready(told: readonly NodeId[], missing: readonly NodeId[]): Decision {
+function clusterAlreadyExists(reporters: readonly NodeId[], missing: readonly NodeId[]): Decision {
   return blocked(
     "founded_already",
-    `bootstrap refused: no available node has the data, but ${told.join(" and ")} ` +
-      `${told.length > 1 ? "report" : "reports"} that the cluster exists (founded: true is set, the cluster was ` +
+    `bootstrap refused: no available node has the data, but ${reporters.join(" and ")} ` +
+      `${reporters.length > 1 ? "report" : "reports"} that the cluster exists (founded: true is set, the cluster was ` +
       "observed earlier, or there is data under another name)",
     missing,
     `bring ${[...missing, "a node that has the data"].join(" or ")} back online. If the cluster or its nodes ` +
@@ -382,9 +382,9 @@ function blocked(code: string, reason: string, missing: readonly NodeId[], nextS
 }
 
 /** The initial ruleset of a new cluster. */
-export function firstRules(
+export function buildInitialRuleset(
   initial: InitialRuleset,
-  nodes: readonly Pick<Answer, "id" | "incarnation">[] = [],
+  nodes: readonly Pick<NodeReply, "id" | "incarnation">[] = [],
 ): Ruleset {
   const cohort = initial.nodes
     .map((n) => ({

@@ -2,10 +2,10 @@
 
 import type { NodeId } from "../ruleset/ruleset.js";
 import { sameItems } from "../same_items.js";
-import type { Answer, Decision, FailedCatchUp, GivingUp } from "../state/election.js";
+import type { Decision, FailedCatchUp, ForceRemoval, NodeReply } from "../state/election.js";
 import type { NodeConfig } from "../state/state.js";
 import { decide } from "./decide.js";
-import { decideGivingUp } from "./give_up.js";
+import { decideForceRemoval } from "./give_up.js";
 
 /** The constraints that an operator request puts on an election. They can only remove candidates. */
 export interface CandidateRule {
@@ -13,50 +13,50 @@ export interface CandidateRule {
   /** Orders candidates with equal positions, best first. */
   readonly prefer: (a: NodeId, b: NodeId) => number;
   /** The members to force-remove if no leader can be elected otherwise; null if none. */
-  readonly givingUp: GivingUp | null;
+  readonly givingUp: ForceRemoval | null;
 }
 
 /** A decision together with all its inputs. */
-interface Asked {
-  readonly answers: readonly Answer[];
+interface CachedDecision {
+  readonly answers: readonly NodeReply[];
   /** The nodes that replied, in order of preference. */
   readonly order: readonly NodeId[];
   /** The subset that an operator request permits as leader. */
   readonly candidates: readonly NodeId[];
   readonly failed: readonly FailedCatchUp[];
-  readonly givingUp: GivingUp | null;
+  readonly givingUp: ForceRemoval | null;
   readonly decision: Decision;
 }
 
 /** The last decision of each sidecar. */
-const lastAsked = new WeakMap<NodeConfig, Asked>();
+const decisionCache = new WeakMap<NodeConfig, CachedDecision>();
 
 /**
  * Memoized `decide`. For unchanged inputs it returns the same object, so that `===` detects changes. This halves the
  * duration of a blocked node's step.
  */
-export function decideAgain(
+export function decideCached(
   config: NodeConfig,
-  answers: readonly Answer[],
+  answers: readonly NodeReply[],
   { mayBeCandidate, prefer, givingUp }: CandidateRule,
   failed: readonly FailedCatchUp[] = [],
 ): Decision {
   const order = answers.map((a) => a.id).sort(prefer);
   const candidates = mayBeCandidate === anyNode ? order : order.filter(mayBeCandidate);
-  const last = lastAsked.get(config);
+  const last = decisionCache.get(config);
   if (
     last !== undefined &&
     last.givingUp === givingUp &&
     sameItems(last.order, order) &&
     sameItems(last.candidates, candidates) &&
     sameItems(last.failed, failed) &&
-    last.answers.every((a, i) => sameAnswer(a, answers[i]))
+    last.answers.every((a, i) => sameReply(a, answers[i]))
   )
     return last.decision;
   const ordinary = decide(answers, config.initial, prefer, failed, mayBeCandidate);
   const decision =
-    givingUp === null ? ordinary : decideGivingUp(ordinary, answers, givingUp, { prefer, failed, mayBeCandidate });
-  lastAsked.set(config, { answers, order, candidates, failed, givingUp, decision });
+    givingUp === null ? ordinary : decideForceRemoval(ordinary, answers, givingUp, { prefer, failed, mayBeCandidate });
+  decisionCache.set(config, { answers, order, candidates, failed, givingUp, decision });
   return decision;
 }
 
@@ -64,7 +64,7 @@ export function anyNode(): boolean {
   return true;
 }
 
-function sameAnswer(a: Answer, b: Answer | undefined): boolean {
+function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
   return (
     b !== undefined &&
     a.id === b.id &&
@@ -76,6 +76,6 @@ function sameAnswer(a: Answer, b: Answer | undefined): boolean {
     a.voter === b.voter &&
     a.systemIdentifier === b.systemIdentifier &&
     a.initial === b.initial &&
-    a.stranger === b.stranger
+    a.unknownNode === b.unknownNode
   );
 }

@@ -5,28 +5,28 @@
 
 import { TERM_NONE } from "../log/position.js";
 import type { NodeStatus } from "../messages/nodes.js";
-import { lacksRoom } from "../messages/postgres_facts.js";
-import { inForce } from "../ruleset/in_force.js";
+import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { priorityOf } from "../ruleset/ruleset.js";
-import type { Answer } from "../state/election.js";
-import { remembered } from "../state/remembered.js";
+import type { NodeReply } from "../state/election.js";
+import { memoizeByState } from "../state/remembered.js";
 import type { State, Suspicion } from "../state/state.js";
 import { isAdopting } from "../view/adoption.js";
 import { isProbeFailing, reportsFailingProbe } from "../view/health.js";
 import { corroborates } from "../view/leaders.js";
-import { isMember, mayCoordinate, membersHeard, rulesKnown } from "../view/membership.js";
-import { isDoubted, isFresh } from "../view/peers.js";
+import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
+import { isFresh, isNonVoter } from "../view/peers.js";
 import { postgresState } from "../view/postgres.js";
-import { foundingText, hasVote } from "../view/self.js";
+import { bootstrapText, hasVote } from "../view/self.js";
 
 /**
  * The probable `Recruit` replies, derived from statuses so that no node is disturbed. If the leader is merely
  * unreachable, a peer counts only if it suspects the leader too: one broken link must not depose a leader.
  */
-export function answersFromStatuses(state: State, reason: Suspicion): Answer[] {
+export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
   const { volatile, durable, config } = state;
-  const answers: Answer[] = [];
+  const answers: NodeReply[] = [];
   const { unadopted } = volatile.postgres;
   if (
     volatile.postgres.data === "absent" ||
@@ -41,28 +41,29 @@ export function answersFromStatuses(state: State, reason: Suspicion): Answer[] {
       rulesets: volatile.postgres.rulesets,
       voter: hasVote(state),
       systemIdentifier: unadopted?.systemIdentifier ?? durable.systemIdentifier,
-      initial: foundingText(state),
-      stranger: false,
+      initial: bootstrapText(state),
+      unknownNode: false,
     });
   }
   for (const [id, peer] of Object.entries(volatile.peers)) {
     if (!isFresh(state, peer)) continue;
     const { status } = peer;
-    const { unadopted: theirs } = status;
+    const { unadopted: peerData } = status;
     // Until an operator adopts it, existing data counts neither as a replica nor as empty.
-    if (theirs === undefined ? status.postgres === "starting" : !isAdopting(state, theirs.systemIdentifier)) continue;
+    if (peerData === undefined ? status.postgres === "starting" : !isAdopting(state, peerData.systemIdentifier))
+      continue;
     if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;
     if (hasLaterLeader(status, reason)) continue;
     answers.push({
       id,
       incarnation: status.incarnation,
-      position: theirs?.position ?? status.position,
+      position: peerData?.position ?? status.position,
       rulesets: status.rulesets,
-      voter: !isDoubted(peer),
-      systemIdentifier: theirs?.systemIdentifier ?? status.systemIdentifier,
+      voter: !isNonVoter(peer),
+      systemIdentifier: peerData?.systemIdentifier ?? status.systemIdentifier,
       initial: status.initial,
       ...(status.witness?.from == null ? {} : { walFrom: status.witness.from }),
-      stranger: !isMember(state, status),
+      unknownNode: !isMember(state, status),
     });
   }
   return answers;
@@ -78,45 +79,50 @@ function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion)
  * probes, have free disk space and can be followed by all others. Next come readiness, priority and name. All nodes use
  * the same statuses, so they agree.
  */
-export const byRank = remembered((state: State): ((a: NodeId, b: NodeId) => number) => {
+export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => number) => {
   const { config, durable, volatile } = state;
-  const own = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
+  const local = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
   const unreached = unreachedByMembers(state);
-  const lostBy = (id: NodeId) => GRAVE * unreached.filter((other) => other === id).length;
-  const ownHealth = healthOf(isProbeFailing(state));
+  const unreachablePenalty = (id: NodeId) => FAULT_WEIGHT * unreached.filter((other) => other === id).length;
+  const ownHealth = healthScore(isProbeFailing(state));
   // Computed now rather than in the comparator, which may be called after the state has changed.
   const readiness = new Map([
-    [config.self, readinessOf(own) + roomOf(volatile.postgres) + ownHealth - lostBy(config.self)],
+    [config.self, readinessOf(local) + diskSpaceScore(volatile.postgres) + ownHealth - unreachablePenalty(config.self)],
   ]);
   for (const [id, peer] of Object.entries(volatile.peers))
     if (id !== config.self && isFresh(state, peer))
       readiness.set(
         id,
-        readinessOf(peer.status) + roomOf(peer.status) + healthOf(reportsFailingProbe(peer.status)) - lostBy(id),
+        readinessOf(peer.status) +
+          diskSpaceScore(peer.status) +
+          healthScore(reportsFailingProbe(peer.status)) -
+          unreachablePenalty(id),
       );
   const ready = (id: NodeId) => readiness.get(id) ?? 0;
-  const rules = inForce(volatile.postgres.rulesets)?.newest.cohort ?? config.initial.nodes;
+  const rules = effectiveRulesetsOf(volatile.postgres.rulesets)?.newest.cohort ?? config.initial.nodes;
   const priority = (id: NodeId) => priorityOf(rules.find((node) => node.id === id) ?? {});
   return (a, b) => ready(b) - ready(a) || priority(b) - priority(a) || (a < b ? -1 : a > b ? 1 : 0);
 });
 
 /** Outweighs any difference in readiness. */
-const GRAVE = 3;
+const FAULT_WEIGHT = 3;
 
 /** A node that is low on disk space may be unable to lead, or even to persist its promise. */
-function roomOf(status: Parameters<typeof lacksRoom>[0]): number {
-  return lacksRoom(status) ? 0 : GRAVE;
+function diskSpaceScore(status: Parameters<typeof isLowOnDiskSpace>[0]): number {
+  return isLowOnDiskSpace(status) ? 0 : FAULT_WEIGHT;
 }
 
 /** A node whose health probe fails may be unable to serve clients, or to persist its promise. */
-function healthOf(isFailing: boolean): number {
-  return isFailing ? 0 : GRAVE;
+function healthScore(isFailing: boolean): number {
+  return isFailing ? 0 : FAULT_WEIGHT;
 }
 
 /** Lists each node once per member that could not follow it. As leader, such a node might never reach a quorum. */
 function unreachedByMembers(state: State): readonly NodeId[] {
-  const theirs = membersHeard(state).flatMap(([, peer]) => (isFresh(state, peer) ? (peer.status.unreached ?? []) : []));
-  return [...state.volatile.postgres.unreached, ...theirs];
+  const reported = membersWithStatus(state).flatMap(([, peer]) =>
+    isFresh(state, peer) ? (peer.status.unreached ?? []) : [],
+  );
+  return [...state.volatile.postgres.unreached, ...reported];
 }
 
 /**
@@ -143,7 +149,7 @@ export function isUp(status: NodeStatus): boolean {
  */
 export function rankOf(state: State): number {
   const ids = [state.config.self];
-  const rules = rulesKnown(state);
+  const rules = newestTrustedRulesets(state);
   for (const [id, peer] of Object.entries(state.volatile.peers))
     if (isFresh(state, peer) && peer.status.voter && mayCoordinate(state, id, peer.status.incarnation, rules))
       ids.push(id);

@@ -7,11 +7,11 @@
  */
 import { comparePositions, formatPosition, type Position, type Term } from "../log/position.js";
 import { revokes } from "../quorum/sufficiency.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 
 /** What another node's sidecar reports. */
-export interface HeardNode {
+export interface ReachableNode {
   readonly id: NodeId;
   /** False if the node has lost its data since it became a member, so that its report proves nothing. */
   readonly member: boolean;
@@ -30,7 +30,7 @@ export interface LastLeaderFacts {
   readonly position: Position;
   /** The ruleset records in this node's WAL. */
   readonly records: readonly RulesetRecord[];
-  readonly heard: readonly HeardNode[];
+  readonly heard: readonly ReachableNode[];
 }
 
 export interface LeaveRefusal {
@@ -40,29 +40,29 @@ export interface LeaveRefusal {
   readonly next_step: string;
 }
 
-const BEGIN_AGAIN =
+const ELECT_NEW_LEADER_HINT =
   "run quorate resume, wait until quorate status shows a leader, run quorate pause, and start again with that " +
   "leader";
 
-export function whyNotLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
+export function checkLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
   const { self, position, heard, promise, promotionStarted } = facts;
-  const no = (code: string, reason: string, next_step: string, missing: readonly NodeId[] = []) => ({
+  const makeRefusal = (code: string, reason: string, next_step: string, missing: readonly NodeId[] = []) => ({
     code,
     reason,
     next_step,
     missing,
   });
-  const awake = heard.filter(({ paused }) => !paused).map(({ id }) => id);
-  if (awake.length > 0)
-    return no(
+  const unpaused = heard.filter(({ paused }) => !paused).map(({ id }) => id);
+  if (unpaused.length > 0)
+    return makeRefusal(
       "not_paused",
-      `elections are not paused on ${awake.join(" and ")}: a second primary could be elected`,
+      `elections are not paused on ${unpaused.join(" and ")}: a second primary could be elected`,
       "run quorate pause, then retry",
-      awake,
+      unpaused,
     );
   const ahead = heard.find((node) => node.position !== null && comparePositions(node.position, position) > 0);
   if (ahead?.position != null)
-    return no(
+    return makeRefusal(
       "has_more",
       `${ahead.id} has more WAL: it is at ${formatPosition(ahead.position)}, and ${self} is at ` +
         `${formatPosition(position)}`,
@@ -71,35 +71,35 @@ export function whyNotLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
     );
   const later = heard.find((node) => node.promise > position.timeline);
   if (later !== undefined || promise !== position.timeline || promotionStarted !== promise)
-    return no(
+    return makeRefusal(
       "not_last_leader",
       later === undefined
-        ? `${self} was not the last leader${ledBy(facts)}`
+        ? `${self} was not the last leader${describeLastLeader(facts)}`
         : `${later.id} has promised term ${later.promise}, but ${self} led term ${position.timeline}`,
       "make the last leader the primary and the other nodes its standbys (--standby). If the last leader is " +
-        `lost, ${BEGIN_AGAIN}`,
+        `lost, ${ELECT_NEW_LEADER_HINT}`,
     );
-  const rules = inForce(facts.records);
+  const rules = effectiveRulesetsOf(facts.records);
   if (rules === undefined)
-    return no(
+    return makeRefusal(
       "no_rules",
       `the data of ${self} contains no ruleset`,
       "restore the schema quorate on this node, or start its sidecar",
     );
   const known = new Set([self, ...heard.filter(({ member }) => member).map(({ id }) => id)]);
-  if (rules.rulesInForce.every((ruleset) => revokes(ruleset, known))) return null;
-  const members = new Set(rules.rulesInForce.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
-  const silent = [...members].filter((id) => !known.has(id)).sort();
-  return no(
+  if (rules.effectiveRulesets.every((ruleset) => revokes(ruleset, known))) return null;
+  const members = new Set(rules.effectiveRulesets.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
+  const unreachable = [...members].filter((id) => !known.has(id)).sort();
+  return makeRefusal(
     "silent",
-    `${silent.join(" and ")} ${silent.length === 1 ? "is" : "are"} unreachable and may have commits that are ` +
+    `${unreachable.join(" and ")} ${unreachable.length === 1 ? "is" : "are"} unreachable and may have commits that are ` +
       `missing on ${self}`,
     "start the sidecars on those nodes; they start no election while elections are paused",
-    silent,
+    unreachable,
   );
 }
 
-function ledBy({ records, position }: LastLeaderFacts): string {
+function describeLastLeader({ records, position }: LastLeaderFacts): string {
   const written = records.findLast(({ number }) => number.term === position.timeline);
   return written === undefined ? "" : ` (${written.writtenBy} was)`;
 }

@@ -1,8 +1,8 @@
-import type { InForce } from "../ruleset/in_force.js";
-import { inForce } from "../ruleset/in_force.js";
+import type { EffectiveRulesets } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { compareNumbers, memberOf, sameRuleset } from "../ruleset/ruleset.js";
-import type { Answer } from "../state/election.js";
+import type { NodeReply } from "../state/election.js";
 
 /**
  * The rulesets without the undecided ones in the newest WAL, if the recruitment proves those void
@@ -15,15 +15,18 @@ import type { Answer } from "../state/election.js";
  * that n1 marked the change as decided. If n1 replies too and has no marker, the old ruleset alone decides the
  * election.
  */
-export function ifVoid(rules: InForce, recruited: readonly Answer[]): InForce | null {
+export function rulesetsAfterVoiding(
+  rules: EffectiveRulesets,
+  recruited: readonly NodeReply[],
+): EffectiveRulesets | null {
   const undecided = rules.pending.filter((p) => !sameRuleset(p.ruleset, rules.decided));
   if (undecided.length === 0) return null;
   const unmarked = undecided.every(({ number, writtenBy }) => {
-    const writer = recruited.find((a) => a.id === writtenBy && isNamed(rules.rulesInForce, a));
+    const writer = recruited.find((a) => a.id === writtenBy && isListedIncarnation(rules.effectiveRulesets, a));
     // The marker may be in WAL that the writer has not replayed yet.
     if (writer?.replayLsn !== undefined) return false;
-    const own = inForce(writer?.rulesets ?? []);
-    return own?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;
+    const writerRulesets = effectiveRulesetsOf(writer?.rulesets ?? []);
+    return writerRulesets?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;
   });
   if (!unmarked) return null;
   const { base, decided, decidedNumber } = rules;
@@ -35,21 +38,21 @@ export function ifVoid(rules: InForce, recruited: readonly Answer[]): InForce | 
     newestNumber: decidedNumber,
     newestDecided: true,
     pending: [],
-    rulesInForce: [decided],
+    effectiveRulesets: [decided],
     all: [decided, decided],
-    givenUpBy: rules.givenUpBy,
+    forceRemovedBy: rules.forceRemovedBy,
   };
 }
 
 /** The writers of undecided rulesets that have not replied. Their replies could prove those rulesets void. */
-export function writersMissing(rules: InForce, recruited: readonly Answer[]): NodeId[] {
+export function writersMissing(rules: EffectiveRulesets, recruited: readonly NodeReply[]): NodeId[] {
   const writers = rules.pending.filter((p) => !sameRuleset(p.ruleset, rules.decided)).map((p) => p.writtenBy);
   return [...new Set(writers)]
-    .filter((id) => !recruited.some((a) => a.id === id && isNamed(rules.rulesInForce, a)))
+    .filter((id) => !recruited.some((a) => a.id === id && isListedIncarnation(rules.effectiveRulesets, a)))
     .sort();
 }
 
 /** Whether the reply is from the incarnation in a ruleset, rather than from a wiped node with the same name. */
-function isNamed(rulesets: readonly Ruleset[], answer: Answer): boolean {
+function isListedIncarnation(rulesets: readonly Ruleset[], answer: NodeReply): boolean {
   return rulesets.some((ruleset) => memberOf(ruleset, answer.id)?.incarnation === answer.incarnation);
 }

@@ -9,36 +9,36 @@ import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { memberOf } from "../ruleset/ruleset.js";
 
 /** Groups the nodes into classes that no ruleset distinguishes. Preserves the order within each class. */
-export function kindsOf(rulesets: readonly Ruleset[], ids: readonly NodeId[]): NodeId[][] {
-  const kinds = new Map<string, NodeId[]>();
+export function equivalenceClasses(rulesets: readonly Ruleset[], ids: readonly NodeId[]): NodeId[][] {
+  const classes = new Map<string, NodeId[]>();
   for (const id of ids) {
-    const look = JSON.stringify(rulesets.map((ruleset) => lookOf(ruleset, id)));
-    const kind = kinds.get(look);
-    if (kind === undefined) kinds.set(look, [id]);
-    else kind.push(id);
+    const signature = JSON.stringify(rulesets.map((ruleset) => signatureOf(ruleset, id)));
+    const nodeClass = classes.get(signature);
+    if (nodeClass === undefined) classes.set(signature, [id]);
+    else nodeClass.push(id);
   }
-  return [...kinds.values()];
+  return [...classes.values()];
 }
 
 /** All attributes of a node on which the ruleset depends. */
-function lookOf(ruleset: Ruleset, id: NodeId): unknown {
+function signatureOf(ruleset: Ruleset, id: NodeId): unknown {
   const member = memberOf(ruleset, id);
-  return member === undefined ? null : [member.eligible, seenBy(ruleset.policy, id, member.labels)];
+  return member === undefined ? null : [member.eligible, policySignature(ruleset.policy, id, member.labels)];
 }
 
 type Labels = Readonly<Record<string, string>>;
 
-function seenBy(policy: Policy, id: NodeId, labels: Labels): unknown {
+function policySignature(policy: Policy, id: NodeId, labels: Labels): unknown {
   if (typeof policy === "string") return null;
   // A per-leader rule distinguishes that leader from all other nodes.
   if ("leaders" in policy)
-    return Object.entries(policy.leaders).map(([leader, rule]) => [leader === id, seenBy(rule, id, labels)]);
-  return seenByRule(policy, id, labels);
+    return Object.entries(policy.leaders).map(([leader, rule]) => [leader === id, policySignature(rule, id, labels)]);
+  return ruleSignature(policy, id, labels);
 }
 
-function seenByRule(rule: Exclude<Rule, string>, id: NodeId, labels: Labels): unknown {
-  if ("all" in rule) return rule.all.map((part) => seenBy(part, id, labels));
-  if ("any" in rule) return rule.any.map((part) => seenBy(part, id, labels));
+function ruleSignature(rule: Exclude<Rule, string>, id: NodeId, labels: Labels): unknown {
+  if ("all" in rule) return rule.all.map((part) => policySignature(part, id, labels));
+  if ("any" in rule) return rule.any.map((part) => policySignature(part, id, labels));
   if ("weight" in rule) return lookUp(rule.weight, id) ?? 0;
   if ("spread" in rule) return lookUp(labels, rule.spread);
   if (rule.of === undefined) return null;
@@ -49,7 +49,7 @@ function seenByRule(rule: Exclude<Rule, string>, id: NodeId, labels: Labels): un
 /** Maximum number of sets in a list for display. 25 nodes have millions of subsets. */
 const SETS_MAX = 100;
 /** Maximum number of per-class count combinations that are tried for such a list. */
-const TRIED_MAX = 1024;
+const COMBINATIONS_MAX = 1024;
 
 /**
  * Returns the smallest or largest sets of these nodes that satisfy `passes`; empty if none does. The predicate must
@@ -57,63 +57,68 @@ const TRIED_MAX = 1024;
  * and for all subsets when searching for the largest. If there are too many classes for an exhaustive search, returns a
  * single minimal or maximal set.
  */
-export function setsThatPass(
+export function findExtremalSets(
   which: "smallest" | "largest",
-  kinds: readonly (readonly NodeId[])[],
-  passes: (set: readonly NodeId[]) => boolean,
+  classes: readonly (readonly NodeId[])[],
+  predicate: (set: readonly NodeId[]) => boolean,
 ): NodeId[][] {
-  if (waysToTake(kinds) > TRIED_MAX) return oneThatPasses(which, kinds.flat(), passes);
+  if (countCombinations(classes) > COMBINATIONS_MAX) return findOneExtremalSet(which, classes.flat(), predicate);
   const bySize = new Map<number, number[][]>();
-  for (const counts of countsUpTo(kinds.map((kind) => kind.length))) {
+  for (const counts of countsUpTo(classes.map((nodeClass) => nodeClass.length))) {
     const size = counts.reduce((sum, n) => sum + n, 0);
-    const alike = bySize.get(size);
-    if (alike === undefined) bySize.set(size, [counts]);
-    else alike.push(counts);
+    const sameSize = bySize.get(size);
+    if (sameSize === undefined) bySize.set(size, [counts]);
+    else sameSize.push(counts);
   }
   const sizes = [...bySize.keys()].sort((a, b) => (which === "smallest" ? a - b : b - a));
   for (const size of sizes) {
     const all = bySize.get(size) ?? [];
-    const found = all.filter((counts) => passes(kinds.flatMap((kind, i) => kind.slice(0, counts[i]))));
-    if (found.length === 0) continue;
+    const matching = all.filter((counts) =>
+      predicate(classes.flatMap((nodeClass, i) => nodeClass.slice(0, counts[i]))),
+    );
+    if (matching.length === 0) continue;
     const sets: NodeId[][] = [];
-    for (const counts of found) if (sets.length < SETS_MAX) sets.push(...everySetOf(kinds, counts));
-    return sets.slice(0, SETS_MAX).sort(inOrder);
+    for (const counts of matching) if (sets.length < SETS_MAX) sets.push(...expandCounts(classes, counts));
+    return sets.slice(0, SETS_MAX).sort(compareSets);
   }
   return [];
 }
 
-function oneThatPasses(
+function findOneExtremalSet(
   which: "smallest" | "largest",
   ids: readonly NodeId[],
-  passes: (set: readonly NodeId[]) => boolean,
+  predicate: (set: readonly NodeId[]) => boolean,
 ): NodeId[][] {
   let set = which === "smallest" ? ids : [];
-  if (!passes(set)) return [];
+  if (!predicate(set)) return [];
   for (const id of ids) {
     const next = which === "smallest" ? set.filter((other) => other !== id) : [...set, id];
-    if (passes(next)) set = next;
+    if (predicate(next)) set = next;
   }
   return [[...set].sort()];
 }
 
 /** Whether any subset of these nodes satisfies `passes`. Also true if there are too many to try. */
-export function someSet(kinds: readonly (readonly NodeId[])[], passes: (set: readonly NodeId[]) => boolean): boolean {
-  if (waysToTake(kinds) > TRIED_MAX) return true;
-  return countsUpTo(kinds.map((kind) => kind.length)).some((counts) =>
-    passes(kinds.flatMap((kind, i) => kind.slice(0, counts[i]))),
+export function anySubset(
+  classes: readonly (readonly NodeId[])[],
+  predicate: (set: readonly NodeId[]) => boolean,
+): boolean {
+  if (countCombinations(classes) > COMBINATIONS_MAX) return true;
+  return countsUpTo(classes.map((nodeClass) => nodeClass.length)).some((counts) =>
+    predicate(classes.flatMap((nodeClass, i) => nodeClass.slice(0, counts[i]))),
   );
 }
 
 /** The number of combinations of per-class counts. */
-export function waysToTake(kinds: readonly (readonly NodeId[])[]): number {
-  return kinds.reduce((ways, kind) => ways * (kind.length + 1), 1);
+export function countCombinations(classes: readonly (readonly NodeId[])[]): number {
+  return classes.reduce((ways, nodeClass) => ways * (nodeClass.length + 1), 1);
 }
 
 /** The sets with the given number of nodes from each class, limited to `SETS_MAX`. */
-function everySetOf(kinds: readonly (readonly NodeId[])[], counts: readonly number[]): NodeId[][] {
+function expandCounts(classes: readonly (readonly NodeId[])[], counts: readonly number[]): NodeId[][] {
   let sets: NodeId[][] = [[]];
-  for (const [i, kind] of kinds.entries()) {
-    const some = subsetsOfSize(kind, counts[i] ?? 0, SETS_MAX);
+  for (const [i, nodeClass] of classes.entries()) {
+    const some = subsetsOfSize(nodeClass, counts[i] ?? 0, SETS_MAX);
     // Each set is extended in `some.length` ways, so the first few sets fill the list.
     const before = sets.slice(0, Math.ceil(SETS_MAX / some.length));
     sets = before.flatMap((set) => some.map((more) => [...set, ...more])).slice(0, SETS_MAX);
@@ -121,7 +126,7 @@ function everySetOf(kinds: readonly (readonly NodeId[])[], counts: readonly numb
   return sets.map((set) => set.sort());
 }
 
-function inOrder(a: readonly NodeId[], b: readonly NodeId[]): number {
+function compareSets(a: readonly NodeId[], b: readonly NodeId[]): number {
   const at = a.findIndex((id, i) => id !== b[i]);
   return at < 0 ? 0 : (a[at] ?? "") < (b[at] ?? "") ? -1 : 1;
 }

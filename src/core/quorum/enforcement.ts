@@ -10,13 +10,13 @@
 
 import { followersOf, type LiveIncarnations, withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
-import { countsUpTo, kindsOf, waysToTake } from "./alike.js";
-import { copiesNeeded } from "./copies_needed.js";
+import { countCombinations, countsUpTo, equivalenceClasses } from "./alike.js";
+import { requiredAcks } from "./copies_needed.js";
 import { satisfiedAll } from "./policy.js";
-import { choose, isBetter, type Merit, meritOf, settingBySteps } from "./setting_by_steps.js";
+import { binomial, greedySetting, isBetter, rankSetting, type SettingRank } from "./setting_by_steps.js";
 
 /** `ANY need (followers)`: a commit returns once any `need` of these followers have flushed it. */
-export interface NativeRule {
+export interface SyncStandbyRule {
   readonly need: number;
   readonly followers: readonly NodeId[];
   /** False if the setting is stricter, so that commits may wait for more acks than the rulesets require. */
@@ -24,7 +24,7 @@ export interface NativeRule {
 }
 
 export type Enforcement =
-  | { readonly ok: true; readonly rule: NativeRule }
+  | { readonly ok: true; readonly rule: SyncStandbyRule }
   | { readonly ok: false; readonly reason: string };
 
 const NONE_LIVE: LiveIncarnations = {};
@@ -32,7 +32,7 @@ const NONE_LIVE: LiveIncarnations = {};
 /**
  * The leader needs the result after every event, and its rulesets in effect remain the same array until they change.
  */
-const known = new WeakMap<readonly Ruleset[], WeakMap<LiveIncarnations, Map<string, Enforcement>>>();
+const enforcementCache = new WeakMap<readonly Ruleset[], WeakMap<LiveIncarnations, Map<string, Enforcement>>>();
 
 /**
  * Returns the exact setting if there is one, and otherwise the best setting over the `connected` followers that implies
@@ -42,104 +42,106 @@ const known = new WeakMap<readonly Ruleset[], WeakMap<LiveIncarnations, Map<stri
  * @param connected if null, all followers are assumed to be connected.
  */
 export function enforcementFor(
-  asked: readonly Ruleset[],
+  requested: readonly Ruleset[],
   leader: NodeId,
   liveIncarnations: LiveIncarnations = NONE_LIVE,
   connected: readonly NodeId[] | null = null,
 ): Enforcement {
-  const byIncarnations = known.get(asked) ?? new WeakMap<LiveIncarnations, Map<string, Enforcement>>();
-  known.set(asked, byIncarnations);
-  const byQuestion = byIncarnations.get(liveIncarnations) ?? new Map<string, Enforcement>();
-  byIncarnations.set(liveIncarnations, byQuestion);
-  const question = [leader, ...(connected ?? ["/"])].join();
-  if (byQuestion.size > CHOICES_MAX) byQuestion.clear();
-  const answer = byQuestion.get(question);
-  if (answer !== undefined) return answer;
-  const rulesets = withLiveIncarnations(asked, liveIncarnations);
-  const found = answerOnce(rulesets, question, () => enforce(rulesets, leader, connected));
-  byQuestion.set(question, found);
-  return found;
+  const byIncarnations = enforcementCache.get(requested) ?? new WeakMap<LiveIncarnations, Map<string, Enforcement>>();
+  enforcementCache.set(requested, byIncarnations);
+  const byKey = byIncarnations.get(liveIncarnations) ?? new Map<string, Enforcement>();
+  byIncarnations.set(liveIncarnations, byKey);
+  const key = [leader, ...(connected ?? ["/"])].join();
+  if (byKey.size > CACHE_ENTRIES_MAX) byKey.clear();
+  const result = byKey.get(key);
+  if (result !== undefined) return result;
+  const rulesets = withLiveIncarnations(requested, liveIncarnations);
+  const computed = memoize(rulesets, key, () => enforce(rulesets, leader, connected));
+  byKey.set(key, computed);
+  return computed;
 }
 
-interface Choice {
+interface CacheEntry {
   readonly rulesets: readonly Ruleset[];
-  readonly question: string;
-  readonly answer: Enforcement;
+  readonly key: string;
+  readonly result: Enforcement;
 }
 
 /**
  * Keyed by the first ruleset, because each term and each change creates a new array of rulesets that were already
  * evaluated.
  */
-const choices = new WeakMap<Ruleset, Choice[]>();
+const cacheByRuleset = new WeakMap<Ruleset, CacheEntry[]>();
 
 /** Maximum number of cached results per first ruleset. */
-const CHOICES_MAX = 32;
+const CACHE_ENTRIES_MAX = 32;
 
-function answerOnce(rulesets: readonly Ruleset[], question: string, ask: () => Enforcement): Enforcement {
+function memoize(rulesets: readonly Ruleset[], key: string, compute: () => Enforcement): Enforcement {
   const [first] = rulesets;
-  if (first === undefined) return ask();
-  const before = choices.get(first) ?? [];
-  const found = before.find(
-    (c) =>
-      c.question === question && c.rulesets.length === rulesets.length && c.rulesets.every((r, i) => r === rulesets[i]),
+  if (first === undefined) return compute();
+  const before = cacheByRuleset.get(first) ?? [];
+  const cached = before.find(
+    (c) => c.key === key && c.rulesets.length === rulesets.length && c.rulesets.every((r, i) => r === rulesets[i]),
   );
-  if (found !== undefined) return found.answer;
-  const answer = ask();
-  choices.set(first, [{ rulesets, question, answer }, ...before].slice(0, CHOICES_MAX));
-  return answer;
+  if (cached !== undefined) return cached.result;
+  const result = compute();
+  cacheByRuleset.set(first, [{ rulesets, key, result }, ...before].slice(0, CACHE_ENTRIES_MAX));
+  return result;
 }
 
 function enforce(rulesets: readonly Ruleset[], leader: NodeId, connected: readonly NodeId[] | null): Enforcement {
   const all = followersOf(rulesets, leader);
-  const holds = (followers: readonly NodeId[]) => satisfiedAll(rulesets, leader, new Set([leader, ...followers]));
-  if (!holds(all))
+  const isQuorum = (followers: readonly NodeId[]) => satisfiedAll(rulesets, leader, new Set([leader, ...followers]));
+  if (!isQuorum(all))
     return { ok: false, reason: `the policy cannot be satisfied for leader ${leader}, even with all followers` };
-  if (all.length === 0) return { ok: true, rule: { need: 1, followers: [ownCopy(leader)], exact: true } };
-  const rule = bestOf(rulesets, leader, all, holds);
+  if (all.length === 0) return { ok: true, rule: { need: 1, followers: [selfAckName(leader)], exact: true } };
+  const rule = bestSetting(rulesets, leader, all, isQuorum);
   if (rule.exact || connected === null) return { ok: true, rule };
-  const there = all.filter((id) => connected.includes(id));
+  const available = all.filter((id) => connected.includes(id));
   return {
     ok: true,
-    rule: there.length > 0 && holds(there) ? { ...bestOf(rulesets, leader, there, holds), exact: false } : rule,
+    rule:
+      available.length > 0 && isQuorum(available)
+        ? { ...bestSetting(rulesets, leader, available, isQuorum), exact: false }
+        : rule,
   };
 }
 
 /** Whether `a` tolerates the loss of more followers than `b`, or as many while requiring fewer acks. */
-export function isLooser(a: NativeRule, b: NativeRule): boolean {
-  const slack = ({ need, followers }: NativeRule) => followers.length - need;
+export function isLooser(a: SyncStandbyRule, b: SyncStandbyRule): boolean {
+  const slack = ({ need, followers }: SyncStandbyRule) => followers.length - need;
   return slack(a) > slack(b) || (slack(a) === slack(b) && a.need < b.need);
 }
 
 /** Maximum number of follower combinations to try. For 13 distinct nodes the search takes 20 ms, once per result. */
-const WAYS_MAX = 4096;
+const COMBINATIONS_MAX = 4096;
 
 /** The best setting over these followers, which together must satisfy the rulesets. */
-function bestOf(
+function bestSetting(
   rulesets: readonly Ruleset[],
   leader: NodeId,
   followers: readonly NodeId[],
-  holds: (followers: readonly NodeId[]) => boolean,
-): NativeRule {
-  const kinds = kindsOf(rulesets, followers);
-  if (waysToTake(kinds) > WAYS_MAX) return settingBySteps(rulesets, leader, kinds);
+  isQuorum: (followers: readonly NodeId[]) => boolean,
+): SyncStandbyRule {
+  const classes = equivalenceClasses(rulesets, followers);
+  if (countCombinations(classes) > COMBINATIONS_MAX) return greedySetting(rulesets, leader, classes);
   const empty: Setting = { counts: [], size: 0, need: 0, survives: -1, accepts: 0 };
   let best = empty;
   let satisfying = 0;
-  for (const { counts, size, failing } of listsOf(kinds, holds)) {
+  for (const { counts, size, failing } of listsOf(classes, isQuorum)) {
     if (failing === size) continue;
-    satisfying += counts.reduce((sets, n, i) => sets * choose(kinds[i]?.length ?? 0, n), 1);
+    satisfying += counts.reduce((sets, n, i) => sets * binomial(classes[i]?.length ?? 0, n), 1);
     // Require at least one follower even if the leader alone is sufficient: the setting must never be empty.
     const need = Math.max(1, failing + 1);
     if (need > size) continue;
-    const setting = { counts, size, need, ...meritOf(size, need, followers.length) };
+    const setting = { counts, size, need, ...rankSetting(size, need, followers.length) };
     if (isBetter(setting, best)) best = setting;
   }
-  const chosen = kinds.flatMap((kind, i) => kind.slice(0, best.counts[i])).sort();
+  const chosen = classes.flatMap((nodeClass, i) => nodeClass.slice(0, best.counts[i])).sort();
   return { need: best.need, followers: chosen, exact: best.accepts === satisfying };
 }
 
-interface Setting extends Merit {
+interface Setting extends SettingRank {
   readonly counts: readonly number[];
   readonly size: number;
   readonly need: number;
@@ -158,18 +160,18 @@ interface List {
 
 /** Every list of followers, up to exchanging equivalent nodes. */
 function listsOf(
-  kinds: readonly (readonly NodeId[])[],
-  holds: (followers: readonly NodeId[]) => boolean,
+  classes: readonly (readonly NodeId[])[],
+  isQuorum: (followers: readonly NodeId[]) => boolean,
 ): readonly List[] {
   const lists: List[] = [];
   // For each class, the index distance back to the list with one follower fewer from that class.
-  const steps = kinds.map((_, i) => waysToTake(kinds.slice(i + 1)));
-  for (const counts of countsUpTo(kinds.map((kind) => kind.length))) {
+  const steps = classes.map((_, i) => countCombinations(classes.slice(i + 1)));
+  for (const counts of countsUpTo(classes.map((nodeClass) => nodeClass.length))) {
     const size = counts.reduce((sum, n) => sum + n, 0);
     const parts = steps.flatMap((step, i) => (counts[i] === 0 ? [] : [lists[lists.length - step]]));
     const satisfies =
       parts.some((part) => part !== undefined && part.failing < part.size) ||
-      holds(kinds.flatMap((kind, i) => kind.slice(0, counts[i])));
+      isQuorum(classes.flatMap((nodeClass, i) => nodeClass.slice(0, counts[i])));
     lists.push({ counts, size, failing: satisfies ? Math.max(-1, ...parts.map((part) => part?.failing ?? -1)) : size });
   }
   return lists;
@@ -179,14 +181,14 @@ function listsOf(
 export function implies(
   rulesets: readonly Ruleset[],
   leader: NodeId,
-  { need, followers }: Pick<NativeRule, "need" | "followers">,
+  { need, followers }: Pick<SyncStandbyRule, "need" | "followers">,
 ): boolean {
-  const holds = (some: readonly NodeId[]) => satisfiedAll(rulesets, leader, new Set([leader, ...some]));
-  if (need < 1 || need > followers.length || !holds(followers)) return false;
-  const kinds = kindsOf(rulesets, followers);
+  const isQuorum = (some: readonly NodeId[]) => satisfiedAll(rulesets, leader, new Set([leader, ...some]));
+  if (need < 1 || need > followers.length || !isQuorum(followers)) return false;
+  const classes = equivalenceClasses(rulesets, followers);
   if (need === followers.length) return true;
-  if (waysToTake(kinds) > WAYS_MAX) return need >= copiesNeeded(rulesets, leader, followers).always;
-  return need > (listsOf(kinds, holds).at(-1)?.failing ?? followers.length);
+  if (countCombinations(classes) > COMBINATIONS_MAX) return need >= requiredAcks(rulesets, leader, followers).always;
+  return need > (listsOf(classes, isQuorum).at(-1)?.failing ?? followers.length);
 }
 
 /**
@@ -194,11 +196,11 @@ export function implies(
  * because the setting must never be empty (docs/development/postgres.md#single-remaining-member). It is not a valid
  * node name.
  */
-export function ownCopy(leader: NodeId): NodeId {
+export function selfAckName(leader: NodeId): NodeId {
   return `${leader}/own`;
 }
 
 /** The self-ack name in this setting; null if the setting lists followers. */
-export function ownCopyIn(names: string): string | null {
+export function findSelfAckName(names: string): string | null {
   return /"([^"@/]+\/own@\d+)"/.exec(names)?.[1] ?? null;
 }

@@ -11,12 +11,12 @@ import { type Member, memberOf, type NodeId, type Ruleset } from "../ruleset/rul
  */
 export function satisfied(ruleset: Ruleset, leader: NodeId, holders: ReadonlySet<NodeId>): boolean {
   const member = memberOf(ruleset, leader);
-  if (member?.eligible) return holders.has(leader) && quorumOf(ruleset, member, holders);
+  if (member?.eligible) return holders.has(leader) && hasQuorum(ruleset, member, holders);
   // A leader that is not an eligible member (it is being removed, or the ruleset is its predecessor's) needs the quorum
   // of some eligible member, and its own copy does not count (docs/development/protocol.md#h5). Otherwise n1, outside
   // {n2, n3, n4}, could commit with n2 while n3 and n4 elect a successor.
   const others = new Set([...holders].filter((id) => id !== leader));
-  return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && quorumOf(ruleset, m, others));
+  return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));
 }
 
 /** Whether the set is a joint quorum, that is, satisfies every ruleset. */
@@ -24,24 +24,24 @@ export function satisfiedAll(rulesets: readonly Ruleset[], leader: NodeId, holde
   return rulesets.every((ruleset) => satisfied(ruleset, leader, holders));
 }
 
-function quorumOf({ policy, cohort }: Ruleset, leader: Member, holders: ReadonlySet<NodeId>): boolean {
+function hasQuorum({ policy, cohort }: Ruleset, leader: Member, holders: ReadonlySet<NodeId>): boolean {
   const rule = ruleFor(policy, leader.id);
-  return rule !== null && allows(rule, { cohort, leader, holders });
+  return rule !== null && evaluateRule(rule, { cohort, leader, holders });
 }
 
-interface Copies {
+interface QuorumContext {
   readonly cohort: readonly Member[];
   readonly leader: Member;
   /** Never matches a wiped member, because `withLiveIncarnations` has renamed it. */
   readonly holders: ReadonlySet<NodeId>;
 }
 
-function allows(rule: Rule, copies: Copies): boolean {
+function evaluateRule(rule: Rule, copies: QuorumContext): boolean {
   const { cohort, leader, holders } = copies;
   if (rule === "majority") return 2 * count(copies, () => true) > cohort.length;
   if (rule === "all") return cohort.every(({ id }) => holders.has(id));
-  if ("all" in rule) return rule.all.every((part) => allows(part, copies));
-  if ("any" in rule) return rule.any.some((part) => allows(part, copies));
+  if ("all" in rule) return rule.all.every((part) => evaluateRule(part, copies));
+  if ("any" in rule) return rule.any.some((part) => evaluateRule(part, copies));
   if ("weight" in rule) {
     let weight = 0;
     for (const { id } of cohort) if (holders.has(id)) weight += lookUp(rule.weight, id) ?? 0;
@@ -59,7 +59,7 @@ function allows(rule: Rule, copies: Copies): boolean {
   return count(copies, (member) => of === undefined || selects(of, member, leader)) >= rule.at_least;
 }
 
-function count({ cohort, holders }: Copies, counts: (member: Member) => boolean): number {
+function count({ cohort, holders }: QuorumContext, counts: (member: Member) => boolean): number {
   let copies = 0;
   for (const member of cohort) if (holders.has(member.id) && counts(member)) copies++;
   return copies;
@@ -70,8 +70,8 @@ export function selects(selector: Selector, member: Member, leader: Member): boo
   if (Array.isArray(selector)) return selector.includes(member.id);
   return Object.entries(selector).every(([key, value]) => {
     if (key !== "same" && key !== "other") return lookUp(member.labels, key) === value;
-    const [its, leaders] = [lookUp(member.labels, value), lookUp(leader.labels, value)];
-    return its !== undefined && leaders !== undefined && (its === leaders) === (key === "same");
+    const [memberValue, leaderValue] = [lookUp(member.labels, value), lookUp(leader.labels, value)];
+    return memberValue !== undefined && leaderValue !== undefined && (memberValue === leaderValue) === (key === "same");
   });
 }
 
@@ -88,12 +88,12 @@ export function quorumLsn(
   flushed: ReadonlyMap<NodeId, Lsn>,
   liveIncarnations: LiveIncarnations = {},
 ): Lsn {
-  const rules = withLiveIncarnations(rulesets, liveIncarnations);
+  const liveRulesets = withLiveIncarnations(rulesets, liveIncarnations);
   const sorted = [...flushed].sort(([, a], [, b]) => (a === b ? 0 : a > b ? -1 : 1));
   const holders = new Set<NodeId>();
   for (const [id, lsn] of sorted) {
     holders.add(id);
-    if (satisfiedAll(rules, leader, holders)) return lsn;
+    if (satisfiedAll(liveRulesets, leader, holders)) return lsn;
   }
   return LSN_ZERO;
 }

@@ -1,7 +1,7 @@
 /** Whether a recruitment is sufficient for an election (docs/development/protocol.md#sufficient-recruitments). */
 
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
-import { kindsOf, setsThatPass } from "./alike.js";
+import { equivalenceClasses, findExtremalSets } from "./alike.js";
 import { satisfied } from "./policy.js";
 
 /**
@@ -11,28 +11,28 @@ import { satisfied } from "./policy.js";
  * For example, if five eligible nodes require two copies, {n4, n5} does not revoke: n1 can still commit with n2.
  */
 export function revokes(ruleset: Ruleset, recruited: ReadonlySet<NodeId>): boolean {
-  const leftOver = new Set<NodeId>();
-  for (const { id } of ruleset.cohort) if (!recruited.has(id)) leftOver.add(id);
-  return !leadersOf(ruleset).some((alike) => {
-    const leader = alike.find((id) => leftOver.has(id));
-    return leader !== undefined && satisfied(ruleset, leader, leftOver);
+  const unrecruited = new Set<NodeId>();
+  for (const { id } of ruleset.cohort) if (!recruited.has(id)) unrecruited.add(id);
+  return !leaderClasses(ruleset).some((nodeClass) => {
+    const leader = nodeClass.find((id) => unrecruited.has(id));
+    return leader !== undefined && satisfied(ruleset, leader, unrecruited);
   });
 }
 
-const leadersKnown = new WeakMap<Ruleset, readonly (readonly NodeId[])[]>();
+const leaderClassCache = new WeakMap<Ruleset, readonly (readonly NodeId[])[]>();
 
 /** The eligible members by equivalence class. It is enough to test one unrecruited member of each class. */
-function leadersOf(ruleset: Ruleset): readonly (readonly NodeId[])[] {
-  const known = leadersKnown.get(ruleset);
-  if (known !== undefined) return known;
+function leaderClasses(ruleset: Ruleset): readonly (readonly NodeId[])[] {
+  const cached = leaderClassCache.get(ruleset);
+  if (cached !== undefined) return cached;
   const eligible = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
-  const kinds = kindsOf([ruleset], eligible);
-  leadersKnown.set(ruleset, kinds);
-  return kinds;
+  const classes = equivalenceClasses([ruleset], eligible);
+  leaderClassCache.set(ruleset, classes);
+  return classes;
 }
 
 /** Candidacy: `recruited` contains the candidate and a quorum for it. */
-export function carries(ruleset: Ruleset, recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
+export function meetsCandidacy(ruleset: Ruleset, recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
   return recruited.has(candidate) && satisfied(ruleset, candidate, recruited);
 }
 
@@ -41,13 +41,13 @@ export function carries(ruleset: Ruleset, recruited: ReadonlySet<NodeId>, candid
  * Checking only the newest is not enough (docs/development/protocol.md#h1).
  */
 export function suffices(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>, candidate: NodeId): boolean {
-  return rulesets.every((ruleset) => revokes(ruleset, recruited) && carries(ruleset, recruited, candidate));
+  return rulesets.every((ruleset) => revokes(ruleset, recruited) && meetsCandidacy(ruleset, recruited, candidate));
 }
 
 /** Whether a recruitment allows promoting any of its nodes. */
 export function sufficesForAny(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>): boolean {
   if (!rulesets.every((ruleset) => revokes(ruleset, recruited))) return false;
-  return [...recruited].some((candidate) => rulesets.every((ruleset) => carries(ruleset, recruited, candidate)));
+  return [...recruited].some((candidate) => rulesets.every((ruleset) => meetsCandidacy(ruleset, recruited, candidate)));
 }
 
 /**
@@ -57,7 +57,7 @@ export function sufficesForAny(rulesets: readonly Ruleset[], recruited: Readonly
 export function missingFor(rulesets: readonly Ruleset[], recruited: ReadonlySet<NodeId>): NodeId[][] {
   const members = [...new Set(rulesets.flatMap((r) => r.cohort.map((m) => m.id)))].sort();
   const absent = members.filter((id) => !recruited.has(id));
-  return setsThatPass("smallest", kindsOf(rulesets, absent), (addition) =>
+  return findExtremalSets("smallest", equivalenceClasses(rulesets, absent), (addition) =>
     sufficesForAny(rulesets, new Set([...recruited, ...addition])),
   );
 }

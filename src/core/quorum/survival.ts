@@ -4,14 +4,14 @@
  */
 
 import { lookUp } from "../look_up.js";
-import { namesLeader } from "../ruleset/policy.js";
+import { allowsLeader } from "../ruleset/policy.js";
 import type { Member, NodeId, Ruleset } from "../ruleset/ruleset.js";
-import { kindsOf, setsThatPass } from "./alike.js";
-import { copiesNeeded, copiesToLead } from "./copies_needed.js";
+import { equivalenceClasses, findExtremalSets } from "./alike.js";
+import { requiredAcks, requiredAcksForAnyLeader } from "./copies_needed.js";
 import { satisfied } from "./policy.js";
 import { sufficesForAny } from "./sufficiency.js";
 
-export interface Survival {
+export interface FaultTolerance {
   /** The minimum number of copies of each commit, including the leader's. */
   readonly copies: number;
   /** The number of arbitrary followers that can fail without blocking commits. */
@@ -21,7 +21,7 @@ export interface Survival {
 }
 
 /** A simultaneous failure of some nodes. */
-export interface Loss {
+export interface FailureScenario {
   readonly lost: readonly NodeId[];
   /** The label that exactly these nodes have. */
   readonly label?: { readonly key: string; readonly value: string };
@@ -31,53 +31,56 @@ export interface Loss {
   readonly elections: boolean;
 }
 
-export function survivalOf(ruleset: Ruleset): Survival {
+export function faultToleranceOf(ruleset: Ruleset): FaultTolerance {
   const ids = ruleset.cohort.map(({ id }) => id);
   const followersOf = (leader: NodeId) => ids.filter((id) => id !== leader);
-  const leaders = kindsOf(
+  const leaders = equivalenceClasses(
     [ruleset],
     leadersOf(ruleset, ids).map(({ id }) => id),
   );
   // Leaders in one equivalence class have the same quorums, up to exchanging equivalent nodes.
-  const worst = (ask: (leader: NodeId) => number) => Math.min(...leaders.map(([first = ""]) => ask(first)));
+  const worst = (measure: (leader: NodeId) => number) => Math.min(...leaders.map(([first = ""]) => measure(first)));
   return {
     copies: worst((leader) => {
       const followers = followersOf(leader);
-      const { least } = copiesNeeded([ruleset], leader, followers);
+      const { least } = requiredAcks([ruleset], leader, followers);
       return (
-        1 + leastThat([ruleset], followers, least, (some) => satisfied(ruleset, leader, new Set([leader, ...some])))
+        1 +
+        smallestSetSize([ruleset], followers, least, (some) => satisfied(ruleset, leader, new Set([leader, ...some])))
       );
     }),
     followers: worst((leader) => {
       const followers = followersOf(leader);
-      const { always } = copiesNeeded([ruleset], leader, followers);
+      const { always } = requiredAcks([ruleset], leader, followers);
       const tooMany = followers.length - always + 1;
-      return leastThat([ruleset], followers, tooMany, (lost) => !satisfied(ruleset, leader, others(ids, lost))) - 1;
+      return (
+        smallestSetSize([ruleset], followers, tooMany, (lost) => !satisfied(ruleset, leader, others(ids, lost))) - 1
+      );
     }),
-    nodes: lossesLeft(ruleset, ids),
+    nodes: toleratedFailures(ruleset, ids),
   };
 }
 
 /** The number of arbitrary available nodes that can fail while the rest can still elect a leader. */
-export function lossesLeft(ruleset: Ruleset, there: readonly NodeId[]): number {
-  return jointLossesLeft([ruleset], there);
+export function toleratedFailures(ruleset: Ruleset, available: readonly NodeId[]): number {
+  return jointToleratedFailures([ruleset], available);
 }
 
-/** Like `lossesLeft`, for several rulesets in effect. */
-export function jointLossesLeft(rulesets: readonly Ruleset[], there: readonly NodeId[]): number {
-  const stalls = (lost: readonly NodeId[]) => !sufficesForAny(rulesets, others(there, lost));
-  return Math.max(0, leastThat(rulesets, there, fewestThatStall(rulesets, there), stalls) - 1);
+/** Like `toleratedFailures`, for several rulesets in effect. */
+export function jointToleratedFailures(rulesets: readonly Ruleset[], available: readonly NodeId[]): number {
+  const stalls = (lost: readonly NodeId[]) => !sufficesForAny(rulesets, others(available, lost));
+  return Math.max(0, smallestSetSize(rulesets, available, minBlockingFailures(rulesets, available), stalls) - 1);
 }
 
 /**
  * A lower bound: after fewer failures the remaining nodes have a quorum and the failed nodes have none, so an election
  * succeeds.
  */
-function fewestThatStall(rulesets: readonly Ruleset[], there: readonly NodeId[]): number {
-  const without = there.length - copiesToLead(rulesets, there).always + 1;
+function minBlockingFailures(rulesets: readonly Ruleset[], available: readonly NodeId[]): number {
+  const without = available.length - requiredAcksForAnyLeader(rulesets, available).always + 1;
   const against = rulesets.map((ruleset) => {
-    const away = ruleset.cohort.map(({ id }) => id).filter((id) => !there.includes(id));
-    return copiesToLead([ruleset], there, away).least;
+    const unavailable = ruleset.cohort.map(({ id }) => id).filter((id) => !available.includes(id));
+    return requiredAcksForAnyLeader([ruleset], available, unavailable).least;
   });
   return Math.min(without, ...against);
 }
@@ -86,56 +89,58 @@ function fewestThatStall(rulesets: readonly Ruleset[], there: readonly NodeId[])
  * The size of the largest tolerated set of failed nodes. A whole zone may be tolerated even if two arbitrary nodes are
  * not.
  */
-export function largestLoss(ruleset: Ruleset): number {
+export function largestToleratedFailure(ruleset: Ruleset): number {
   const ids = ruleset.cohort.map(({ id }) => id);
-  const sets = setsThatPass("largest", kindsOf([ruleset], ids), (lost) => canElect(ruleset, others(ids, lost)));
+  const sets = findExtremalSets("largest", equivalenceClasses([ruleset], ids), (lost) =>
+    canElect(ruleset, others(ids, lost)),
+  );
   return sets[0]?.length ?? 0;
 }
 
 /** The failures of every single node, every multi-node failure domain, and every pair of nodes. */
-export function lossesOf(ruleset: Ruleset): Loss[] {
+export function failureScenarios(ruleset: Ruleset): FailureScenario[] {
   const ids = ruleset.cohort.map(({ id }) => id);
-  const losing = (lost: readonly NodeId[]): Loss => {
-    const left = others(ids, lost);
-    const leaders = leadersOf(ruleset, [...left]);
+  const scenarioFor = (lost: readonly NodeId[]): FailureScenario => {
+    const remaining = others(ids, lost);
+    const leaders = leadersOf(ruleset, [...remaining]);
     return {
       lost,
-      commits: leaders.length > 0 && leaders.every(({ id }) => satisfied(ruleset, id, left)),
-      elections: canElect(ruleset, left),
+      commits: leaders.length > 0 && leaders.every(({ id }) => satisfied(ruleset, id, remaining)),
+      elections: canElect(ruleset, remaining),
     };
   };
   return [
-    ...ids.map((id) => losing([id])),
-    ...placesOf(ruleset.cohort).map(({ lost, label }) => ({ ...losing(lost), label })),
-    ...ids.flatMap((id, i) => ids.slice(i + 1).map((other) => losing([id, other]))),
+    ...ids.map((id) => scenarioFor([id])),
+    ...failureDomains(ruleset.cohort).map(({ lost, label }) => ({ ...scenarioFor(lost), label })),
+    ...ids.flatMap((id, i) => ids.slice(i + 1).map((other) => scenarioFor([id, other]))),
   ];
 }
 
 /** The nodes that every election requires. */
-export function neededBy(ruleset: Ruleset): NodeId[] {
+export function indispensableNodes(ruleset: Ruleset): NodeId[] {
   const ids = ruleset.cohort.map(({ id }) => id);
   return ids.filter((id) => !canElect(ruleset, others(ids, [id])));
 }
 
-function placesOf(cohort: readonly Member[]) {
+function failureDomains(cohort: readonly Member[]) {
   const keys = [...new Set(cohort.flatMap(({ labels }) => Object.keys(labels)))].sort();
   return keys.flatMap((key) => {
     const values = [...new Set(cohort.flatMap(({ labels }) => lookUp(labels, key) ?? []))].sort();
-    const places = values.map((value) => ({
+    const domains = values.map((value) => ({
       lost: cohort.filter(({ labels }) => lookUp(labels, key) === value).map(({ id }) => id),
       label: { key, value },
     }));
     // A label that is equal on all nodes, or different on each, adds no scenario.
-    return values.length > 1 && places.some(({ lost }) => lost.length > 1) ? places : [];
+    return values.length > 1 && domains.some(({ lost }) => lost.length > 1) ? domains : [];
   });
 }
 
 function leadersOf({ cohort, policy }: Ruleset, ids: readonly NodeId[]): Member[] {
-  return cohort.filter(({ id, eligible }) => eligible && namesLeader(policy, id) && ids.includes(id));
+  return cohort.filter(({ id, eligible }) => eligible && allowsLeader(policy, id) && ids.includes(id));
 }
 
-function canElect(ruleset: Ruleset, left: ReadonlySet<NodeId>): boolean {
-  return sufficesForAny([ruleset], left);
+function canElect(ruleset: Ruleset, remaining: ReadonlySet<NodeId>): boolean {
+  return sufficesForAny([ruleset], remaining);
 }
 
 function others(ids: readonly NodeId[], lost: readonly NodeId[]): ReadonlySet<NodeId> {
@@ -149,17 +154,17 @@ const TRIED_MAX = 1024;
  * The size of the smallest subset of these nodes that satisfies `passes`; the number of nodes plus one if none does.
  * @param least a known lower bound.
  */
-function leastThat(
+function smallestSetSize(
   rulesets: readonly Ruleset[],
   ids: readonly NodeId[],
   least: number,
-  passes: (set: readonly NodeId[]) => boolean,
+  predicate: (set: readonly NodeId[]) => boolean,
 ): number {
-  const kinds = kindsOf(rulesets, ids);
+  const classes = equivalenceClasses(rulesets, ids);
   let tried = 0;
   for (let size = Math.max(0, least); size <= ids.length; size++)
-    for (const set of someOfEach(kinds, size)) {
-      if (passes(set)) return size;
+    for (const set of setsOfSize(classes, size)) {
+      if (predicate(set)) return size;
       tried++;
       if (tried >= TRIED_MAX) return size;
     }
@@ -167,12 +172,12 @@ function leastThat(
 }
 
 /** Every set of `size` nodes, up to exchanging equivalent nodes. */
-function* someOfEach(kinds: readonly (readonly NodeId[])[], size: number): Generator<NodeId[]> {
-  const [kind, ...rest] = kinds;
-  if (kind === undefined) {
+function* setsOfSize(classes: readonly (readonly NodeId[])[], size: number): Generator<NodeId[]> {
+  const [nodeClass, ...rest] = classes;
+  if (nodeClass === undefined) {
     if (size === 0) yield [];
     return;
   }
-  for (let n = Math.min(size, kind.length); n >= 0; n--)
-    for (const set of someOfEach(rest, size - n)) yield [...kind.slice(0, n), ...set];
+  for (let n = Math.min(size, nodeClass.length); n >= 0; n--)
+    for (const set of setsOfSize(rest, size - n)) yield [...nodeClass.slice(0, n), ...set];
 }

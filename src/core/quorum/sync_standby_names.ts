@@ -2,7 +2,7 @@
 
 import type { Term } from "../log/position.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import type { NativeRule } from "./enforcement.js";
+import type { SyncStandbyRule } from "./enforcement.js";
 
 /**
  * The application name of a follower in this term. It includes the term, so that a connection from another term never
@@ -18,13 +18,13 @@ export function followerOf(name: string): NodeId {
 }
 
 /** Names are quoted because they contain `@`. */
-export function formatNames(rule: NativeRule, term: Term): string {
+export function formatSyncStandbyNames(rule: SyncStandbyRule, term: Term): string {
   return `ANY ${rule.need} (${rule.followers.map((id) => `"${followerName(id, term)}"`).join(", ")})`;
 }
 
-/** The inverse of `formatNames`; null if a leader of this term cannot have generated the text. */
-export function parseNames(text: string, term: Term): Pick<NativeRule, "need" | "followers"> | null {
+/** The inverse of `formatSyncStandbyNames`; null if a leader of this term cannot have generated the text. */
+export function parseSyncStandbyNames(text: string, term: Term): Pick<SyncStandbyRule, "need" | "followers"> | null {
   const names = [...text.matchAll(/"([^"]+)"/g)].map(([, name = ""]) => name);
   const rule = { need: Number(/^ANY (\d+) /.exec(text)?.[1]), followers: names.map(followerOf) };
-  return formatNames({ ...rule, exact: false }, term) === text ? rule : null;
+  return formatSyncStandbyNames({ ...rule, exact: false }, term) === text ? rule : null;
 }

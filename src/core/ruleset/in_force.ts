@@ -8,31 +8,31 @@ import type { NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from
 import { compareNumbers, sameRuleset } from "./ruleset.js";
 
 /** The rulesets in effect according to one node's WAL. */
-export interface InForce {
+export interface EffectiveRulesets {
   /** The last decided ruleset. */
   readonly decided: Ruleset;
   readonly decidedNumber: RulesetNumber;
   /** The proposal of the decided ruleset, with its writer. */
-  readonly base: Pending;
+  readonly base: RulesetProposal;
   /** The last ruleset that is not void. A new leader proposes it again. */
   readonly newest: Ruleset;
   readonly newestNumber: RulesetNumber;
   readonly newestDecided: boolean;
   /** The later proposals that are neither decided nor void, oldest first. */
-  readonly pending: readonly Pending[];
+  readonly pending: readonly RulesetProposal[];
   /**
    * The decided ruleset and every later one that is not void, without duplicates. Every recruitment and every commit
    * must satisfy all of them.
    */
-  readonly rulesInForce: readonly Ruleset[];
-  /** `rulesInForce` followed by the newest ruleset: what a new leader must satisfy and enforce. */
+  readonly effectiveRulesets: readonly Ruleset[];
+  /** `effectiveRulesets` followed by the newest ruleset: what a new leader must satisfy and enforce. */
   readonly all: readonly Ruleset[];
   /** The newest proposal that force-removed nodes, or null. */
-  readonly givenUpBy: Pending | null;
+  readonly forceRemovedBy: RulesetProposal | null;
 }
 
 /** A proposal. All but `base` are undecided. */
-export interface Pending {
+export interface RulesetProposal {
   readonly number: RulesetNumber;
   readonly ruleset: Ruleset;
   readonly writtenBy: NodeId;
@@ -40,7 +40,7 @@ export interface Pending {
 }
 
 /** Cached per array: the result is needed on every event, and the records rarely change. */
-const readBefore = new WeakMap<readonly RulesetRecord[], { readonly rules: InForce | undefined }>();
+const effectiveCache = new WeakMap<readonly RulesetRecord[], { readonly effective: EffectiveRulesets | undefined }>();
 
 /**
  * Evaluates ruleset records, oldest first. The first ruleset counts as decided
@@ -50,18 +50,18 @@ const readBefore = new WeakMap<readonly RulesetRecord[], { readonly rules: InFor
  * For example, after (2, 0) decided, (2, 1) proposed and (3, 0) proposed, all three apply. The decided marker of (3, 0)
  * supersedes the other two.
  */
-export function inForce(records: readonly RulesetRecord[]): InForce | undefined {
-  const before = readBefore.get(records);
-  if (before !== undefined) return before.rules;
-  const rules = readRecords(records);
-  readBefore.set(records, { rules });
-  return rules;
+export function effectiveRulesetsOf(records: readonly RulesetRecord[]): EffectiveRulesets | undefined {
+  const cached = effectiveCache.get(records);
+  if (cached !== undefined) return cached.effective;
+  const effective = readRecords(records);
+  effectiveCache.set(records, { effective });
+  return effective;
 }
 
-function readRecords(records: readonly RulesetRecord[]): InForce | undefined {
-  let decided: Pending | undefined;
-  let pending: Pending[] = [];
-  let givenUpBy: Pending | null = null;
+function readRecords(records: readonly RulesetRecord[]): EffectiveRulesets | undefined {
+  let decided: RulesetProposal | undefined;
+  let pending: RulesetProposal[] = [];
+  let forceRemovedBy: RulesetProposal | null = null;
   for (const record of records) {
     switch (record.state) {
       case "proposed": {
@@ -71,7 +71,7 @@ function readRecords(records: readonly RulesetRecord[]): InForce | undefined {
         if (known.some((k) => compareNumbers(k.number, record.number) === 0)) break;
         const { number, ruleset, writtenBy, givenUp } = record;
         const proposal = { number, ruleset, writtenBy, ...(givenUp === undefined ? {} : { givenUp }) };
-        if (givenUp !== undefined) givenUpBy = proposal;
+        if (givenUp !== undefined) forceRemovedBy = proposal;
         // A leader rewrites deleted records, possibly after newer ones. In that case the following marker determines
         // what is decided.
         const isNewest = decided === undefined || compareNumbers(number, decided.number) > 0;
@@ -101,7 +101,7 @@ function readRecords(records: readonly RulesetRecord[]): InForce | undefined {
   }
   if (decided === undefined) return undefined;
   const newest = pending.at(-1) ?? decided;
-  const rules = {
+  const effective = {
     decided: decided.ruleset,
     decidedNumber: decided.number,
     base: decided,
@@ -109,43 +109,43 @@ function readRecords(records: readonly RulesetRecord[]): InForce | undefined {
     newestNumber: newest.number,
     newestDecided: newest === decided,
     pending,
-    rulesInForce: distinct([decided, ...pending].map((p) => p.ruleset)),
-    givenUpBy,
+    effectiveRulesets: distinct([decided, ...pending].map((p) => p.ruleset)),
+    forceRemovedBy,
   };
-  return { ...rules, all: [...rules.rulesInForce, rules.newest] };
+  return { ...effective, all: [...effective.effectiveRulesets, effective.newest] };
 }
 
-function laterThan(number: RulesetNumber, pending: readonly Pending[]): Pending[] {
+function laterThan(number: RulesetNumber, pending: readonly RulesetProposal[]): RulesetProposal[] {
   return pending.filter((p) => compareNumbers(p.number, number) > 0);
 }
 
 /**
  * The records that still apply: the last decided proposal and the later ones that are not void. Nodes exchange only
- * these, because every term adds two records. `inForce` returns the same result for both lists.
+ * these, because every term adds two records. `effectiveRulesetsOf` returns the same result for both lists.
  */
 export function compact(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
-  const before = compactBefore.get(records);
-  if (before !== undefined) return before;
-  const kept = compactly(records);
-  compactBefore.set(records, kept);
+  const cached = compactCache.get(records);
+  if (cached !== undefined) return cached;
+  const kept = computeCompact(records);
+  compactCache.set(records, kept);
   return kept;
 }
 
 /** The same input array yields the same output array, so that `===` detects changes. */
-const compactBefore = new WeakMap<readonly RulesetRecord[], readonly RulesetRecord[]>();
+const compactCache = new WeakMap<readonly RulesetRecord[], readonly RulesetRecord[]>();
 
-function compactly(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
-  const rules = inForce(records);
-  if (rules === undefined) return [];
-  const { base, pending, givenUpBy } = rules;
+function computeCompact(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
+  const effective = effectiveRulesetsOf(records);
+  if (effective === undefined) return [];
+  const { base, pending, forceRemovedBy } = effective;
   const binding = [base, ...pending].map(asProposed);
   // The list of force-removed nodes is kept permanently.
-  if (givenUpBy === null || givenUpBy === base) return binding;
+  if (forceRemovedBy === null || forceRemovedBy === base) return binding;
   const [decided, ...undecided] = binding;
-  return decided === undefined ? [] : [asProposed(givenUpBy), decided, asDecided(decided), ...undecided];
+  return decided === undefined ? [] : [asProposed(forceRemovedBy), decided, asDecided(decided), ...undecided];
 }
 
-function asProposed(proposal: Pending): RulesetRecord {
+function asProposed(proposal: RulesetProposal): RulesetRecord {
   const { number, ruleset, writtenBy, givenUp } = proposal;
   return { number, state: "proposed", ruleset, writtenBy, ...(givenUp === undefined ? {} : { givenUp }) };
 }
@@ -159,7 +159,7 @@ function asDecided({ number, writtenBy }: RulesetRecord): RulesetRecord {
  * the first. They include the decided marker, so they have the same meaning regardless of which older records remain
  * before them.
  */
-export function recordsInForce(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
+export function effectiveRecordsOf(records: readonly RulesetRecord[]): readonly RulesetRecord[] {
   const binding = compact(records);
   const [decided, ...pending] = binding;
   if (decided === undefined) return [];

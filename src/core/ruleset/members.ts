@@ -37,24 +37,24 @@ export function withLiveIncarnations(
       : {
           ...ruleset,
           cohort: ruleset.cohort.map((m) =>
-            isLive(m.id, m.incarnation) ? m : { ...m, id: `${m.id}${GONE}${m.incarnation}` },
+            isLive(m.id, m.incarnation) ? m : { ...m, id: `${m.id}${SUPERSEDED_SEPARATOR}${m.incarnation}` },
           ),
         },
   );
 }
 
 /** Cannot occur in a node name. */
-const GONE = "/";
+const SUPERSEDED_SEPARATOR = "/";
 
 /** Whether `withLiveIncarnations` renamed this member. No node acknowledges for it, so it is not a follower. */
-function isGone(id: NodeId): boolean {
-  return id.includes(GONE);
+function isSuperseded(id: NodeId): boolean {
+  return id.includes(SUPERSEDED_SEPARATOR);
 }
 
 /** All members except the leader and superseded incarnations, sorted. */
 export function followersOf(rulesets: readonly Ruleset[], leader: NodeId): NodeId[] {
   const ids = new Set<NodeId>();
-  for (const { cohort } of rulesets) for (const { id } of cohort) if (id !== leader && !isGone(id)) ids.add(id);
+  for (const { cohort } of rulesets) for (const { id } of cohort) if (id !== leader && !isSuperseded(id)) ids.add(id);
   return [...ids].sort();
 }
 

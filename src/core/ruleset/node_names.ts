@@ -5,15 +5,15 @@ export type NodeId = string;
 
 const NAME = /^[A-Za-z][A-Za-z0-9_.-]{0,39}$/;
 /** The names that the earliest versions accept. They reject messages with any other name. */
-const PLAIN = /^[a-z][a-z0-9-]{0,39}$/;
+const PORTABLE_NAME = /^[a-z][a-z0-9-]{0,39}$/;
 
 export function isNodeName(text: string): text is NodeId {
   return NAME.test(text);
 }
 
 /** Whether all versions accept this name. */
-export function isPlainName(id: NodeId): boolean {
-  return PLAIN.test(id);
+export function isPortableName(id: NodeId): boolean {
+  return PORTABLE_NAME.test(id);
 }
 
 /**
@@ -25,11 +25,11 @@ export function nameInPostgres(id: NodeId): string {
 }
 
 /** The first of `others` that PostgreSQL could confuse with `id`. */
-export function findNamesake(id: NodeId, others: readonly NodeId[]): NodeId | undefined {
+export function findConflictingName(id: NodeId, others: readonly NodeId[]): NodeId | undefined {
   return others.find((other) => other !== id && nameInPostgres(other) === nameInPostgres(id));
 }
 
-export const HOW_NAMES_DIFFER = "use names that differ in more than case, `-`, `_` and `.`";
+export const NAME_CONFLICT_HINT = "use names that differ in more than case, `-`, `_` and `.`";
 
 /** The hint for an invalid node name. */
-export const NAME_RULE = "use at most 40 letters, digits, `-`, `_` and `.`, starting with a letter";
+export const NODE_NAME_HINT = "use at most 40 letters, digits, `-`, `_` and `.`, starting with a letter";

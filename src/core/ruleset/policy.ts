@@ -45,7 +45,7 @@ export type Path = readonly (string | number)[];
 export type Policy = Rule | { readonly leaders: Readonly<Record<NodeId, Rule>> };
 
 /** Whether the policy allows this member to lead. */
-export function namesLeader(policy: Policy, id: NodeId): boolean {
+export function allowsLeader(policy: Policy, id: NodeId): boolean {
   return typeof policy !== "object" || !("leaders" in policy) || Object.hasOwn(policy.leaders, id);
 }
 
@@ -56,7 +56,7 @@ export function ruleFor(policy: Policy, leader: NodeId): Rule | null {
 }
 
 /** The number of copies if the policy is a plain `at_least`; otherwise null. */
-export function copiesAlone(policy: Policy): number | null {
+export function plainCopyCount(policy: Policy): number | null {
   const counts = typeof policy === "object" && "at_least" in policy && Object.keys(policy).length === 1;
   return counts ? policy.at_least : null;
 }
@@ -64,11 +64,11 @@ export function copiesAlone(policy: Policy): number | null {
 /** The canonical text of a policy. Nodes compare it at bootstrap, so `majority` and `at_least 2` must never change. */
 export function policyText(policy: Policy): string {
   if (typeof policy === "string") return policy;
-  const copies = copiesAlone(policy);
-  return copies === null ? JSON.stringify(policy, inOrder) : `at_least ${copies}`;
+  const copies = plainCopyCount(policy);
+  return copies === null ? JSON.stringify(policy, sortKeys) : `at_least ${copies}`;
 }
 
-function inOrder(_: string, value: unknown): unknown {
+function sortKeys(_: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
@@ -81,11 +81,11 @@ export function withSecondCopy(of: Selector, copies = 1): string {
   const selected = Array.isArray(of)
     ? `[${of.join(", ")}]`
     : `{ ${Object.entries(of)
-        .map(([key, value]) => `${plain(key)}: ${plain(value)}`)
+        .map(([key, value]) => `${quoteIfNeeded(key)}: ${quoteIfNeeded(value)}`)
         .join(", ")} }`;
   return `{ all: [{ at_least: 2 }, { at_least: ${copies}, of: ${selected} }] }`;
 }
 
-function plain(text: string): string {
+function quoteIfNeeded(text: string): string {
   return /^[A-Za-z_][\w-]*$/.test(text) ? text : JSON.stringify(text);
 }

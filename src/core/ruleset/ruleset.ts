@@ -130,12 +130,12 @@ function sameLabels(a: Readonly<Record<string, string>>, b: Readonly<Record<stri
 const initialTexts = new WeakMap<InitialRuleset, string>();
 
 /** Sent instead of the initial ruleset by a node for which the cluster already exists. Matches no initial ruleset. */
-export const FOUNDS_NOTHING = "founded already";
+export const BOOTSTRAP_DISABLED = "founded already";
 
 /** The canonical text of an initial ruleset. Nodes bootstrap a cluster only if their texts are equal. */
 export function initialRulesetText(initial: InitialRuleset): string {
-  const known = initialTexts.get(initial);
-  if (known !== undefined) return known;
+  const cached = initialTexts.get(initial);
+  if (cached !== undefined) return cached;
   const text = textOf(initial);
   initialTexts.set(initial, text);
   return text;
@@ -148,24 +148,24 @@ function textOf(initial: InitialRuleset): string {
       .sort()
       .map((k) => `${k}=${JSON.stringify(lookUp(l, k))}`)
       .join(",");
-  const marks = ({ witness, lead, priority }: InitialNode) =>
+  const flags = ({ witness, lead, priority }: InitialNode) =>
     `${witness === true || lead === false ? "!" : ""}${priority === undefined ? "" : `^${priority}`}`;
-  return `${policyText(initial.policy)}; ${nodes.map((n) => `${n.id}${marks(n)}{${labels(n.labels)}}`).join(" ")}`;
+  return `${policyText(initial.policy)}; ${nodes.map((n) => `${n.id}${flags(n)}{${labels(n.labels)}}`).join(" ")}`;
 }
 
-/** The nodes listed in the output of `initialRulesetText`, for display; null for `FOUNDS_NOTHING`. */
-export function foundersNamed(text: string): NodeId[] | null {
-  if (text === FOUNDS_NOTHING) return null;
-  const plain = text.replace(/"(?:[^"\\]|\\.)*"/g, "");
-  return [...plain.slice(plain.indexOf("; ")).matchAll(/(?:^| )([A-Za-z][A-Za-z0-9_.-]*)!?(?:\^\d+)?\{/g)].map(
-    ([, id]) => id ?? "",
-  );
+/** The nodes listed in the output of `initialRulesetText`, for display; null for `BOOTSTRAP_DISABLED`. */
+export function parseBootstrapNodes(text: string): NodeId[] | null {
+  if (text === BOOTSTRAP_DISABLED) return null;
+  const withoutStrings = text.replace(/"(?:[^"\\]|\\.)*"/g, "");
+  return [
+    ...withoutStrings.slice(withoutStrings.indexOf("; ")).matchAll(/(?:^| )([A-Za-z][A-Za-z0-9_.-]*)!?(?:\^\d+)?\{/g),
+  ].map(([, id]) => id ?? "");
 }
 
 /**
  * Whether Patroni's `noloadbalance` tag is set as a label, with any value that Patroni treats as true. Ignored on a
  * leader.
  */
-export function keepsReadersAway(labels: Readonly<Record<string, string>> | undefined): boolean {
+export function hasNoLoadBalanceLabel(labels: Readonly<Record<string, string>> | undefined): boolean {
   return /^(true|yes|on|1)$/i.test(lookUp(labels, "noloadbalance") ?? "");
 }

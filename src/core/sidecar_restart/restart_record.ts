@@ -9,13 +9,13 @@ import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { RestartRecord } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
-import { fuseAllowanceMs, mustFenceWithinMs } from "../term/lease_limits.js";
-import { isHandingOver } from "../view/office.js";
+import { mustFenceWithinMs, watchdogTimeoutMs } from "../term/lease_limits.js";
+import { isSwitchingOver } from "../view/office.js";
 
 /** Null on a node that is not the leader, and for a term that the next sidecar must not resume. */
 export function restartRecordOf(state: State, untilMs: number): RestartRecord | null {
   const { leading } = state.volatile;
-  if (leading?.stage !== "established" || leading.mark !== "durable" || isHandingOver(state)) return null;
+  if (leading?.stage !== "established" || leading.decidedMarker !== "durable" || isSwitchingOver(state)) return null;
   // The next sidecar would mistake a wiped node for the member of the same name, and count it toward the quorum
   // (docs/development/protocol.md#h8).
   if (!leading.ruleset.cohort.every((m) => lookUp(leading.liveIncarnations, m.id) === m.incarnation)) return null;
@@ -23,7 +23,7 @@ export function restartRecordOf(state: State, untilMs: number): RestartRecord | 
 }
 
 /** The message that the sidecar sends to the fencing watchdog after each step. */
-export interface FuseWord {
+export interface WatchdogUpdate {
   /**
    * The watchdog fences PostgreSQL unless the next message arrives within this time. Null keeps the previous deadline.
    */
@@ -36,17 +36,17 @@ export interface FuseWord {
 /** After a freeze, a sidecar needs one event loop iteration before it can report, or several on a busy host. */
 const GRACE_MS = 500;
 
-export function fuseWord(state: State, nowMs: number): FuseWord {
+export function buildWatchdogUpdate(state: State, nowMs: number): WatchdogUpdate {
   // After a leader steps down, its deadline is not extended until PostgreSQL is fenced.
-  if (mayServeStill(state)) return { allowanceMs: null, graceMs: 0, left: null };
-  const allowanceMs = fuseAllowanceMs(state, nowMs);
+  if (mayStillBePrimary(state)) return { allowanceMs: null, graceMs: 0, left: null };
+  const allowanceMs = watchdogTimeoutMs(state, nowMs);
   // Other nodes may elect once the lease expires, so the grace period must fit into the time reserved for fencing.
   const leads = mustFenceWithinMs(state, nowMs) !== Number.POSITIVE_INFINITY;
   const graceMs = leads ? Math.floor(state.config.timings.leaseFenceMs / 2) : GRACE_MS;
   return { allowanceMs, graceMs, left: restartRecordOf(state, nowMs + allowanceMs) };
 }
 
-function mayServeStill({ volatile: { leading, postgres }, durable: { promotionStarted } }: State): boolean {
+function mayStillBePrimary({ volatile: { leading, postgres }, durable: { promotionStarted } }: State): boolean {
   if (leading !== null || postgres.primaryGone || postgres.process === "stopped") return false;
   return promotionStarted > TERM_NONE && postgres.position.timeline === promotionStarted;
 }

@@ -1,15 +1,15 @@
 import type { Lsn } from "../log/lsn.js";
-import type { OrderRefusal } from "../messages/operators.js";
+import type { AdminRefusal } from "../messages/operators.js";
 import type { LiveIncarnations, NodeIdentity } from "../ruleset/members.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 
 /** The requested ruleset, after the leader has resolved the request against the current one. */
-export interface RulesWanted {
+export interface RequestedRuleset {
   /** Null keeps the current policy. */
   readonly policy: Policy | null;
   /** All members of the new ruleset. Null keeps the current members. */
-  readonly cohort: readonly WantedMember[] | null;
+  readonly cohort: readonly RequestedMember[] | null;
   /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the change is refused instead. */
   readonly waitMs: number;
   /** The reason, recorded in the history. */
@@ -17,10 +17,10 @@ export interface RulesWanted {
 }
 
 /** A member of the new ruleset. Null keeps an existing member's value, and uses the value that a new member reports. */
-export interface WantedMember {
+export interface RequestedMember {
   readonly id: NodeId;
   /** Readmits a wiped member, under the incarnation that it reports when the change starts. */
-  readonly again: boolean;
+  readonly readmit: boolean;
   readonly labels: Readonly<Record<string, string>> | null;
   /** A new node is eligible unless this is false. */
   readonly eligible: boolean | null;
@@ -42,22 +42,22 @@ export interface WantedMember {
  */
 export type Change = Waiting | Joint | Voided;
 
-interface Asked {
+interface ChangeBase {
   /** Identifies the operator's call; null for a change that the leader initiated. */
   readonly call: string | null;
-  readonly request: RulesWanted;
+  readonly request: RequestedRuleset;
   readonly sinceMs: number;
 }
 
-export interface Waiting extends Asked {
+export interface Waiting extends ChangeBase {
   readonly stage: "waiting";
   /** The time at which the change is refused if it is still waiting. */
   readonly untilMs: number;
   /** What the change is waiting for, as last logged. */
-  readonly noted: string;
+  readonly waitReason: string;
 }
 
-export interface Joint extends Asked {
+export interface Joint extends ChangeBase {
   readonly stage: "joining" | "writing" | "proposed" | "marking" | "marked" | "enforcing" | "voiding";
   /** The decided ruleset to which the leader returns if the change fails. */
   readonly before: Ruleset;
@@ -69,20 +69,20 @@ export interface Joint extends Asked {
   /** The time at which the leader rolls the change back, unless it is marked. */
   readonly untilMs: number;
   /** The change is rolled back before its deadline. It will not be marked even if the missing nodes return. */
-  readonly givenUp: boolean;
+  readonly aborted: boolean;
 }
 
 /**
  * Only the old ruleset is in effect again. The operator receives a response only once the void marker is durable under
  * it. Until then a successor might have the proposal without the marker, and would complete the change.
  */
-export interface Voided extends Asked {
+export interface Voided extends ChangeBase {
   readonly stage: "voided";
   readonly number: RulesetNumber;
   /** The end LSN of the void marker in the leader's WAL. */
   readonly voidLsn: Lsn;
   /** Why the change was rolled back. */
-  readonly refusal: OrderRefusal;
+  readonly refusal: AdminRefusal;
 }
 
 /** Whether a record of the change is written, or about to be, and not yet known to be durable. */
@@ -91,8 +91,8 @@ export function awaitsQuorum(change: Change | null): boolean {
 }
 
 /** Whether the leader can still roll the change back: it has not started to write the decided marker. */
-export function mayBeGivenUp(change: Change | null): change is Joint {
-  if (change === null || change.stage === "waiting" || change.stage === "voided" || change.givenUp) return false;
+export function canRollBack(change: Change | null): change is Joint {
+  if (change === null || change.stage === "waiting" || change.stage === "voided" || change.aborted) return false;
   return change.stage === "joining" || change.stage === "writing" || change.stage === "proposed";
 }
 
@@ -100,13 +100,13 @@ export function mayBeGivenUp(change: Change | null): change is Joint {
  * Whether the leader is rolling the change back. The proposal will never be marked decided, so it constrains only the
  * elections that find it, and the preceding ruleset constrains those as well.
  */
-export function isGivenUp(change: Change | null): change is Joint {
+export function isRollingBack(change: Change | null): change is Joint {
   if (change === null || change.stage === "waiting" || change.stage === "voided") return false;
-  return change.givenUp || change.stage === "voiding";
+  return change.aborted || change.stage === "voiding";
 }
 
 /** The leader's state for ruleset changes and for the followers that it serves. */
-export interface RulesInOffice {
+export interface LeaderRulesetState {
   /** The last subterm assigned in this term, including void rulesets. */
   readonly subterm: number;
   /** The ruleset change in progress. */

@@ -12,13 +12,16 @@ export function hasPassed({ volatile }: Timed, sinceMs: number, ms = 0): boolean
 }
 
 /** Whether no status has arrived from the peer for `ms`. */
-export function isSilentFor(state: Timed, { id }: Peer, ms: number): boolean {
-  return hasPassed(state, heardMsOf(state.volatile, id), ms);
+export function isUnresponsiveFor(state: Timed, { id }: Peer, ms: number): boolean {
+  return hasPassed(state, lastContactMsOf(state.volatile, id), ms);
 }
 
 /** The time of the last status from a peer, or the start of this sidecar if none has arrived. */
-export function heardMsOf({ heardMs, startedMs }: Pick<Volatile, "heardMs" | "startedMs">, id: NodeId): number {
-  return lookUp(heardMs, id) ?? startedMs;
+export function lastContactMsOf(
+  { lastContactMs, startedMs }: Pick<Volatile, "lastContactMs" | "startedMs">,
+  id: NodeId,
+): number {
+  return lookUp(lastContactMs, id) ?? startedMs;
 }
 
 /** The time since which no leader has been observed, but no earlier than `sinceMs`. */

@@ -13,7 +13,7 @@ import type { Volatile } from "./state.js";
 /** Requires every field, including optional ones. */
 type Complete<T> = { [K in keyof Required<T>]: T[K] };
 
-export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
+export function copyVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
   const copy: Complete<Volatile> = {
     nowMs: v.nowMs,
     jitter: v.jitter,
@@ -31,10 +31,10 @@ export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatil
     leaderTransfer: v.leaderTransfer,
     suspicion: v.suspicion,
     leaderSeenMs: v.leaderSeenMs,
-    deafUntilMs: v.deafUntilMs,
+    suspendDetectionUntilMs: v.suspendDetectionUntilMs,
     peers: v.peers,
-    heardMs: v.heardMs,
-    notInCohort: v.notInCohort,
+    lastContactMs: v.lastContactMs,
+    notMember: v.notMember,
     blocked: v.blocked,
     possibleSinceMs: v.possibleSinceMs,
     phases: v.phases,
@@ -42,24 +42,24 @@ export function changedVolatile(v: Volatile, change: Partial<Volatile>): Volatil
     published: v.published,
     publishSoon: v.publishSoon,
     publishedMs: v.publishedMs,
-    blockedNoted: v.blockedNoted,
-    strangerNoted: v.strangerNoted,
+    lastLoggedBlock: v.lastLoggedBlock,
+    lastLoggedUnknownNode: v.lastLoggedUnknownNode,
     restart: v.restart,
     poolers: v.poolers,
     backWithinMs: v.backWithinMs,
-    leftWhy: v.leftWhy,
+    stepDownReason: v.stepDownReason,
   };
   return Object.assign(copy, change);
 }
 
-export function changedPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): LocalPostgres {
+export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): LocalPostgres {
   const copy: Complete<LocalPostgres> = {
     data: p.data,
     walDamage: p.walDamage,
     unadopted: p.unadopted,
     process: p.process,
     primaryGone: p.primaryGone,
-    afresh: p.afresh,
+    restartFirst: p.restartFirst,
     finalPosition: p.finalPosition,
     receiver: p.receiver,
     slotLostInTerm: p.slotLostInTerm,
@@ -67,7 +67,7 @@ export function changedPostgres(p: LocalPostgres, change: Partial<LocalPostgres>
     rejoinOptions: p.rejoinOptions,
     streaming: p.streaming,
     receiverBusy: p.receiverBusy,
-    door: p.door,
+    clientAccess: p.clientAccess,
     op: p.op,
     retryAtMs: p.retryAtMs,
     restartAtMs: p.restartAtMs,
@@ -92,14 +92,14 @@ export function changedPostgres(p: LocalPostgres, change: Partial<LocalPostgres>
   return Object.assign(copy, change);
 }
 
-export function changedLeading(l: Leading, change: Partial<Leading>): Leading {
+export function copyLeading(l: Leading, change: Partial<Leading>): Leading {
   const copy: Complete<Leading> = {
     term: l.term,
     request: l.request,
     stage: l.stage,
     history: l.history,
     systemIdentifier: l.systemIdentifier,
-    rulesInForce: l.rulesInForce,
+    effectiveRulesets: l.effectiveRulesets,
     syncStandbyNames: l.syncStandbyNames,
     counted: l.counted,
     ruleset: l.ruleset,
@@ -114,7 +114,7 @@ export function changedLeading(l: Leading, change: Partial<Leading>): Leading {
     replaceAtMs: l.replaceAtMs,
     voidWritten: l.voidWritten,
     firstRecord: l.firstRecord,
-    mark: l.mark,
+    decidedMarker: l.decidedMarker,
     senders: l.senders,
     flushLsn: l.flushLsn,
     quorumLsn: l.quorumLsn,

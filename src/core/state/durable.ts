@@ -1,8 +1,8 @@
 import { PROMISES_KEPT, TERM_REAL_MAX } from "../limits.js";
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
-import type { Attempt, Move, Pause, PromiseMade } from "../messages/nodes.js";
-import { BOOT_UNKNOWN, NEVER_PAUSED } from "../messages/nodes.js";
+import type { Attempt, Pause, PromiseRecord, Relocation } from "../messages/nodes.js";
+import { NEVER_PAUSED, SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 
 /** The contents of the state file: everything that must survive a crash. */
@@ -18,7 +18,7 @@ export interface Durable {
    * The recent promises, oldest first, including the current one. Peers use them to detect that this node has lost a
    * promise. In a file from a version that did not store them, empty until the next promise.
    */
-  readonly promises: readonly PromiseMade[];
+  readonly promises: readonly PromiseRecord[];
   /**
    * This node was rewound or restored from a snapshot, and may lack WAL that it acknowledged. It does not vote until it
    * has caught up.
@@ -48,22 +48,22 @@ export interface Durable {
   /** A member reported that this node was force-removed, so it no longer participates. Absent in older files. */
   readonly givenUp?: boolean;
   /**
-   * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location. `LEFT`
+   * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location. `LOCATION_SUPERSEDED`
    * means that another instance has become the node. Absent in older files.
    */
   readonly place?: string | undefined;
   /** The last known relocation of this node, if any. */
-  readonly moved?: Move;
+  readonly moved?: Relocation;
   /** The last relocation of each other node, if any. */
-  readonly moves?: readonly MoveOf[];
+  readonly moves?: readonly PeerRelocation[];
   /** The latest known pause state of elections. */
   readonly pause: Pause;
 }
 
 /** The `place` of an instance that has been superseded by a relocation. */
-export const LEFT = "";
+export const LOCATION_SUPERSEDED = "";
 
-export interface MoveOf extends Move {
+export interface PeerRelocation extends Relocation {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
 }
@@ -79,14 +79,14 @@ export interface Promised {
 }
 
 /** The state file of a new node. */
-export function freshDurable(cluster: string, node: NodeId, incarnation: Incarnation): Durable {
+export function initialDurable(cluster: string, node: NodeId, incarnation: Incarnation): Durable {
   return {
     cluster,
     node,
     incarnation,
     systemIdentifier: null,
     promise: { term: TERM_NONE, attempt: null },
-    promises: [{ term: TERM_NONE, sidecarStart: BOOT_UNKNOWN }],
+    promises: [{ term: TERM_NONE, sidecarStart: SIDECAR_START_UNKNOWN }],
     nonVoter: false,
     promotionStarted: TERM_NONE,
     founding: TERM_NONE,
@@ -101,7 +101,7 @@ export function freshDurable(cluster: string, node: NodeId, incarnation: Incarna
  * sender, so one message could exhaust all terms. The previous promise applies again. If the file does not contain it,
  * the node does not vote until it has caught up.
  */
-export function withoutUnrealPromise(durable: Durable): Durable {
+export function dropImpossiblePromise(durable: Durable): Durable {
   if (durable.promise.term <= TERM_REAL_MAX && durable.promotionStarted <= TERM_REAL_MAX) return durable;
   const promises = durable.promises.filter(({ term }) => term <= TERM_REAL_MAX);
   const last = promises.at(-1)?.term;
@@ -116,8 +116,8 @@ export function withoutUnrealPromise(durable: Durable): Durable {
 }
 
 /** Adds a promise to the list of recent promises, oldest first. */
-export function withPromise(promises: readonly PromiseMade[], made: PromiseMade): readonly PromiseMade[] {
-  const all = [...promises.filter((p) => !same(p, made)), made];
+export function withPromise(promises: readonly PromiseRecord[], added: PromiseRecord): readonly PromiseRecord[] {
+  const all = [...promises.filter((p) => !samePromise(p, added)), added];
   return all.sort((a, b) => (a.term < b.term ? -1 : a.term > b.term ? 1 : 0)).slice(-PROMISES_KEPT);
 }
 
@@ -125,12 +125,12 @@ export function withPromise(promises: readonly PromiseMade[], made: PromiseMade)
  * Whether a node that reports these promises has lost `seen`, whose term must not exceed the last of them. Only recent
  * promises are reported, so a `seen` older than all of them proves nothing.
  */
-export function hasForgotten(promises: readonly PromiseMade[], seen: PromiseMade): boolean {
+export function hasLostPromise(promises: readonly PromiseRecord[], observed: PromiseRecord): boolean {
   const [oldest] = promises;
-  return oldest !== undefined && seen.term >= oldest.term && !promises.some((p) => same(p, seen));
+  return oldest !== undefined && observed.term >= oldest.term && !promises.some((p) => samePromise(p, observed));
 }
 
 /** A sidecar promises each term once. If a later start of the sidecar promises it again, the first promise was lost. */
-function same(a: PromiseMade, b: PromiseMade): boolean {
+function samePromise(a: PromiseRecord, b: PromiseRecord): boolean {
   return a.term === b.term && a.sidecarStart === b.sidecarStart;
 }

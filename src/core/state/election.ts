@@ -1,6 +1,6 @@
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
-import type { Attempt, Blocked, CatchUpRequest, PromoteRequest, RecruitAnswer, Refusal } from "../messages/nodes.js";
+import type { Attempt, Blocked, CatchUpRequest, PromoteRequest, RecruitReply, Refusal } from "../messages/nodes.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 
@@ -18,17 +18,17 @@ export interface Recruiting {
   readonly cause: string;
   readonly suspectedMs: number;
   readonly startedMs: number;
-  readonly askAgainMs: number;
+  readonly resendAtMs: number;
   readonly graceUntilMs: number;
-  readonly askLateMs: number;
+  readonly recruitLateAtMs: number;
   /** The coordinator waits for all replies until this time, because after startup a missing reply may cause a clone. */
   readonly awaitAllUntilMs: number;
-  readonly asked: readonly NodeId[];
+  readonly contacted: readonly NodeId[];
   /** The replies were not sufficient, so nodes that appear only in a status are recruited as well. */
   readonly widened: boolean;
-  readonly answers: Readonly<Record<NodeId, RecruitAnswer>>;
+  readonly replies: Readonly<Record<NodeId, RecruitReply>>;
   /** The arrival time of each reply. */
-  readonly answeredMs: Readonly<Record<NodeId, number>>;
+  readonly repliedMs: Readonly<Record<NodeId, number>>;
   readonly refusals: Readonly<Record<NodeId, Refusal>>;
   /** The failed catch-ups of this attempt. */
   readonly failedCatchUps: readonly FailedCatchUp[];
@@ -46,8 +46,8 @@ export interface CatchingUp {
   readonly proposal: Proposal;
   /** The recruitment, kept in order to choose again if this candidate fails. */
   readonly recruiting: Recruiting;
-  readonly askAgainMs: number;
-  readonly giveUpMs: number;
+  readonly resendAtMs: number;
+  readonly deadlineMs: number;
   readonly failedAttempts: number;
 }
 
@@ -61,14 +61,14 @@ export interface Promoting {
   readonly startedMs: number;
   readonly decidedMs: number;
   readonly suspectedMs: number;
-  readonly askAgainMs: number;
-  readonly giveUpMs: number;
+  readonly resendAtMs: number;
+  readonly deadlineMs: number;
   readonly accepted: boolean;
   readonly failedAttempts: number;
 }
 
 /** One node's reply in a recruitment. */
-export interface Answer {
+export interface NodeReply {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
   readonly position: Position;
@@ -84,7 +84,7 @@ export interface Answer {
    * The node is in no ruleset known to the coordinator. Its reply proves that data exists, but does not count
    * otherwise.
    */
-  readonly stranger: boolean;
+  readonly unknownNode: boolean;
 }
 
 export interface Proposal {
@@ -105,7 +105,7 @@ export interface Proposal {
 }
 
 /** The members that an operator is force-removing. */
-export interface GivingUp {
+export interface ForceRemoval {
   readonly members: readonly NodeIdentity[];
   /** The policy for the remaining members. If null, the current policy or `majority`. */
   readonly policy: Policy | null;

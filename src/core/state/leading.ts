@@ -4,20 +4,20 @@ import { LSN_ZERO } from "../log/lsn.js";
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
 import type { CatchUpEnd, PromoteRequest } from "../messages/nodes.js";
-import type { OpId, SenderSeen } from "../messages/postgres.js";
+import type { OpId, WalSenderInfo } from "../messages/postgres.js";
 import type { ProbeKind } from "../messages/probes.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
-import type { RulesInOffice } from "./change.js";
+import type { LeaderRulesetState } from "./change.js";
 
 /** The state of a leader in its term. */
-export interface Leading extends RulesInOffice {
+export interface Leading extends LeaderRulesetState {
   readonly term: Term;
   readonly request: PromoteRequest;
   readonly stage: "promoting" | "writing" | "establishing" | "established";
   readonly history: History | null;
   readonly systemIdentifier: string | null;
   /** Every ruleset that a commit must currently satisfy. */
-  readonly rulesInForce: readonly Ruleset[];
+  readonly effectiveRulesets: readonly Ruleset[];
   /** The last applied `synchronous_standby_names`. */
   readonly syncStandbyNames: string;
   /** The followers from which the setting is chosen; null for all. */
@@ -30,7 +30,7 @@ export interface Leading extends RulesInOffice {
    * The decided marker: not written, being written, at an LSN that no quorum has flushed yet, or durable. `lost` means
    * that it was durable, and a user has deleted it or its proposal.
    */
-  readonly mark: "none" | "writing" | Lsn | "durable" | "lost";
+  readonly decidedMarker: "none" | "writing" | Lsn | "durable" | "lost";
   readonly senders: Readonly<Record<NodeId, SenderState>>;
   readonly flushLsn: Lsn;
   readonly quorumLsn: Lsn;
@@ -49,13 +49,13 @@ export interface Leading extends RulesInOffice {
 }
 
 export interface SenderState {
-  readonly pid: SenderSeen["pid"];
+  readonly pid: WalSenderInfo["pid"];
   readonly flushLsn: Lsn;
   /** The time since which this connection has existed and kept up. */
   readonly sinceMs: number;
   readonly changedMs: number;
   /** The time since which it has flushed nothing although the leader has more WAL; null if it has all WAL. */
-  readonly owesSinceMs: number | null;
+  readonly stalledSinceMs: number | null;
   /** The time since which it has been far behind the quorum LSN, or null. */
   readonly lagsSinceMs: number | null;
 }
@@ -77,15 +77,15 @@ export interface Progress {
   readonly quorumLsn: Lsn;
   readonly advancedMs: number;
   /** The time since which WAL has been waiting for a quorum, or null. */
-  readonly demandedMs: number | null;
+  readonly walWaitingSinceMs: number | null;
   /** The time since which a query to the primary has had no response, or null. */
-  readonly silentSinceMs: number | null;
+  readonly unresponsiveSinceMs: number | null;
   /** The health probes of the local server, also on a follower; null for one that succeeds. */
   readonly probes: Readonly<Record<ProbeKind, ProbeFailure | null>>;
   /** The last time that the followers were blocked on their disks and could not receive WAL, or null. */
   readonly disksBusyMs: number | null;
   /** After stepping down for lack of progress, this node leaves elections to the others until this time. */
-  readonly standsDownUntilMs: number;
+  readonly abstainUntilMs: number;
   /**
    * It does not step down for that reason again before this time. Another leader may not fix the fault, and repeated
    * failovers must be avoided.
@@ -97,10 +97,10 @@ export const NO_PROGRESS: Progress = Object.freeze({
   term: TERM_NONE,
   quorumLsn: LSN_ZERO,
   advancedMs: 0,
-  demandedMs: null,
-  silentSinceMs: null,
+  walWaitingSinceMs: null,
+  unresponsiveSinceMs: null,
   probes: Object.freeze({ connect: null, flush: null }),
   disksBusyMs: null,
-  standsDownUntilMs: 0,
+  abstainUntilMs: 0,
   mustLeadUntilMs: 0,
 });

@@ -11,7 +11,7 @@ import type { Durable } from "./durable.js";
  */
 export interface LeaseState {
   /** Leader: the time of its last lease request in this term. */
-  readonly askedMs: number | null;
+  readonly requestedMs: number | null;
   /** Leader: the grants received in this term, and until when it may rely on each. */
   readonly received: Readonly<Record<NodeId, ReceivedLease>>;
   /** Leader that is not yet established: leases that earlier leaders may still hold. */
@@ -25,9 +25,9 @@ export interface LeaseState {
    * Leader before a planned sidecar restart: the time since which it has been requesting an extended lease; otherwise
    * null.
    */
-  readonly leavingSinceMs: number | null;
+  readonly extendingSinceMs: number | null;
   /** Whether the wait for earlier leases has been logged. */
-  readonly noted: boolean;
+  readonly waitLogged: boolean;
   /** Follower: its grants, by leader. */
   readonly granted: Readonly<Record<NodeId, GrantedLease>>;
   /** The latest expiry of any lease that this node's previous sidecar granted. */
@@ -58,9 +58,16 @@ export interface AwaitedLease {
 }
 
 /** A node that has never promised a term cannot have granted a lease. */
-export function freshLeaseState(timings: Timings, { promise, leaseMs = 0 }: Durable, nowMs: number): LeaseState {
+export function initialLeaseState(timings: Timings, { promise, leaseMs = 0 }: Durable, nowMs: number): LeaseState {
   const promised = promise.term > TERM_NONE;
   const restartedUntilMs = promised ? nowMs + holdMs(Math.max(timings.leaseMs, leaseMs)) : nowMs;
-  const leads = { askedMs: null, received: {}, awaited: [], servesUntilMs: 0, leavingSinceMs: null, noted: false };
-  return { ...leads, granted: {}, restartedUntilMs, restartedTerm: promise.term };
+  const leaderState = {
+    requestedMs: null,
+    received: {},
+    awaited: [],
+    servesUntilMs: 0,
+    extendingSinceMs: null,
+    waitLogged: false,
+  };
+  return { ...leaderState, granted: {}, restartedUntilMs, restartedTerm: promise.term };
 }

@@ -2,7 +2,7 @@ import type { Term } from "../log/position.js";
 import type { CatchUpRequest } from "../messages/nodes.js";
 import type { OpId } from "../messages/postgres.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import type { GivingUp } from "./election.js";
+import type { ForceRemoval } from "./election.js";
 
 /**
  * A switchover or failover, on the node that accepted the request. Its stages are:
@@ -27,15 +27,15 @@ export interface LeaderTransfer {
   /** What the request is waiting for, for display; empty if it is not waiting. */
   readonly waitsFor: string;
   /** The number of polls of the primary since client access was closed. */
-  readonly looks: number;
-  readonly givingUp?: GivingUp;
+  readonly polls: number;
+  readonly givingUp?: ForceRemoval;
   /** The time at which the poolers were asked to pause their clients; absent if no pause is requested. */
-  readonly askedMs?: number;
+  readonly pauseRequestedMs?: number;
   /**
    * The time of the first such request. The leader resumes the poolers while it waits for something else, and then asks
    * again.
    */
-  readonly firstAskedMs?: number;
+  readonly firstPauseRequestedMs?: number;
   /** Transactions running through poolers delay the switchover, but do not cause a refusal. */
   readonly force?: boolean;
 }
@@ -49,7 +49,7 @@ export interface LeaderTransfer {
  *
  * A leader switches over instead of the first two stages, since a former leader always restarts PostgreSQL.
  */
-export interface RestartOrder {
+export interface RestartOperation {
   readonly stage: "handing_over" | "flushing" | "due" | "returning";
   readonly call: string;
   readonly force: boolean;
@@ -63,7 +63,7 @@ export interface RestartOrder {
   /**
    * When the poolers were asked to route readers elsewhere, and which readers remain; absent if they were not asked.
    */
-  readonly asked?: { readonly atMs: number; readonly waitsFor: string };
+  readonly rerouteRequest?: { readonly atMs: number; readonly waitsFor: string };
 }
 
 /** A candidate fetches the newest WAL from another node before its promotion. */

@@ -1,16 +1,23 @@
 import type { Lsn } from "../log/lsn.js";
 import type { Position, Term } from "../log/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
-import { type Findings, NOTHING_FOUND } from "../messages/informational.js";
+import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { OpId } from "../messages/postgres.js";
-import type { BootData, RejoinOptions, Room, SettingsSeen, Trouble, WalDamage } from "../messages/postgres_facts.js";
-import type { Unadopted } from "../messages/unadopted.js";
+import type {
+  DiskSpace,
+  ObservedSettings,
+  Problem,
+  RejoinOptions,
+  StartupData,
+  WalDamage,
+} from "../messages/postgres_facts.js";
+import type { UnmanagedPostgres } from "../messages/unadopted.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 
 export interface Receiver {
   readonly leader: NodeId;
   readonly term: Term;
-  readonly dialledMs: number;
+  readonly connectStartedMs: number;
   /** Null while not streaming. */
   readonly streamsSinceMs: number | null;
   /** The standby streamed for some time, and then lost the connection. */
@@ -31,7 +38,7 @@ export interface LocalPostgres {
   /** Set while `data` is `wal_damaged`. */
   readonly walDamage: WalDamage | null;
   /** Set while `data` is `unadopted`. */
-  readonly unadopted: Unadopted | null;
+  readonly unadopted: UnmanagedPostgres | null;
   readonly process: "stopped" | "running";
   /**
    * It is proven that no former primary on this node is serving clients. A dead postmaster is no proof, because its
@@ -39,7 +46,7 @@ export interface LocalPostgres {
    */
   readonly primaryGone: boolean;
   /** The next time replication is stopped, PostgreSQL first restarts from its last complete record. */
-  readonly afresh: boolean;
+  readonly restartFirst: boolean;
   /** Set while replication is stopped: PostgreSQL is in recovery and receives no WAL. */
   readonly finalPosition: FinalPosition | null;
   /** The leader from which PostgreSQL is configured to stream, and when it last started to connect. */
@@ -56,10 +63,10 @@ export interface LocalPostgres {
   readonly streaming: boolean;
   /** As of the last poll. */
   readonly receiverBusy: boolean;
-  readonly door: "shut" | "open";
+  readonly clientAccess: "shut" | "open";
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
   readonly retryAtMs: number;
-  /** The latest time at which a failed primary is restarted. See `leavesRoom` in `keeper/keeper.ts`. */
+  /** The latest time at which a failed primary is restarted. See `delaysRestart` in `keeper/keeper.ts`. */
   readonly restartAtMs: number;
   readonly failures: number;
   readonly fault: string | null;
@@ -77,10 +84,10 @@ export interface LocalPostgres {
   readonly postmasterPid: number | null;
   readonly observing: string;
   /** Settings pending a restart, from the running process or an earlier one. */
-  readonly settings: SettingsSeen | null;
-  readonly troubles: readonly Trouble[];
+  readonly settings: ObservedSettings | null;
+  readonly troubles: readonly Problem[];
   /** Null until the first disk check. */
-  readonly room: Room | null;
+  readonly room: DiskSpace | null;
   /** Nodes that this node could not follow. */
   readonly unreached: readonly NodeId[];
   /** From this node's last term as leader. */
@@ -98,7 +105,7 @@ export interface FinalPosition {
   readonly receivedMore: boolean;
   readonly emptyTimelines: readonly Term[];
   /** A restart to discard that has already been requested. */
-  readonly afresh: boolean;
+  readonly restarted: boolean;
 }
 
 export interface Clone {
@@ -117,22 +124,22 @@ export interface Clone {
 export const NOT_STREAMING = Object.freeze({ finalPosition: null, receiver: null, streaming: false });
 
 /** No postmaster is running. */
-export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, door: "shut" });
+export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, clientAccess: "shut" });
 
-function dataSeen(data: BootData): LocalPostgres["data"] {
+function initialDataState(data: StartupData): LocalPostgres["data"] {
   if (data.unadopted !== undefined) return "unadopted";
   return data.rewindIncomplete === true ? "rewind_incomplete" : data.present ? "present" : "absent";
 }
 
 /** The state at sidecar startup, when only the existing directories are known. */
-export function postgresUnseen(data: BootData): LocalPostgres {
+export function initialPostgresState(data: StartupData): LocalPostgres {
   return {
-    data: dataSeen(data),
+    data: initialDataState(data),
     walDamage: null,
     unadopted: data.unadopted ?? null,
     process: "stopped",
     primaryGone: false,
-    afresh: false,
+    restartFirst: false,
     finalPosition: null,
     receiver: null,
     slotLostInTerm: TERM_NONE,
@@ -140,7 +147,7 @@ export function postgresUnseen(data: BootData): LocalPostgres {
     rejoinOptions: null,
     streaming: false,
     receiverBusy: false,
-    door: "shut",
+    clientAccess: "shut",
     op: null,
     retryAtMs: 0,
     restartAtMs: 0,
@@ -160,7 +167,7 @@ export function postgresUnseen(data: BootData): LocalPostgres {
     troubles: [],
     room: null,
     unreached: [],
-    findings: NOTHING_FOUND,
+    findings: NO_FINDINGS,
   };
 }
 

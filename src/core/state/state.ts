@@ -1,23 +1,23 @@
 import type { History } from "../log/history.js";
 import type { Position, Term } from "../log/position.js";
 import type { ElectionPhases } from "../messages/informational.js";
-import type { Attempt, Blocked, NodeStatus, Seen } from "../messages/nodes.js";
-import { BOOT_UNKNOWN } from "../messages/nodes.js";
+import type { Attempt, Blocked, NodeStatus, PeerRecord } from "../messages/nodes.js";
+import { SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Pooler } from "../messages/poolers.js";
 import type { OpId } from "../messages/postgres.js";
-import type { BootData, RejoinFacts } from "../messages/postgres_facts.js";
+import type { RejoinFacts, StartupData } from "../messages/postgres_facts.js";
 import type { InitialRuleset, NodeId } from "../ruleset/ruleset.js";
 import type { Timings } from "../timings.js";
 import type { Durable } from "./durable.js";
-import { withoutUnrealPromise } from "./durable.js";
+import { dropImpossiblePromise } from "./durable.js";
 import type { Election } from "./election.js";
 import type { Leading, Progress } from "./leading.js";
 import { NO_PROGRESS } from "./leading.js";
 import type { LeaseState } from "./lease.js";
-import { freshLeaseState } from "./lease.js";
-import type { CatchUp, LeaderTransfer, RestartOrder } from "./orders.js";
+import { initialLeaseState } from "./lease.js";
+import type { CatchUp, LeaderTransfer, RestartOperation } from "./orders.js";
 import type { LocalPostgres } from "./postgres.js";
-import { postgresUnseen } from "./postgres.js";
+import { initialPostgresState } from "./postgres.js";
 
 /** Fixed while the sidecar runs. */
 export interface NodeConfig {
@@ -76,7 +76,7 @@ export interface Volatile {
    */
   readonly backWithinMs: number;
   /** Why this node last stepped down; null if it has not since this sidecar started. */
-  readonly leftWhy: string | null;
+  readonly stepDownReason: string | null;
   readonly nextOp: OpId;
   readonly postgres: LocalPostgres;
   /** The recruitment that this node has promised but not yet replied to. */
@@ -91,32 +91,32 @@ export interface Volatile {
   readonly suspicion: Suspicion | null;
   /** The switchover or failover that this node is performing. */
   readonly leaderTransfer: LeaderTransfer | null;
-  readonly restart: RestartOrder | null;
+  readonly restart: RestartOperation | null;
   /** The poolers connected to this node. */
   readonly poolers: readonly Pooler[];
   /** The last time this node observed an established leader, or its own start. Null while it observes one. */
   readonly leaderSeenMs: number | null;
   /** This node was itself stalled, and suspects no unresponsive peer before this time. */
-  readonly deafUntilMs: number;
+  readonly suspendDetectionUntilMs: number;
   readonly peers: Readonly<Record<NodeId, Peer>>;
   /**
    * The time of each peer's last status. Updated on every status, whereas `peers` changes only with the content. Read
    * it through `clock.ts`.
    */
-  readonly heardMs: Readonly<Record<NodeId, number>>;
+  readonly lastContactMs: Readonly<Record<NodeId, number>>;
   /** This node is in none of the rulesets in effect that it has received. */
-  readonly notInCohort: boolean;
+  readonly notMember: boolean;
   readonly blocked: Blocked | null;
   /** The time since which an election has been both needed and possible, or null. */
   readonly possibleSinceMs: number | null;
   /** The code and nodes of the last logged `blocked`. */
-  readonly blockedNoted: string;
+  readonly lastLoggedBlock: string;
   /** The last sender whose refusal, as an unknown node or for an excessive term, was logged. */
-  readonly strangerNoted: string;
+  readonly lastLoggedUnknownNode: string;
   readonly phases: ElectionPhases | null;
   readonly rejoin: RejoinFacts | null;
   /** The last published status, for detecting changes. */
-  readonly published: { readonly status: NodeStatus; readonly standsStill: boolean } | null;
+  readonly published: { readonly status: NodeStatus; readonly replicationStopped: boolean } | null;
   /** A display-only change is unpublished, waiting to be batched with further changes. */
   readonly publishSoon: boolean;
   readonly publishedMs: number;
@@ -167,14 +167,14 @@ export interface Peer {
    */
   readonly electingSinceMs: number;
   /** The last promise that this incarnation reported, and the sidecar start that reported it. */
-  readonly seen: (Seen & { readonly under: string }) | null;
+  readonly seen: (PeerRecord & { readonly under: string }) | null;
   /** The peer has lost that promise: it was restored from a snapshot, and has not detected that yet. */
-  readonly forgotPromise: boolean;
+  readonly lostPromise: boolean;
 }
 
 /** The state at sidecar startup: the state file, and no information from other nodes. */
-export function initialState(config: NodeConfig, onDisk: Durable, data: BootData, nowMs: number): State {
-  const durable = withoutUnrealPromise(onDisk);
+export function initialState(config: NodeConfig, onDisk: Durable, data: StartupData, nowMs: number): State {
+  const durable = dropImpossiblePromise(onDisk);
   return {
     config,
     durable,
@@ -184,25 +184,25 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: BootData
       startedMs: nowMs,
       stopping: false,
       backWithinMs: 0,
-      leftWhy: null,
+      stepDownReason: null,
       nextOp: 1,
-      postgres: postgresUnseen(data),
+      postgres: initialPostgresState(data),
       pending: null,
       following: null,
       leading: null,
       catchUp: null,
       progress: NO_PROGRESS,
-      lease: freshLeaseState(config.timings, durable, nowMs),
+      lease: initialLeaseState(config.timings, durable, nowMs),
       election: { stage: "idle", notBeforeMs: nowMs, failedAttempts: 0 },
       suspicion: null,
       leaderTransfer: null,
       restart: null,
       poolers: [],
       leaderSeenMs: nowMs,
-      deafUntilMs: nowMs,
+      suspendDetectionUntilMs: nowMs,
       peers: peersOnDisk(durable, nowMs),
-      heardMs: {},
-      notInCohort: false,
+      lastContactMs: {},
+      notMember: false,
       blocked: null,
       possibleSinceMs: null,
       phases: null,
@@ -210,8 +210,8 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: BootData
       published: null,
       publishSoon: false,
       publishedMs: 0,
-      blockedNoted: "",
-      strangerNoted: "",
+      lastLoggedBlock: "",
+      lastLoggedUnknownNode: "",
     },
   };
 }
@@ -226,8 +226,8 @@ function peersOnDisk({ moves = [] }: Durable, nowMs: number): Readonly<Record<No
       connected: false,
       lost: null,
       electingSinceMs: nowMs,
-      seen: { node, incarnation, term, sidecarStart, end: null, under: BOOT_UNKNOWN },
-      forgotPromise: false,
+      seen: { node, incarnation, term, sidecarStart, end: null, under: SIDECAR_START_UNKNOWN },
+      lostPromise: false,
     },
   ]);
   return Object.fromEntries(peers);

@@ -1,9 +1,9 @@
 import { assert } from "../assert.js";
 import type { Term } from "../log/position.js";
-import type { Effect, Note } from "../messages/effects.js";
+import type { Effect, LogEvent } from "../messages/effects.js";
 import type { PostgresAction } from "../messages/postgres.js";
 import { sameFields } from "../same_items.js";
-import { changedLeading, changedPostgres, changedVolatile } from "./copies.js";
+import { copyLeading, copyPostgres, copyVolatile } from "./copies.js";
 import type { Durable } from "./durable.js";
 import { withPromise } from "./durable.js";
 import type { Leading } from "./leading.js";
@@ -17,11 +17,11 @@ import type { State, Volatile } from "./state.js";
 export class StepContext {
   readonly config: State["config"];
   readonly after: Effect[] = [];
-  private readonly begun: State;
+  private readonly initial: State;
   private current: State;
 
   constructor(before: State) {
-    this.begun = before;
+    this.initial = before;
     this.config = before.config;
     this.current = before;
   }
@@ -36,7 +36,7 @@ export class StepContext {
 
   /** The volatile state at the start of this step, for detecting changes. */
   get before(): Volatile {
-    return this.begun.volatile;
+    return this.initial.volatile;
   }
 
   get self(): string {
@@ -49,7 +49,7 @@ export class StepContext {
 
   /** The time of the previous step. */
   get lastStepMs(): number {
-    return this.begun.volatile.nowMs;
+    return this.initial.volatile.nowMs;
   }
 
   get postgres(): LocalPostgres {
@@ -64,15 +64,15 @@ export class StepContext {
   promise(change: Partial<Durable>): void {
     const { promise, promises } = this.durable;
     const term = change.promise?.term ?? promise.term;
-    const made =
+    const history =
       term === promise.term
         ? {}
         : { promises: withPromise(promises, { term, sidecarStart: this.config.sidecarStart }) };
-    this.replace({ ...this.durable, ...made, ...change }, this.volatile);
+    this.replace({ ...this.durable, ...history, ...change }, this.volatile);
   }
 
   set(change: Partial<Volatile>): void {
-    if (!sameFields(this.volatile, change)) this.replace(this.durable, changedVolatile(this.volatile, change));
+    if (!sameFields(this.volatile, change)) this.replace(this.durable, copyVolatile(this.volatile, change));
   }
 
   private replace(durable: Durable, volatile: Volatile): void {
@@ -83,14 +83,14 @@ export class StepContext {
     const { postgres } = this.volatile;
     // Most polls change nothing. Keep the same object in that case, so that `===` detects changes.
     if (sameFields(postgres, change)) return;
-    this.set({ postgres: changedPostgres(postgres, change) });
+    this.set({ postgres: copyPostgres(postgres, change) });
   }
 
   emit(effect: Effect): void {
     this.after.push(effect);
   }
 
-  note(level: Note["level"], mark: string, text: string, data: Note["data"] = {}): void {
+  logEvent(level: LogEvent["level"], mark: string, text: string, data: LogEvent["data"] = {}): void {
     this.after.push({ kind: "note", level, mark, text, data });
   }
 
@@ -114,5 +114,5 @@ export class StepContext {
 export function updateLeading(ctx: StepContext, change: Partial<Leading>): void {
   const { leading } = ctx.volatile;
   assert(leading !== null, "cannot update the leader state on a node that is not the leader");
-  if (!sameFields(leading, change)) ctx.set({ leading: changedLeading(leading, change) });
+  if (!sameFields(leading, change)) ctx.set({ leading: copyLeading(leading, change) });
 }

@@ -1,5 +1,5 @@
-import { largestLoss, survivalOf } from "../quorum/survival.js";
-import { outlookText, type RulesShown, rulesShown } from "./outlook.js";
+import { faultToleranceOf, largestToleratedFailure } from "../quorum/survival.js";
+import { describeFaultTolerance, type RulesetOutput, rulesetFromStatus } from "./outlook.js";
 
 /** The overall health of a cluster, shared by `quorate status`, `quorate explain` and the web page. */
 export type ClusterState = "healthy" | "degraded" | "no_leader";
@@ -10,7 +10,7 @@ export type ClusterState = "healthy" | "degraded" | "no_leader";
  * postmaster dies, or the locale of a cluster. A sidecar reads its configuration only at startup, so the files are
  * outdated for a while after a ruleset change. A host may be temporarily slow, and a running migration is intentional.
  */
-const ONLY_WARNINGS: readonly unknown[] = [
+const WARNING_CODES: readonly unknown[] = [
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
   ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
   "damaged_data_kept",
@@ -19,7 +19,7 @@ const ONLY_WARNINGS: readonly unknown[] = [
 ];
 
 export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {
-  return ONLY_WARNINGS.includes(code);
+  return WARNING_CODES.includes(code);
 }
 
 /** The problems of a pooler that send its clients to a server other than the leader, now or after the next leader change. */
@@ -30,19 +30,19 @@ export function misroutesClients({ code }: { readonly code?: unknown }): boolean
 }
 
 /** The input for the health evaluation: a subset of the output of `quorate status -o json`. */
-export interface Judged {
+export interface HealthInput {
   readonly leader: string | null;
   readonly established: boolean;
   readonly term: number | null;
   readonly paused: boolean;
-  readonly ruleset: RulesShown["ruleset"];
+  readonly ruleset: RulesetOutput["ruleset"];
   /** The largest sets of nodes whose failure the cluster currently tolerates. */
   readonly survives?: readonly (readonly string[])[] | undefined;
   readonly change?: unknown;
   readonly poolers?:
     | readonly { readonly name: string; readonly problems?: readonly { readonly code?: unknown }[] | undefined }[]
     | undefined;
-  readonly nodes: readonly (RulesShown["nodes"][number] & {
+  readonly nodes: readonly (RulesetOutput["nodes"][number] & {
     readonly reachable: boolean;
     readonly voter: boolean;
     readonly postgres: string | null;
@@ -59,21 +59,21 @@ export interface Judged {
  * the leader, no member reports a problem, the fault tolerance is as high as the ruleset allows, and all poolers route
  * to the leader. Nodes outside the ruleset are ignored.
  */
-export function clusterState(judged: Judged): ClusterState {
-  if (judged.leader === null || !judged.established) return "no_leader";
-  return whyDegraded(judged) === null ? "healthy" : "degraded";
+export function clusterState(input: HealthInput): ClusterState {
+  if (input.leader === null || !input.established) return "no_leader";
+  return degradedReason(input) === null ? "healthy" : "degraded";
 }
 
 /** A short reason why a cluster with a leader is degraded; null if it is healthy. */
-function whyDegraded(judged: Judged): string | null {
-  const { paused, ruleset, nodes } = judged;
+function degradedReason(input: HealthInput): string | null {
+  const { paused, ruleset, nodes } = input;
   if (paused) return "elections are paused";
-  const cohort = nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
+  const members = nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
   const unknown = ruleset?.cohort.filter((id) => !nodes.some((node) => node.id === id)) ?? [];
-  const amiss = [...cohort.filter((node) => !isFine(judged, node)).map(({ id }) => id), ...unknown];
-  if (amiss.length > 0) return `check ${amiss.join(" and ")}`;
-  if (survivesLess(judged)) return "fault tolerance is lower than the policy allows";
-  const pooler = judged.poolers?.find(({ problems }) => problems?.some(misroutesClients));
+  const unhealthy = [...members.filter((node) => !isNodeHealthy(input, node)).map(({ id }) => id), ...unknown];
+  if (unhealthy.length > 0) return `check ${unhealthy.join(" and ")}`;
+  if (hasReducedFaultTolerance(input)) return "fault tolerance is lower than the policy allows";
+  const pooler = input.poolers?.find(({ problems }) => problems?.some(misroutesClients));
   return pooler === undefined ? null : `check pooler ${pooler.name}`;
 }
 
@@ -86,11 +86,11 @@ export function follows({ role }: { readonly role: string }): boolean {
  * False for a witness. Its role cannot be used for this, because a witness that is not a member has the same role as
  * any other node.
  */
-export function hasPostgres({ wal_from: log }: { readonly wal_from?: unknown }): boolean {
-  return log === undefined;
+export function hasPostgres({ wal_from: walFrom }: { readonly wal_from?: unknown }): boolean {
+  return walFrom === undefined;
 }
 
-function isFine({ leader, term }: Judged, node: Judged["nodes"][number]): boolean {
+function isNodeHealthy({ leader, term }: HealthInput, node: HealthInput["nodes"][number]): boolean {
   return (
     node.reachable &&
     node.voter &&
@@ -102,25 +102,27 @@ function isFine({ leader, term }: Judged, node: Judged["nodes"][number]): boolea
 }
 
 /** Ignores the temporary reduction during a ruleset change, when commits must also satisfy the old ruleset. */
-function survivesLess(judged: Judged): boolean {
-  const { survives, change } = judged;
-  const rules = survives === undefined || change != null ? null : rulesShown(judged);
-  return rules !== null && (survives?.[0]?.length ?? 0) < largestLoss(rules);
+function hasReducedFaultTolerance(input: HealthInput): boolean {
+  const { survives, change } = input;
+  const rules = survives === undefined || change != null ? null : rulesetFromStatus(input);
+  return rules !== null && (survives?.[0]?.length ?? 0) < largestToleratedFailure(rules);
 }
 
 /**
  * The first line of the status output: the cluster state and its cause. Also points out a healthy cluster that
  * tolerates no node failure.
  */
-export function headline(judged: Judged & { readonly blocked: { readonly code: string } | null }): string {
-  const { leader, established, blocked } = judged;
+export function headline(input: HealthInput & { readonly blocked: { readonly code: string } | null }): string {
+  const { leader, established, blocked } = input;
   if (blocked?.code === "not_adopted")
     return "not bootstrapped: an existing PostgreSQL server is waiting to be adopted";
   if (leader === null) return "no leader: writes are unavailable";
   if (!established) return "not accepting writes yet";
   if (blocked !== null) return "commits are blocked";
-  const why = whyDegraded(judged);
-  if (why !== null) return `degraded: ${why}`;
-  const rules = rulesShown(judged);
-  return rules === null || survivalOf(rules).nodes > 0 ? "healthy" : `healthy, but ${outlookText(rules)}`;
+  const reason = degradedReason(input);
+  if (reason !== null) return `degraded: ${reason}`;
+  const rules = rulesetFromStatus(input);
+  return rules === null || faultToleranceOf(rules).nodes > 0
+    ? "healthy"
+    : `healthy, but ${describeFaultTolerance(rules)}`;
 }

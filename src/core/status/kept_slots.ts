@@ -6,7 +6,7 @@
 
 import type { Lsn } from "../log/lsn.js";
 import { lookUp } from "../look_up.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "../view/peers.js";
@@ -24,17 +24,17 @@ export interface KeptSlot {
 export function keptSlots(state: State): readonly KeptSlot[] | null {
   const { config, volatile } = state;
   const { following, postgres } = volatile;
-  const rules = inForce(postgres.rulesets);
+  const rules = effectiveRulesetsOf(postgres.rulesets);
   if (following === null || !postgres.streaming || rules === undefined) return null;
   const members = new Map<string, NodeIdentity>();
   for (const { cohort } of rules.all)
     for (const { id, incarnation } of cohort)
       if (id !== config.self) members.set(`${id}/${incarnation}`, { id, incarnation });
-  return [...members.values()].map((node) => ({ node, has: hasAll(state, node, following.term) }));
+  return [...members.values()].map((node) => ({ node, has: confirmedLsn(state, node, following.term) }));
 }
 
 /** A member that is not streaming in the same term may have diverged, so its position cannot be used. */
-function hasAll(state: State, { id, incarnation }: NodeIdentity, term: bigint): Lsn | null {
+function confirmedLsn(state: State, { id, incarnation }: NodeIdentity, term: bigint): Lsn | null {
   const peer = lookUp(state.volatile.peers, id);
   if (!isFresh(state, peer) || peer.status.incarnation !== incarnation || peer.status.term !== term) return null;
   return peer.status.role === "leader" || peer.status.streaming ? peer.status.flushLsn : null;

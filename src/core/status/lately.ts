@@ -4,7 +4,7 @@ import type { State } from "../state/state.js";
 import { knownLeader } from "../view/leaders.js";
 
 /** A subset of the output of `quorate status -o json`. */
-interface Seen {
+interface SampleInput {
   readonly leader: string | null;
   readonly established: boolean;
   readonly blocked: object | null;
@@ -15,7 +15,7 @@ interface Seen {
   }[];
 }
 
-export interface Sight {
+export interface StatusSample {
   /** Unix time in ms. */
   readonly at_ms: number;
   /** The established leader, or null. */
@@ -26,11 +26,11 @@ export interface Sight {
   readonly behind: Readonly<Record<string, number | null>>;
 }
 
-export const SIGHTS_KEPT_MS = 3_600_000;
+export const SAMPLE_RETENTION_MS = 3_600_000;
 /** Limits the extra samples that frequent leader changes add. */
-const SIGHTS_MAX = 720;
+const SAMPLES_MAX = 720;
 
-export function sightOf({ leader, established, blocked, nodes }: Seen, atMs: number): Sight {
+export function takeStatusSample({ leader, established, blocked, nodes }: SampleInput, atMs: number): StatusSample {
   const behind = nodes.map(({ id, reachable, lag_bytes }) => [id, reachable ? lag_bytes : null] as const);
   const leads = established ? leader : null;
   const waits = leads !== null && blocked !== null;
@@ -38,7 +38,7 @@ export function sightOf({ leader, established, blocked, nodes }: Seen, atMs: num
 }
 
 /** A key that changes when an extra sample is due. Cheaper to compute than a sample. */
-export function standingOf(state: State): string {
+export function sampleTriggerKey(state: State): string {
   const { blocked, leading, peers, suspicion } = state.volatile;
   const known = knownLeader(state);
   const status = lookUp(peers, known?.leader ?? "")?.status;
@@ -48,8 +48,8 @@ export function standingOf(state: State): string {
 }
 
 /** @param sights oldest first. */
-export function withSight(sights: readonly Sight[], sight: Sight): readonly Sight[] {
+export function appendSample(samples: readonly StatusSample[], sample: StatusSample): readonly StatusSample[] {
   // Also drop samples from the future, in case the clock was set back.
-  const kept = sights.filter(({ at_ms: atMs }) => atMs > sight.at_ms - SIGHTS_KEPT_MS && atMs < sight.at_ms);
-  return [...kept, sight].slice(-SIGHTS_MAX);
+  const kept = samples.filter(({ at_ms: atMs }) => atMs > sample.at_ms - SAMPLE_RETENTION_MS && atMs < sample.at_ms);
+  return [...kept, sample].slice(-SAMPLES_MAX);
 }

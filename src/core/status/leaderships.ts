@@ -53,16 +53,16 @@ export function leaderships(log: LeadershipLog, history: History | null): readon
   const firsts = new Map<Term, LoggedRecord>();
   for (const record of log.records) {
     const { term, subterm } = record.number;
-    const own = records.get(term);
-    if (own === undefined) records.set(term, [record]);
-    else own.push(record);
+    const termRecords = records.get(term);
+    if (termRecords === undefined) records.set(term, [record]);
+    else termRecords.push(record);
     // The leader rewrites a deleted record under the same number.
     if (record.state === "proposed" && subterm === 0 && !firsts.has(term)) firsts.set(term, record);
   }
   const evidenceOf = new Map(log.evidence.map((known) => [known.term, known]));
-  const beginnings = beginningsOf(history);
+  const starts = timelineStarts(history);
   return [...firsts.values()].map(({ number: { term }, writtenBy, cause, at }, i, all) => {
-    const own = records.get(term) ?? [];
+    const termRecords = records.get(term) ?? [];
     const evidence = evidenceOf.get(term) ?? null;
     return {
       term: Number(term),
@@ -70,16 +70,16 @@ export function leaderships(log: LeadershipLog, history: History | null): readon
       cause,
       at,
       endedAt: all[i + 1]?.at ?? null,
-      lsn: beginnings.get(term) ?? null,
-      established: evidence !== null || own.some((record) => record.state === "decided"),
+      lsn: starts.get(term) ?? null,
+      established: evidence !== null || termRecords.some((record) => record.state === "decided"),
       evidence,
-      changes: own.filter((record) => record.number.subterm > 0),
+      changes: termRecords.filter((record) => record.number.subterm > 0),
     };
   });
 }
 
 /** Each timeline has the number of its term, and starts where its parent ends. */
-function beginningsOf(history: History | null): ReadonlyMap<Term, Lsn> {
+function timelineStarts(history: History | null): ReadonlyMap<Term, Lsn> {
   const { ancestors, timeline } = history ?? { ancestors: [], timeline: null };
   const begun = ancestors.map(({ end }, i) => [ancestors[i + 1]?.timeline ?? timeline, end] as const);
   return new Map(begun.flatMap(([term, end]) => (term === null ? [] : [[term, end] as const])));

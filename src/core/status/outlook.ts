@@ -1,17 +1,17 @@
 /** Describes the fault tolerance of a cluster whose members are all healthy. */
-import { neededBy, survivalOf } from "../quorum/survival.js";
+import { faultToleranceOf, indispensableNodes } from "../quorum/survival.js";
 import { readPolicy } from "../ruleset/read_policy.js";
 import type { Ruleset } from "../ruleset/ruleset.js";
 
 /** A policy as `quorate status -o json` prints it. */
-export type PolicyShown = string | object;
+export type PolicyOutput = string | object;
 
 type Labels = Readonly<Record<string, string>>;
 
 /** The part of the status output that describes the ruleset in effect. */
-export interface RulesShown {
+export interface RulesetOutput {
   readonly ruleset: {
-    readonly policy?: PolicyShown | undefined;
+    readonly policy?: PolicyOutput | undefined;
     readonly cohort: readonly string[];
     /** Absent in responses from earlier versions, whose policies use no labels. */
     readonly members?: readonly { readonly id: string; readonly labels: Labels; readonly lead: boolean }[] | undefined;
@@ -24,9 +24,9 @@ export interface RulesShown {
 }
 
 /** Null if no ruleset is known, or if its policy is from a later version. */
-export function rulesShown({ ruleset, nodes }: RulesShown, without?: string): Ruleset | null {
-  const read = ruleset === null ? null : readPolicy(ruleset.policy);
-  if (ruleset === null || read === null || !read.ok) return null;
+export function rulesetFromStatus({ ruleset, nodes }: RulesetOutput, without?: string): Ruleset | null {
+  const parsed = ruleset === null ? null : readPolicy(ruleset.policy);
+  if (ruleset === null || parsed === null || !parsed.ok) return null;
   const cohort = ruleset.cohort
     .filter((id) => id !== without)
     .map((id) => {
@@ -35,17 +35,17 @@ export function rulesShown({ ruleset, nodes }: RulesShown, without?: string): Ru
       const labels = member?.labels ?? node?.labels ?? {};
       return { id, incarnation: "", labels, eligible: member?.lead ?? node?.eligible ?? true };
     });
-  return { policy: read.policy, cohort };
+  return { policy: parsed.policy, cohort };
 }
 
-export function outlookText(rules: Ruleset): string {
+export function describeFaultTolerance(rules: Ruleset): string {
   const members = rules.cohort.length;
   if (members === 1) return "the cluster has a single node: if it fails, writes stop";
-  const { copies, nodes } = survivalOf(rules);
+  const { copies, nodes } = faultToleranceOf(rules);
   if (nodes > 0) return `the cluster tolerates the loss of any ${nodes === 1 ? "node" : `${nodes} nodes`}`;
   if (copies >= members)
     return `every commit requires ${members === 2 ? "both" : `all ${members}`} nodes: if one of them fails, writes stop`;
-  const needed = neededBy(rules);
+  const needed = indispensableNodes(rules);
   return needed.length === members
     ? "if the leader fails, no node can take over"
     : `no leader can be elected if ${needed.join(" or ")} fails`;

@@ -4,9 +4,9 @@ import type { NodeStatus } from "../messages/nodes.js";
 import { hasPassed } from "../state/clock.js";
 import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { stampDue } from "../term/lease_held.js";
-import { leaseParts, makeStatus } from "./status.js";
-import { type Differences, differences } from "./told_when.js";
+import { isLeaseRenewalDue } from "../term/lease_held.js";
+import { buildStatus, leaseParts } from "./status.js";
+import { diffStatus, type StatusDiff } from "./told_when.js";
 
 /**
  * Publishes a changed status: immediately if other nodes act on the change, and at the heartbeat interval if only
@@ -14,7 +14,7 @@ import { type Differences, differences } from "./told_when.js";
  */
 export function publishIfChanged(ctx: StepContext): void {
   // Round down: a lease must not be counted from later than its request.
-  if (stampDue(ctx.state())) ctx.set({ lease: { ...ctx.volatile.lease, askedMs: Math.floor(ctx.nowMs) } });
+  if (isLeaseRenewalDue(ctx.state())) ctx.set({ lease: { ...ctx.volatile.lease, requestedMs: Math.floor(ctx.nowMs) } });
   const current = currentStatus(ctx.state());
   const { status } = current;
   const standsStill = ctx.postgres.finalPosition !== null;
@@ -22,17 +22,17 @@ export function publishIfChanged(ctx: StepContext): void {
   const { heartbeatMs, publishSoonMs } = ctx.config.timings;
   const changed = changedSince(published?.status, current);
   const urgent = changed.acted;
-  const soon = changed.shown || published?.standsStill !== standsStill;
+  const soon = changed.shown || published?.replicationStopped !== standsStill;
   const paced = changed.paced && hasPassed(ctx, publishedMs, heartbeatMs);
   if (!urgent && !paced && !(soon && hasPassed(ctx, publishedMs, publishSoonMs))) {
     if (ctx.volatile.publishSoon !== soon) ctx.set({ publishSoon: soon });
     return;
   }
-  ctx.set({ published: { status, standsStill }, publishedMs: ctx.nowMs, publishSoon: false });
+  ctx.set({ published: { status, replicationStopped: standsStill }, publishedMs: ctx.nowMs, publishSoon: false });
   ctx.emit({ kind: "publish", status });
 }
 
-const EVERYTHING: Differences = { acted: true, shown: true, paced: true };
+const ALL_CHANGED: StatusDiff = { acted: true, shown: true, paced: true };
 
 /** A status, the state from which it was built, and its differences from the last published status. */
 interface CachedStatus {
@@ -41,7 +41,7 @@ interface CachedStatus {
   readonly seen: readonly Peer["seen"][];
   readonly status: NodeStatus;
   comparedWith: NodeStatus | null;
-  changed: Differences;
+  changed: StatusDiff;
 }
 
 /**
@@ -54,28 +54,28 @@ const lastStatus = new WeakMap<State["config"], CachedStatus>();
 export function currentStatus(state: State): CachedStatus {
   const before = lastStatus.get(state.config);
   const { durable, volatile } = state;
-  const renewed = before !== undefined && isUnchangedButLease(before, state);
-  if (renewed && before.volatile.lease === volatile.lease) return before;
+  const reusable = before !== undefined && isUnchangedButLease(before, state);
+  if (reusable && before.volatile.lease === volatile.lease) return before;
   // A lease is renewed several times a second. All other fields then keep their identity, which the transport relies
   // on.
-  const status = renewed ? { ...before.status, ...leaseParts(state) } : makeStatus(state, before?.status);
+  const status = reusable ? { ...before.status, ...leaseParts(state) } : buildStatus(state, before?.status);
   const seen = Object.values(volatile.peers).map((peer) => peer.seen);
-  const now: CachedStatus = { durable, volatile, seen, status, comparedWith: null, changed: EVERYTHING };
+  const now: CachedStatus = { durable, volatile, seen, status, comparedWith: null, changed: ALL_CHANGED };
   lastStatus.set(state.config, now);
   return now;
 }
 
 /** A change may stay unpublished for many steps, so the comparison is cached. */
-function changedSince(published: NodeStatus | undefined, now: CachedStatus): Differences {
-  if (published === undefined) return EVERYTHING;
+function changedSince(published: NodeStatus | undefined, now: CachedStatus): StatusDiff {
+  if (published === undefined) return ALL_CHANGED;
   if (now.comparedWith !== published) {
     now.comparedWith = published;
-    now.changed = differences(published, now.status);
+    now.changed = diffStatus(published, now.status);
   }
   return now.changed;
 }
 
-/** Whether every part of the state that `makeStatus` reads, except the lease, is identical to the cached one. */
+/** Whether every part of the state that `buildStatus` reads, except the lease, is identical to the cached one. */
 function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: State): boolean {
   const was = cached.volatile;
   if (

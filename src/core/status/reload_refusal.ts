@@ -1,8 +1,8 @@
-import type { OrderRefusal } from "../messages/operators.js";
+import type { AdminRefusal } from "../messages/operators.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 
 /** The part of `quorate status` that determines whether a sidecar can safely restart. */
-export interface SeenCluster {
+export interface ReloadClusterStatus {
   readonly leader: NodeId | null;
   readonly ruleset: { readonly cohort: readonly NodeId[] } | null;
   readonly nodes: readonly { readonly id: NodeId; readonly reachable: boolean; readonly streaming?: boolean | null }[];
@@ -12,26 +12,30 @@ export interface SeenCluster {
  * Returns why this node's sidecar should not restart now, or null. Only a restart on the leader can interrupt writes.
  * @param anew why PostgreSQL would also restart; null if it keeps running.
  */
-export function whyNotReload(seen: SeenCluster, id: NodeId, anew: string | null): OrderRefusal | null {
-  if (seen.leader !== id) return null;
-  if (anew !== null)
+export function checkReloadSafety(
+  status: ReloadClusterStatus,
+  id: NodeId,
+  restartReason: string | null,
+): AdminRefusal | null {
+  if (status.leader !== id) return null;
+  if (restartReason !== null)
     return {
       code: "starts_anew",
       missing: [],
-      reason: `${id} is the leader, and the reload would restart PostgreSQL: ${anew}`,
+      reason: `${id} is the leader, and the reload would restart PostgreSQL: ${restartReason}`,
       nextStep: "reload the other nodes first, run quorate switchover, then reload this node",
     };
-  const members = seen.ruleset?.cohort ?? [];
-  const away = members.filter((member) => {
-    const node = seen.nodes.find((each) => each.id === member);
+  const members = status.ruleset?.cohort ?? [];
+  const unavailable = members.filter((member) => {
+    const node = status.nodes.find((each) => each.id === member);
     return member !== id && (node?.reachable !== true || node.streaming !== true);
   });
-  if (away.length === 0) return null;
+  if (unavailable.length === 0) return null;
   return {
     code: "others_away",
-    missing: away,
+    missing: unavailable,
     reason:
-      `${id} is the leader, and cannot rely on ${away.join(" and ")} during the reload (unreachable or not ` +
+      `${id} is the leader, and cannot rely on ${unavailable.join(" and ")} during the reload (unreachable or not ` +
       "streaming)",
     nextStep: "wait until quorate status exits with code 0",
   };

@@ -2,56 +2,56 @@
 
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import { type ChangeShown, type Enforced, type Findings, NOTHING_FOUND } from "../messages/informational.js";
+import { type ChangeSummary, type EnforcedSetting, type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../messages/nodes.js";
-import type { Trouble, WalDamage } from "../messages/postgres_facts.js";
-import type { Unadopted } from "../messages/unadopted.js";
+import type { Problem, WalDamage } from "../messages/postgres_facts.js";
+import type { UnmanagedPostgres } from "../messages/unadopted.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../same_items.js";
-import { LEFT } from "../state/durable.js";
+import { LOCATION_SUPERSEDED } from "../state/durable.js";
 import type { Leading } from "../state/leading.js";
 import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
-import { askOf, awaitedMs } from "../term/lease_held.js";
-import { isCopied, ONLY_COPY, unawareOfMove } from "../view/copied.js";
-import { healthTroubles } from "../view/health.js";
+import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
+import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/copied.js";
+import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
-import { GIVEN_UP_ADVICE, mayCoordinate } from "../view/membership.js";
+import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
 import { knownQuorumLsn } from "../view/office.js";
-import { allSeen, isFresh } from "../view/peers.js";
-import { currentPosition, postgresState, settingsShown } from "../view/postgres.js";
-import { foundingText, foundsNothing, hasLostItsData, hasLostItsRulesets, hasVote } from "../view/self.js";
-import { rulesIgnored } from "./configured.js";
+import { allPeerRecords, isFresh } from "../view/peers.js";
+import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
+import { bootstrapText, hasLostData, hasLostRulesets, hasVote, isBootstrapDisabled } from "../view/self.js";
+import { configDriftProblems } from "./configured.js";
 
 /** The ruleset change in progress, for display. */
-export function changeShown({ change, ruleset }: Leading): ChangeShown | null {
+export function summarizeChange({ change, ruleset }: Leading): ChangeSummary | null {
   if (change === null) return null;
   const { stage, request } = change;
-  const asked = request.cohort ?? ruleset.cohort;
+  const requested = request.cohort ?? ruleset.cohort;
   return {
     stage,
     number: change.stage === "waiting" ? null : change.number,
     cause: request.cause,
-    cohort: asked.map(({ id }) => id),
-    waitsFor: change.stage === "waiting" ? change.noted : "",
+    cohort: requested.map(({ id }) => id),
+    waitsFor: change.stage === "waiting" ? change.waitReason : "",
   };
 }
 
 /** `synchronous_standby_names` for display; null while the applied setting is unknown. */
-export function enforcedShown(leading: Leading, self: NodeId): Enforced | null {
+export function enforcedSettingOf(leading: Leading, self: NodeId): EnforcedSetting | null {
   if (leading.syncStandbyNames === "") return null;
-  const compiled = enforcementFor(leading.rulesInForce, self, leading.liveIncarnations, leading.counted);
+  const compiled = enforcementFor(leading.effectiveRulesets, self, leading.liveIncarnations, leading.counted);
   return { names: leading.syncStandbyNames, exact: compiled.ok && compiled.rule.exact };
 }
 
 /** A status depends only on the state, and a load balancer may request the same one hundreds of times. */
-const made = new WeakMap<State, NodeStatus>();
+const statusCache = new WeakMap<State, NodeStatus>();
 
 /** The current status of this node. */
 export function statusOf(state: State): NodeStatus {
-  const status = made.get(state) ?? makeStatus(state);
-  made.set(state, status);
+  const status = statusCache.get(state) ?? buildStatus(state);
+  statusCache.set(state, status);
   return status;
 }
 
@@ -62,18 +62,18 @@ type Complete = { -readonly [K in keyof NodeStatus]: NodeStatus[K] };
  * object shape, which makes them fast to build, read and compare.
  * @param before the previous status. Its unchanged parts are reused, so that they are not treated as changes.
  */
-export function makeStatus(state: State, before?: NodeStatus): NodeStatus {
+export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   const { config, durable, volatile } = state;
   const { postgres, leading, following, election } = volatile;
   const role = leading !== null ? "leader" : following !== null ? "follower" : "none";
   const { leaseAsk, leaseGrant, awaitsMs } = leaseParts(state);
-  const findings = leading === null ? NOTHING_FOUND : postgres.findings;
+  const findings = leading === null ? NO_FINDINGS : postgres.findings;
   const status: Omit<Complete, keyof Findings> = {
     node: config.self,
     incarnation: durable.incarnation,
     sidecarStart: config.sidecarStart,
     systemIdentifier: durable.systemIdentifier,
-    initial: foundingText(state),
+    initial: bootstrapText(state),
     promise: durable.promise.term,
     promises: durable.promises,
     role,
@@ -99,20 +99,20 @@ export function makeStatus(state: State, before?: NodeStatus): NodeStatus {
     leaseAsk,
     leaseGrant,
     awaitsMs,
-    seen: allSeen(state),
+    seen: allPeerRecords(state),
     pause: durable.pause,
-    change: leading === null ? null : changeShown(leading),
-    enforced: leading === null ? null : asBefore(before?.enforced, enforcedShown(leading, config.self)),
+    change: leading === null ? null : summarizeChange(leading),
+    enforced: leading === null ? null : reuseIfUnchanged(before?.enforced, enforcedSettingOf(leading, config.self)),
     takesAnyName: true,
     takesAnyRules: true,
     knowsGivenUp: true,
     knowsWitnesses: true,
     receiverBusy: postgres.streaming && postgres.receiverBusy,
-    facts: asBefore(before?.facts, factsOf(state)),
+    facts: reuseIfUnchanged(before?.facts, factsOf(state)),
   };
-  const settings = settingsShown(postgres);
-  const troubles = troublesOf(state);
-  if (leading === null && volatile.leftWhy !== null) status.leftWhy = volatile.leftWhy;
+  const settings = pendingSettingsOf(postgres);
+  const troubles = collectProblems(state);
+  if (leading === null && volatile.stepDownReason !== null) status.leftWhy = volatile.stepDownReason;
   if (durable.moved !== undefined) status.moved = durable.moved;
   if (settings !== undefined) status.settings = settings;
   if (postgres.unadopted !== null) status.unadopted = postgres.unadopted;
@@ -125,7 +125,7 @@ export function makeStatus(state: State, before?: NodeStatus): NodeStatus {
   return Object.assign(status, findings);
 }
 
-function asBefore<T extends object | null>(before: T | undefined, now: T): T {
+function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T): T {
   return before != null && now !== null && sameFields(before, now) ? before : now;
 }
 
@@ -140,22 +140,22 @@ function factsOf({ config, volatile }: State): NodeFacts {
     dataDir: config.dataDir,
     phases,
     rejoin,
-    ...configuredAs(config),
+    ...configuredFacts(config),
   };
 }
 
 /** The status fields that depend on `volatile.lease`. */
 export function leaseParts(state: State): Pick<NodeStatus, "leaseAsk" | "leaseGrant" | "awaitsMs"> {
-  return { leaseAsk: askOf(state), leaseGrant: grantOf(state), awaitsMs: awaitedMs(state) };
+  return { leaseAsk: leaseRequestOf(state), leaseGrant: grantOf(state), awaitsMs: leaseWaitMs(state) };
 }
 
 type Configured = Pick<NodeFacts, "labels" | "lead" | "priority" | "locale" | "quorateVersion">;
 
 /** Cached, because the configuration never changes. */
-const configured = new WeakMap<State["config"], Configured>();
+const configuredFactsCache = new WeakMap<State["config"], Configured>();
 
-function configuredAs(config: State["config"]): Configured {
-  const before = configured.get(config);
+function configuredFacts(config: State["config"]): Configured {
+  const before = configuredFactsCache.get(config);
   if (before !== undefined) return before;
   const { labels = {}, lead, witness, priority } = config.initial.nodes.find((n) => n.id === config.self) ?? {};
   const facts: { -readonly [K in keyof Configured]: Configured[K] } = {
@@ -165,12 +165,12 @@ function configuredAs(config: State["config"]): Configured {
     ...(config.locale === undefined ? {} : { locale: config.locale }),
   };
   if (config.quorateVersion !== undefined) facts.quorateVersion = config.quorateVersion;
-  configured.set(config, facts);
+  configuredFactsCache.set(config, facts);
   return facts;
 }
 
-function troublesOf(state: State): readonly Trouble[] {
-  const own = [...healthTroubles(state), ...rulesIgnored(state)];
+function collectProblems(state: State): readonly Problem[] {
+  const own = [...healthProblems(state), ...configDriftProblems(state)];
   const { troubles } = state.volatile.postgres;
   return own.length === 0 ? troubles : [...own, ...troubles];
 }
@@ -181,28 +181,28 @@ export const DATA_DIRECTORY_LOST =
 
 function whyNot(state: State): string | null {
   if (state.durable.givenUp === true)
-    return `this node was force-removed and no longer participates in the cluster. Hint: ${GIVEN_UP_ADVICE}`;
+    return `this node was force-removed and no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
-  if (state.volatile.postgres.data === "rewind_incomplete") return whyRewindIncomplete(state);
+  if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
   const { data, unadopted, walDamage } = state.volatile.postgres;
-  if (data === "wal_damaged" && walDamage !== null) return whyWalDamaged(state, walDamage);
-  if (unadopted !== null) return whyUntouched(unadopted, foundsNothing(state));
-  if (hasLostItsData(state)) return DATA_DIRECTORY_LOST;
-  if (isCopied(state)) return whyCopied(state);
+  if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
+  if (unadopted !== null) return describeUnmanaged(unadopted, isBootstrapDisabled(state));
+  if (hasLostData(state)) return DATA_DIRECTORY_LOST;
+  if (isRelocating(state)) return describeRelocation(state);
   if (state.durable.nonVoter)
     return (
       "this node was restored from a snapshot, rewound or re-cloned, and may lack WAL that it acknowledged; it " +
       "votes again after catching up with a leader"
     );
-  if (hasLostItsRulesets(state))
+  if (hasLostRulesets(state))
     return (
       "the ruleset table was dropped or emptied, so the rulesets in effect are unknown; this node votes again " +
       "after receiving them from a leader"
     );
-  return state.volatile.postgres.fault ?? whyEmpty(state);
+  return state.volatile.postgres.fault ?? describeEmpty(state);
 }
 
-function whyUntouched({ systemIdentifier, position }: Unadopted, exists: boolean): string {
+function describeUnmanaged({ systemIdentifier, position }: UnmanagedPostgres, exists: boolean): string {
   const next = exists
     ? "the cluster already exists, so restore the state directory that belongs to this data, or move the data away " +
       "so that the node is cloned"
@@ -214,19 +214,19 @@ function whyUntouched({ systemIdentifier, position }: Unadopted, exists: boolean
 }
 
 /** An empty node for which the cluster already exists waits for a leader to clone from. */
-function whyEmpty(state: State): string | null {
+function describeEmpty(state: State): string | null {
   const { postgres, following, leading } = state.volatile;
   const { dataUnder } = state.config;
   const waits = postgres.data === "absent" && postgres.clone === null && following === null && leading === null;
-  if (!waits || !foundsNothing(state)) return null;
-  if (dataUnder !== undefined) return whyRenamed(state.config.self, dataUnder);
-  const told =
+  if (!waits || !isBootstrapDisabled(state)) return null;
+  if (dataUnder !== undefined) return describeRenamed(state.config.self, dataUnder);
+  const evidence =
     state.config.initial.founded === true ? "is configured with founded: true" : "has detected an existing cluster";
-  return `bootstrap skipped: this node has no data and ${told}; waiting for a leader to clone from`;
+  return `bootstrap skipped: this node has no data and ${evidence}; waiting for a leader to clone from`;
 }
 
 /** The path of a node's directory contains both the cluster name and the node name. */
-function whyRenamed(self: NodeId, { cluster, node }: OtherName): string {
+function describeRenamed(self: NodeId, { cluster, node }: OtherName): string {
   const [what, whose, before] =
     node === self
       ? ["cluster", `cluster ${cluster}`, `\`cluster: ${cluster}\``]
@@ -237,48 +237,48 @@ function whyRenamed(self: NodeId, { cluster, node }: OtherName): string {
   );
 }
 
-function whyRewindIncomplete({ volatile: { postgres, rejoin } }: State): string {
+function describeIncompleteRewind({ volatile: { postgres, rejoin } }: State): string {
   const [now, percent] = [postgres.op?.what === "rewind", rejoin?.percent ?? 0];
   const what = now ? `rewind in progress (${percent}%)` : "a rewind of the data directory did not finish";
   return `${what}; this node votes again after catching up with a leader`;
 }
 
 /** Why a node that runs on a copy of its `data_dir` has no vote, with a hint. */
-function whyCopied(state: State): string {
+function describeRelocation(state: State): string {
   const { config, durable, volatile } = state;
-  const only =
+  const overrideHint =
     `Only if no other copy will ever run: create the file ${config.dataDir}/state/${ONLY_COPY} and restart the ` +
     "sidecar";
-  if (durable.place === LEFT && durable.moved?.place !== config.place)
+  if (durable.place === LOCATION_SUPERSEDED && durable.moved?.place !== config.place)
     return (
       "stale data_dir: this node has since started from another location, and returns to this one only when a " +
-      `leader can reach no other instance. Hint: stop one of the two instances permanently. ${only}`
+      `leader can reach no other instance. Hint: stop one of the two instances permanently. ${overrideHint}`
     );
   if (!mayCoordinate(state, config.self, durable.incarnation))
     return (
       "data_dir was copied from another location, and the relocation cannot be recorded because this node is not a " +
-      `member. Hint: move data_dir away so that the node joins as a new node. ${only}`
+      `member. Hint: move data_dir away so that the node joins as a new node. ${overrideHint}`
     );
-  const unaware = unawareOfMove(state);
-  const isHeard = (id: NodeId) => isFresh(state, lookUp(volatile.peers, id));
-  const silent = unaware.filter((id) => !isHeard(id)).join(" and ");
+  const unaware = missingConfirmations(state);
+  const isReachable = (id: NodeId) => isFresh(state, lookUp(volatile.peers, id));
+  const unreachableNodes = unaware.filter((id) => !isReachable(id)).join(" and ");
   const next =
-    silent === ""
+    unreachableNodes === ""
       ? "This should take only a moment, unless they run an older version of Quorate"
-      : `Hint: start ${silent}`;
+      : `Hint: start ${unreachableNodes}`;
   return (
     `data_dir was copied from another location, and ${unaware.join(" and ")} could still elect or commit with ` +
-    `another copy; this node votes after they have recorded the relocation. ${next}. ${only}`
+    `another copy; this node votes after they have recorded the relocation. ${next}. ${overrideHint}`
   );
 }
 
 /** What `quorate status` reports for a node with damaged WAL: the error, and what happens or has to be done next. */
-function whyWalDamaged({ config: { self }, volatile: { postgres } }: State, damage: WalDamage): string {
+function describeWalDamage({ config: { self }, volatile: { postgres } }: State, damage: WalDamage): string {
   const { clone, clonesFailed, fault } = postgres;
   const what = `damaged WAL: ${damage.detail}`;
   if (clone !== null) return `${what}; re-cloning from ${clone.source}, the old data directory is kept`;
   const failed = fault === null ? what : `${what}; ${fault}`;
-  if (damage.obstacle !== null) return `${failed}; ${damage.obstacle}`;
+  if (damage.blocker !== null) return `${failed}; ${damage.blocker}`;
   if (clonesFailed.length > 0)
     return (
       `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, \`sudo ` +

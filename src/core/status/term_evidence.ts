@@ -40,10 +40,12 @@ export function termEvidence(state: State): TermEvidence | null {
   if (leading?.stage !== "established" || leading.establishedMs === null || phases?.term !== leading.term) return null;
   const { term, request } = leading;
   const coordinator = request.attempt.node;
-  const told =
-    coordinator === config.self ? ownPart(state) : (lookUp(volatile.peers, coordinator)?.status?.facts.phases ?? null);
-  const part = told?.term === term ? told : null;
-  if (part === null && volatile.nowMs - leading.establishedMs < 2 * config.timings.detectMs) return null;
+  const reported =
+    coordinator === config.self
+      ? localCoordinatorPhases(state)
+      : (lookUp(volatile.peers, coordinator)?.status?.facts.phases ?? null);
+  const coordinatorPhases = reported?.term === term ? reported : null;
+  if (coordinatorPhases === null && volatile.nowMs - leading.establishedMs < 2 * config.timings.detectMs) return null;
   return {
     term,
     leader: config.self,
@@ -53,9 +55,9 @@ export function termEvidence(state: State): TermEvidence | null {
     recruited: request.recruited,
     founding: request.founding,
     ...(request.founding && !isEmptyPosition(request.position) ? { adopted: true } : {}),
-    startedUnixMs: part?.startedUnixMs ?? null,
-    detectMs: part?.detectMs ?? null,
-    recruitMs: part?.recruitMs ?? null,
+    startedUnixMs: coordinatorPhases?.startedUnixMs ?? null,
+    detectMs: coordinatorPhases?.detectMs ?? null,
+    recruitMs: coordinatorPhases?.recruitMs ?? null,
     promoteMs: phases.promoteMs,
     establishMs: phases.establishMs,
   };
@@ -65,6 +67,6 @@ export function termEvidence(state: State): TermEvidence | null {
  * The coordinator's phases, if the leader coordinated its own election. Until that election ends, `phases` contains
  * only the leader's phases.
  */
-function ownPart({ volatile }: State): ElectionPhases | null {
+function localCoordinatorPhases({ volatile }: State): ElectionPhases | null {
   return volatile.election.stage === "idle" ? volatile.phases : null;
 }

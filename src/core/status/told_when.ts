@@ -1,14 +1,14 @@
 /** Classifies status changes by urgency: published immediately, after a short delay, or with the next heartbeat. */
 
-import { type Findings, NOTHING_FOUND } from "../messages/informational.js";
+import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
-import type { Unadopted } from "../messages/unadopted.js";
+import type { UnmanagedPostgres } from "../messages/unadopted.js";
 
 /**
  * Extracts the values of a status field that are compared with the last published status. A field without extractors
  * never triggers a publication.
  */
-interface Compared<T> {
+interface FieldComparison<T> {
   /** Other nodes act on this value. */
   readonly acted?: (value: T, status: NodeStatus) => unknown;
   /** This value is for display only. */
@@ -17,46 +17,46 @@ interface Compared<T> {
   readonly paced?: (value: T) => unknown;
 }
 
-type When = keyof Compared<unknown>;
+type Urgency = keyof FieldComparison<unknown>;
 
-const itself = (value: unknown): unknown => value;
-const ACTED = { acted: itself };
-const SHOWN = { shown: itself };
-const PACED = { paced: itself };
-const GOES_ALONG = {};
+const identity = (value: unknown): unknown => value;
+const IMMEDIATE = { acted: identity };
+const DELAYED = { shown: identity };
+const WITH_HEARTBEAT = { paced: identity };
+const NOT_COMPARED = {};
 
-const PARTS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Compared<NodeStatus[K]> } = {
-  node: GOES_ALONG,
-  incarnation: ACTED,
-  sidecarStart: GOES_ALONG,
-  systemIdentifier: ACTED,
-  initial: GOES_ALONG,
-  promise: SHOWN,
-  promises: GOES_ALONG,
-  role: { acted: (role) => role === "leader", shown: itself },
-  term: { acted: (term, { role }) => (role === "leader" ? term : 0), shown: itself },
-  leader: SHOWN,
-  established: ACTED,
-  checkpointed: ACTED,
-  streaming: ACTED,
+const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: FieldComparison<NodeStatus[K]> } = {
+  node: NOT_COMPARED,
+  incarnation: IMMEDIATE,
+  sidecarStart: NOT_COMPARED,
+  systemIdentifier: IMMEDIATE,
+  initial: NOT_COMPARED,
+  promise: DELAYED,
+  promises: NOT_COMPARED,
+  role: { acted: (role) => role === "leader", shown: identity },
+  term: { acted: (term, { role }) => (role === "leader" ? term : 0), shown: identity },
+  leader: DELAYED,
+  established: IMMEDIATE,
+  checkpointed: IMMEDIATE,
+  streaming: IMMEDIATE,
   position: { paced: ({ lsn }) => lsn },
   rulesets: { shown: ({ length }) => length },
-  voter: ACTED,
-  whyNot: SHOWN,
-  postgres: SHOWN,
-  ledUntil: ACTED,
-  leftWhy: GOES_ALONG,
-  fencedUntil: ACTED,
-  suspects: ACTED,
-  backWithinMs: ACTED,
-  electing: ACTED,
-  flushLsn: PACED,
-  replayLsn: PACED,
-  quorumLsn: PACED,
+  voter: IMMEDIATE,
+  whyNot: DELAYED,
+  postgres: DELAYED,
+  ledUntil: IMMEDIATE,
+  leftWhy: NOT_COMPARED,
+  fencedUntil: IMMEDIATE,
+  suspects: IMMEDIATE,
+  backWithinMs: IMMEDIATE,
+  electing: IMMEDIATE,
+  flushLsn: WITH_HEARTBEAT,
+  replayLsn: WITH_HEARTBEAT,
+  quorumLsn: WITH_HEARTBEAT,
   blocked: { shown: (blocked) => blocked && `${blocked.code} ${blocked.missing.join("+")}` },
   leaseAsk: { acted: (ask) => ask?.stampMs },
   leaseGrant: { acted: (grant) => grant && `${grant.term} ${grant.stampMs} ${grant.leaseMs}` },
-  awaitsMs: ACTED,
+  awaitsMs: IMMEDIATE,
   pause: { acted: ({ number }) => number },
   seen: {
     shown: textOf(({ node, term, sidecarStart, end }) => `${node} ${term} ${sidecarStart} ${end?.lsn}`),
@@ -72,19 +72,19 @@ const PARTS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Comp
         ...settings.held.map(({ name, wanted }) => `${name} ${wanted}`),
       ],
   },
-  takesAnyName: GOES_ALONG,
-  takesAnyRules: GOES_ALONG,
-  knowsGivenUp: GOES_ALONG,
-  knowsWitnesses: GOES_ALONG,
+  takesAnyName: NOT_COMPARED,
+  takesAnyRules: NOT_COMPARED,
+  knowsGivenUp: NOT_COMPARED,
+  knowsWitnesses: NOT_COMPARED,
   witness: { shown: (witness) => witness?.from },
-  unadopted: { acted: (unadopted) => unadopted && unadoptedText(unadopted), paced: (seen) => seen?.position.lsn },
+  unadopted: { acted: (unadopted) => unadopted && unmanagedKey(unadopted), paced: (seen) => seen?.position.lsn },
   troubles: { shown: textOf(({ text }) => text) },
   room: { acted: (room) => room?.lacking, shown: (room) => room?.freeBytes },
   unreached: { acted: (unreached) => unreached?.join("+") },
   // Under load this changes with every poll, and the next heartbeat is soon enough.
-  receiverBusy: GOES_ALONG,
-  cannotConnect: ACTED,
-  cannotFlush: ACTED,
+  receiverBusy: NOT_COMPARED,
+  cannotConnect: IMMEDIATE,
+  cannotFlush: IMMEDIATE,
   facts: {
     shown: ({ postmasterPid, phases, rejoin }) => [
       ...[postmasterPid, phases?.term, phases?.recruitMs, phases?.establishMs],
@@ -98,7 +98,14 @@ function textOf<T>(text: (item: T) => string): (items: readonly T[] | undefined)
 }
 
 /** Everything except the position, which changes with every commit. */
-function unadoptedText({ systemIdentifier, running, primary, sample, compared, objections }: Unadopted): unknown[] {
+function unmanagedKey({
+  systemIdentifier,
+  running,
+  primary,
+  sample,
+  compared,
+  objections,
+}: UnmanagedPostgres): unknown[] {
   return [
     ...[systemIdentifier, running, primary, sample?.digest],
     ...compared.map(({ node, digest, result }) => `${node} ${digest} ${result}`),
@@ -107,34 +114,39 @@ function unadoptedText({ systemIdentifier, running, primary, sample, compared, o
 }
 
 /** Whether two statuses differ, for each level of urgency. */
-export type Differences = { readonly [K in When]: boolean };
+export type StatusDiff = { readonly [K in Urgency]: boolean };
 
-const COMPARED_PARTS: readonly (readonly [keyof NodeStatus, Compared<never>])[] = [
-  ...(Object.entries<Compared<never>>(PARTS) as [keyof NodeStatus, Compared<never>][]).filter(
-    ([, part]) => part !== GOES_ALONG,
+const COMPARED_FIELDS: readonly (readonly [keyof NodeStatus, FieldComparison<never>])[] = [
+  ...(Object.entries<FieldComparison<never>>(FIELDS) as [keyof NodeStatus, FieldComparison<never>][]).filter(
+    ([, part]) => part !== NOT_COMPARED,
   ),
-  ...Object.keys(NOTHING_FOUND).map((key) => [key as keyof Findings, SHOWN] as const),
+  ...Object.keys(NO_FINDINGS).map((key) => [key as keyof Findings, DELAYED] as const),
 ];
 
-export function differences(was: NodeStatus, is: NodeStatus): Differences {
+export function diffStatus(previous: NodeStatus, current: NodeStatus): StatusDiff {
   let acted = false;
   let shown = false;
   let paced = false;
-  if (was !== is)
-    for (const [key, part] of COMPARED_PARTS) {
+  if (previous !== current)
+    for (const [key, part] of COMPARED_FIELDS) {
       // Most fields are identical, and need no further comparison.
-      if (was[key] === is[key]) continue;
-      acted ||= differs(part.acted, key, was, is);
-      shown ||= differs(part.shown, key, was, is);
-      paced ||= differs(part.paced, key, was, is);
+      if (previous[key] === current[key]) continue;
+      acted ||= differs(part.acted, key, previous, current);
+      shown ||= differs(part.shown, key, previous, current);
+      paced ||= differs(part.paced, key, previous, current);
     }
   return { acted, shown, paced };
 }
 
-function differs(part: Compared<never>[When], key: keyof NodeStatus, was: NodeStatus, is: NodeStatus): boolean {
+function differs(
+  part: FieldComparison<never>[Urgency],
+  key: keyof NodeStatus,
+  previous: NodeStatus,
+  current: NodeStatus,
+): boolean {
   if (part === undefined) return false;
-  const before = part(was[key] as never, was);
-  const now = part(is[key] as never, is);
+  const before = part(previous[key] as never, previous);
+  const now = part(current[key] as never, current);
   // Strings and numbers are compared directly. Arrays and optional values are compared as text.
   if (before === now) return false;
   const type = typeof now;

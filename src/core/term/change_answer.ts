@@ -1,24 +1,24 @@
 /** Replies to requests for a ruleset change. */
 
-import type { ChangeResult, OrderRefusal } from "../messages/operators.js";
+import type { AdminRefusal, ChangeResult } from "../messages/operators.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 
 /** @param call Null for an automatic change, which has no caller. */
-export function answerChange(ctx: StepContext, call: string | null, result: ChangeResult): void {
+export function replyToChange(ctx: StepContext, call: string | null, result: ChangeResult): void {
   if (call !== null) ctx.emit({ kind: "answer_change", call, result });
 }
 
-export function refuseChange(ctx: StepContext, call: string | null, refusal: OrderRefusal): void {
-  ctx.note("warn", "change_refused", `ruleset change refused: ${refusal.reason}. Hint: ${refusal.nextStep}.`, {
+export function refuseChange(ctx: StepContext, call: string | null, refusal: AdminRefusal): void {
+  ctx.logEvent("warn", "change_refused", `ruleset change refused: ${refusal.reason}. Hint: ${refusal.nextStep}.`, {
     code: refusal.code,
     missing: refusal.missing,
   });
-  answerChange(ctx, call, { kind: "refused", refusal });
+  replyToChange(ctx, call, { kind: "refused", refusal });
 }
 
 /** Replies to the change in progress when the leader steps down. */
-export function answerOnLeaving(ctx: StepContext, leading: Leading, why: string): void {
+export function replyToChangeOnStepDown(ctx: StepContext, leading: Leading, why: string): void {
   const { change } = leading;
   if (change === null) return;
   if (change.stage === "waiting" || change.stage === "joining") {
@@ -29,15 +29,15 @@ export function answerOnLeaving(ctx: StepContext, leading: Leading, why: string)
       nextStep: "send the request to the next leader",
     });
   }
-  if (change.stage === "enforcing") return answerChange(ctx, change.call, { kind: "done", number: change.number });
+  if (change.stage === "enforcing") return replyToChange(ctx, change.call, { kind: "done", number: change.number });
   const number = `(${change.number.term}, ${change.number.subterm})`;
-  const standing =
+  const progress =
     change.stage === "voided"
       ? `the void record for ruleset ${number} was not durable yet`
       : `ruleset ${number} was in stage ${change.stage}`;
-  const reason = `${ctx.self} stepped down while ${standing}: ${why}`;
-  ctx.note("warn", "change_left_undecided", reason, { term: Number(leading.term), stage: change.stage });
-  answerChange(ctx, change.call, {
+  const reason = `${ctx.self} stepped down while ${progress}: ${why}`;
+  ctx.logEvent("warn", "change_left_undecided", reason, { term: Number(leading.term), stage: change.stage });
+  replyToChange(ctx, change.call, {
     kind: "unknown",
     reason,
     nextStep:

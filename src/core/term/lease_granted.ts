@@ -2,7 +2,7 @@
 
 import { holdMs } from "../lease_bounds.js";
 import { lookUp } from "../look_up.js";
-import type { LeaseGrant, LeaseLeft, NodeStatus } from "../messages/nodes.js";
+import type { LeaseGrant, NodeStatus, RemainingLease } from "../messages/nodes.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { GrantedLease } from "../state/lease.js";
 import type { State } from "../state/state.js";
@@ -15,24 +15,24 @@ import type { Timings } from "../timings.js";
  */
 export function grantLease(ctx: StepContext, leader: NodeId, status: NodeStatus): void {
   const { following, lease } = ctx.volatile;
-  const ask = status.leaseAsk;
-  const leaseMs = Math.min(ask?.leaseMs ?? 0, longestMs(ctx.config.timings, status));
-  if (ask === null || leaseMs === 0 || status.role !== "leader" || following === null) return;
+  const request = status.leaseAsk;
+  const leaseMs = Math.min(request?.leaseMs ?? 0, longestMs(ctx.config.timings, status));
+  if (request === null || leaseMs === 0 || status.role !== "leader" || following === null) return;
   if (following.leader !== leader || following.term !== status.term) return;
   if (ctx.durable.promise.term !== status.term) return;
   const before = lookUp(lease.granted, leader);
   // A repeated timestamp extends nothing, unless the leader now requests a longer lease with it.
-  const again = before?.term === status.term && before.stampMs >= ask.stampMs;
-  if (again && (before.stampMs > ask.stampMs || before.leaseMs >= leaseMs)) return;
+  const isRepeated = before?.term === status.term && before.stampMs >= request.stampMs;
+  if (isRepeated && (before.stampMs > request.stampMs || before.leaseMs >= leaseMs)) return;
   persistLongestLease(ctx, leaseMs);
   const untilMs = Math.max(before?.untilMs ?? 0, ctx.nowMs + holdMs(leaseMs));
-  const given: GrantedLease = { term: status.term, stampMs: ask.stampMs, leaseMs, untilMs };
-  ctx.set({ lease: { ...lease, granted: { ...stillRunning(lease.granted, ctx.nowMs), [leader]: given } } });
+  const grant: GrantedLease = { term: status.term, stampMs: request.stampMs, leaseMs, untilMs };
+  ctx.set({ lease: { ...lease, granted: { ...withoutExpired(lease.granted, ctx.nowMs), [leader]: grant } } });
 }
 
 /** The longest lease that this node grants. A leader whose sidecar is restarting gets an extended one. */
-function longestMs({ leaseMs, backWithinMs }: Timings, { backWithinMs: asked }: NodeStatus): number {
-  return leaseMs > 0 && asked > 0 ? backWithinMs : leaseMs;
+function longestMs({ leaseMs, backWithinMs }: Timings, { backWithinMs: requestedMs }: NodeStatus): number {
+  return leaseMs > 0 && requestedMs > 0 ? backWithinMs : leaseMs;
 }
 
 /**
@@ -46,9 +46,9 @@ function persistLongestLease(ctx: StepContext, grantedMs: number): void {
   const leaseMs = Math.max(ordinaryMs, grantedMs);
   const before = ctx.durable.leaseMs ?? 0;
   const coveredUntilMs = ctx.nowMs + holdMs(ordinaryMs);
-  const mayRunStill =
+  const mayHaveLongerGrant =
     ctx.nowMs < lease.restartedUntilMs || Object.values(lease.granted).some(({ untilMs }) => untilMs > coveredUntilMs);
-  if (leaseMs > before || (leaseMs < before && !mayRunStill)) ctx.promise({ leaseMs });
+  if (leaseMs > before || (leaseMs < before && !mayHaveLongerGrant)) ctx.promise({ leaseMs });
 }
 
 /**
@@ -58,18 +58,18 @@ function persistLongestLease(ctx: StepContext, grantedMs: number): void {
 export function grantOf(state: State): LeaseGrant | null {
   const { following, lease } = state.volatile;
   if (following === null || following.term !== state.durable.promise.term) return null;
-  const given = lookUp(lease.granted, following.leader);
-  if (given === undefined || given.term !== following.term) return null;
-  return { leader: following.leader, term: given.term, stampMs: given.stampMs, leaseMs: given.leaseMs };
+  const grant = lookUp(lease.granted, following.leader);
+  if (grant === undefined || grant.term !== following.term) return null;
+  return { leader: following.leader, term: grant.term, stampMs: grant.stampMs, leaseMs: grant.leaseMs };
 }
 
 /**
  * The unexpired grants, which a recruited node cannot revoke. After a restart, it can report only the term that it had
  * promised.
  */
-export function leasesLeft(state: State): LeaseLeft[] {
+export function unexpiredGrants(state: State): RemainingLease[] {
   const { lease, nowMs } = state.volatile;
-  const left: LeaseLeft[] = Object.entries(stillRunning(lease.granted, nowMs)).map(([leader, given]) => ({
+  const left: RemainingLease[] = Object.entries(withoutExpired(lease.granted, nowMs)).map(([leader, given]) => ({
     leader,
     term: given.term,
     ms: given.untilMs - nowMs,
@@ -79,6 +79,6 @@ export function leasesLeft(state: State): LeaseLeft[] {
   return left;
 }
 
-function stillRunning(given: Readonly<Record<NodeId, GrantedLease>>, nowMs: number): Record<NodeId, GrantedLease> {
+function withoutExpired(given: Readonly<Record<NodeId, GrantedLease>>, nowMs: number): Record<NodeId, GrantedLease> {
   return Object.fromEntries(Object.entries(given).filter(([, { untilMs }]) => untilMs > nowMs));
 }

@@ -6,19 +6,19 @@
 
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
-import type { LeaseAsk, LeaseLeft, NodeStatus } from "../messages/nodes.js";
+import type { LeaseRequest, NodeStatus, RemainingLease } from "../messages/nodes.js";
 import { blocks } from "../quorum/sufficiency.js";
 import { followersOf } from "../ruleset/members.js";
 import type { Incarnation, NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { memberOf } from "../ruleset/ruleset.js";
 import { sameItems } from "../same_items.js";
-import { isGivenUp } from "../state/change.js";
+import { isRollingBack } from "../state/change.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { AwaitedLease, LeaseState, ReceivedLease } from "../state/lease.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isDoubted } from "../view/peers.js";
+import { isNonVoter } from "../view/peers.js";
 
 export interface Holder {
   readonly id: NodeId;
@@ -26,21 +26,23 @@ export interface Holder {
 }
 
 /** A term starts without grants, and with the leases that earlier leaders may still hold. */
-export function beginLease(ctx: StepContext, leases: readonly LeaseLeft[]): void {
+export function beginLease(ctx: StepContext, leases: readonly RemainingLease[]): void {
   const awaited = leases.map(({ leader, term, ms }) => ({ leader, term, untilMs: ctx.nowMs + ms }));
-  ctx.set({ lease: { ...ctx.volatile.lease, askedMs: null, received: {}, awaited, servesUntilMs: 0, noted: false } });
+  ctx.set({
+    lease: { ...ctx.volatile.lease, requestedMs: null, received: {}, awaited, servesUntilMs: 0, waitLogged: false },
+  });
 }
 
 /** A grant counts from the timestamp that it echoes, which is the time of the request and not of the response. */
-export function holdGrant(ctx: StepContext, from: NodeId, status: NodeStatus): void {
+export function recordGrant(ctx: StepContext, from: NodeId, status: NodeStatus): void {
   const { leading, lease } = ctx.volatile;
   const { leaseGrant: grant, incarnation } = status;
   if (leading === null || grant === null || grant.leader !== ctx.self || grant.term !== leading.term) return;
   // This leader never sent such a timestamp.
-  if (lease.askedMs === null || grant.stampMs > lease.askedMs) return;
+  if (lease.requestedMs === null || grant.stampMs > lease.requestedMs) return;
   // Ignore grants made to the previous sidecar, which would cut its extended lease short.
   if (lease.servesUntilMs > 0 && grant.stampMs < (leading.establishedMs ?? 0)) return;
-  const untilMs = grant.stampMs + Math.min(grant.leaseMs, askedLeaseMs(ctx));
+  const untilMs = grant.stampMs + Math.min(grant.leaseMs, requestedLeaseMs(ctx));
   const before = lookUp(lease.received, from);
   if (before?.incarnation === incarnation && before.untilMs >= untilMs) return;
   ctx.set({ lease: { ...lease, received: { ...lease.received, [from]: { incarnation, untilMs } } } });
@@ -56,20 +58,20 @@ export function holdGrant(ctx: StepContext, from: NodeId, status: NodeStatus): v
 export function heldUntilMs(
   rulesets: readonly Ruleset[],
   leader: Holder,
-  held: Readonly<Record<NodeId, ReceivedLease>>,
+  grants: Readonly<Record<NodeId, ReceivedLease>>,
 ): number {
-  return Math.min(...rulesets.map((ruleset) => heldUnderMs(ruleset, leader, held)));
+  return Math.min(...rulesets.map((ruleset) => heldUnderMs(ruleset, leader, grants)));
 }
 
-function heldUnderMs(ruleset: Ruleset, leader: Holder, held: Readonly<Record<NodeId, ReceivedLease>>): number {
+function heldUnderMs(ruleset: Ruleset, leader: Holder, grants: Readonly<Record<NodeId, ReceivedLease>>): number {
   const known = (id: NodeId, incarnation: Incarnation) => memberOf(ruleset, id)?.incarnation === incarnation;
-  const refusing = new Set(known(leader.id, leader.incarnation) ? [leader.id] : []);
-  if (blocks(ruleset, refusing)) return Number.POSITIVE_INFINITY;
-  const lasting = Object.entries(held).sort(([, a], [, b]) => b.untilMs - a.untilMs);
-  for (const [id, { incarnation, untilMs }] of lasting) {
+  const blocking = new Set(known(leader.id, leader.incarnation) ? [leader.id] : []);
+  if (blocks(ruleset, blocking)) return Number.POSITIVE_INFINITY;
+  const longestFirst = Object.entries(grants).sort(([, a], [, b]) => b.untilMs - a.untilMs);
+  for (const [id, { incarnation, untilMs }] of longestFirst) {
     if (!known(id, incarnation)) continue;
-    refusing.add(id);
-    if (blocks(ruleset, refusing)) return untilMs;
+    blocking.add(id);
+    if (blocks(ruleset, blocking)) return untilMs;
   }
   return Number.NEGATIVE_INFINITY;
 }
@@ -81,8 +83,8 @@ export function mustFenceAtMs(state: State, rulesets: readonly Ruleset[]): numbe
   const { received } = volatile.lease;
   const { incarnation } = durable;
   // A node that has lost a promise may have helped to elect another leader.
-  const doubted = Object.keys(received).filter((id) => isDoubted(lookUp(volatile.peers, id)));
-  const last = lastHeld.get(received);
+  const doubted = Object.keys(received).filter((id) => isNonVoter(lookUp(volatile.peers, id)));
+  const last = fenceDeadlineCache.get(received);
   if (
     last?.config === config &&
     last.incarnation === incarnation &&
@@ -93,12 +95,12 @@ export function mustFenceAtMs(state: State, rulesets: readonly Ruleset[]): numbe
   const trusted = Object.entries(received).filter(([id]) => !doubted.includes(id));
   const atMs =
     heldUntilMs(rulesets, { id: config.self, incarnation }, Object.fromEntries(trusted)) - config.timings.leaseFenceMs;
-  lastHeld.set(received, { config, incarnation, rulesets, doubted, atMs });
+  fenceDeadlineCache.set(received, { config, incarnation, rulesets, doubted, atMs });
   return atMs;
 }
 
 /** Caches `mustFenceAtMs`, which is called four times per step, by the grants and its other inputs. */
-const lastHeld = new WeakMap<
+const fenceDeadlineCache = new WeakMap<
   LeaseState["received"],
   {
     readonly config: State["config"];
@@ -119,15 +121,15 @@ export function holdsLease(ctx: StepContext, rulesets: readonly Ruleset[]): bool
  * change), and the one that this term proposed. If the change is being rolled back, the old ruleset is enough: the
  * change is never marked as decided, so every recruitment that finds it must also satisfy the old ruleset.
  */
-export function rulesOf(leading: Leading): readonly Ruleset[] {
-  if (isGivenUp(leading.change)) return [leading.change.before];
-  return [...leading.rulesInForce, leading.ruleset];
+export function leaseRulesets(leading: Leading): readonly Ruleset[] {
+  if (isRollingBack(leading.change)) return [leading.change.before];
+  return [...leading.effectiveRulesets, leading.ruleset];
 }
 
 /**
  * The leases that earlier leaders may still hold. A leader whose sidecar reports that PostgreSQL has exited holds none.
  */
-export function stillAwaited({ config, volatile }: State): readonly AwaitedLease[] {
+export function awaitedLeases({ config, volatile }: State): readonly AwaitedLease[] {
   const { lease, peers } = volatile;
   return lease.awaited.filter(({ leader, term, untilMs }) => {
     if (hasPassed({ volatile }, untilMs) || leader === config.self) return false;
@@ -136,63 +138,68 @@ export function stillAwaited({ config, volatile }: State): readonly AwaitedLease
 }
 
 /** How long after the start of its term a leader may have to wait for earlier leases, in ms; 0 if there are none. */
-export function awaitedMs({ volatile: { lease, leading } }: Pick<State, "volatile">): number {
+export function leaseWaitMs({ volatile: { lease, leading } }: Pick<State, "volatile">): number {
   if (leading === null) return 0;
   return Math.max(0, ...lease.awaited.map(({ untilMs }) => untilMs - leading.startedMs));
 }
 
 /** Whether the leases allow a leader to be established, once a quorum has its first record. */
 export function mayBeEstablished(ctx: StepContext, leading: Leading): boolean {
-  const awaited = stillAwaited(ctx.state());
-  if (awaited.length === 0 && holdsLease(ctx, rulesOf(leading))) return true;
-  noteWait(ctx, leading, awaited);
+  const awaited = awaitedLeases(ctx.state());
+  if (awaited.length === 0 && holdsLease(ctx, leaseRulesets(leading))) return true;
+  logLeaseWait(ctx, leading, awaited);
   return false;
 }
 
-function noteWait(ctx: StepContext, leading: Leading, awaited: readonly AwaitedLease[]): void {
+function logLeaseWait(ctx: StepContext, leading: Leading, awaited: readonly AwaitedLease[]): void {
   const { lease, nowMs } = ctx.volatile;
-  if (lease.noted) return;
-  ctx.set({ lease: { ...lease, noted: true } });
+  if (lease.waitLogged) return;
+  ctx.set({ lease: { ...lease, waitLogged: true } });
   const waitMs = Math.round(Math.max(0, ...awaited.map((a) => a.untilMs - nowMs)));
   const leaders = awaited.map((a) => a.leader ?? "an unknown leader");
-  const why =
+  const reason =
     awaited.length > 0
       ? `waiting up to ${waitMs} ms for the lease of ${leaders.join(" and ")} to expire`
-      : `waiting for a lease grant from ${silentGranters(ctx, rulesOf(leading)).join(" and ")}`;
-  ctx.note("info", awaited.length > 0 ? "lease_awaited" : "lease_not_held", `not yet established as leader: ${why}`, {
-    term: Number(leading.term),
-    wait_ms: waitMs,
-  });
+      : `waiting for a lease grant from ${missingGrantors(ctx, leaseRulesets(leading)).join(" and ")}`;
+  ctx.logEvent(
+    "info",
+    awaited.length > 0 ? "lease_awaited" : "lease_not_held",
+    `not yet established as leader: ${reason}`,
+    {
+      term: Number(leading.term),
+      wait_ms: waitMs,
+    },
+  );
 }
 
 /**
  * Whether the next status requests the lease with a new timestamp. Each new one causes a status from every follower.
  */
-export function stampDue(state: State): boolean {
+export function isLeaseRenewalDue(state: State): boolean {
   const { volatile, config } = state;
   const { leaseMs, leaseRenewMs } = config.timings;
-  const { askedMs } = volatile.lease;
+  const { requestedMs } = volatile.lease;
   if (leaseMs === 0 || volatile.leading === null) return false;
-  return askedMs === null || hasPassed(state, askedMs, leaseRenewMs);
+  return requestedMs === null || hasPassed(state, requestedMs, leaseRenewMs);
 }
 
-export function askOf(state: State): LeaseAsk | null {
+export function leaseRequestOf(state: State): LeaseRequest | null {
   const { volatile } = state;
-  const { askedMs } = volatile.lease;
-  if (volatile.leading === null || askedMs === null) return null;
-  return { stampMs: askedMs, leaseMs: askedLeaseMs(state) };
+  const { requestedMs } = volatile.lease;
+  if (volatile.leading === null || requestedMs === null) return null;
+  return { stampMs: requestedMs, leaseMs: requestedLeaseMs(state) };
 }
 
 /** The lease duration that this leader requests, in ms: the ordinary one, or one that covers a sidecar restart. */
-export function askedLeaseMs({ config, volatile }: Pick<State, "config" | "volatile">): number {
+export function requestedLeaseMs({ config, volatile }: Pick<State, "config" | "volatile">): number {
   const { leaseMs, backWithinMs } = config.timings;
-  return volatile.lease.leavingSinceMs === null
+  return volatile.lease.extendingSinceMs === null
     ? leaseMs
     : Math.max(leaseMs, Math.min(volatile.backWithinMs, backWithinMs));
 }
 
 /** The followers that have not renewed the lease in time. For display. */
-export function silentGranters(ctx: StepContext, rulesets: readonly Ruleset[]): NodeId[] {
+export function missingGrantors(ctx: StepContext, rulesets: readonly Ruleset[]): NodeId[] {
   const { received } = ctx.volatile.lease;
   const { leaseFenceMs } = ctx.config.timings;
   return followersOf(rulesets, ctx.self).filter(

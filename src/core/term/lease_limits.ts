@@ -15,12 +15,12 @@ import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import { StepContext } from "../state/step_context.js";
 import { grantLease } from "./lease_granted.js";
-import { holdGrant, mustFenceAtMs, rulesOf, silentGranters } from "./lease_held.js";
+import { leaseRulesets, missingGrantors, mustFenceAtMs, recordGrant } from "./lease_held.js";
 
 /** A leader's status requests a lease, and a follower's status grants it. */
 export function exchangeLease(ctx: StepContext, peer: NodeId, status: NodeStatus): void {
   grantLease(ctx, peer, status);
-  holdGrant(ctx, peer, status);
+  recordGrant(ctx, peer, status);
 }
 
 /** The time until this node must fence, in ms. The main loop enforces this deadline while it writes the state file. */
@@ -31,17 +31,17 @@ export function mustFenceWithinMs(state: State, nowMs: number): number {
 }
 
 /** How long after `nowMs` this sidecar may be unresponsive before the watchdog fences PostgreSQL, in ms. */
-export function fuseAllowanceMs(state: State, nowMs: number): number {
-  const { fuseMs, leaseMs } = state.config.timings;
+export function watchdogTimeoutMs(state: State, nowMs: number): number {
+  const { fencingWatchdogMs, leaseMs } = state.config.timings;
   // The previous sidecar's lease may be dropped before the watchdog is notified, so allow at most an ordinary lease.
-  const bridges = state.volatile.leading !== null && state.volatile.lease.servesUntilMs > 0;
-  const bridgedMs = bridges ? leaseMs : fuseMs;
-  return Math.min(fuseMs, bridgedMs, mustFenceWithinMs(state, nowMs));
+  const usesInheritedLease = state.volatile.leading !== null && state.volatile.lease.servesUntilMs > 0;
+  const limitMs = usesInheritedLease ? leaseMs : fencingWatchdogMs;
+  return Math.min(fencingWatchdogMs, limitMs, mustFenceWithinMs(state, nowMs));
 }
 
 /** Until when this leader may serve, based on its own grants or those of the previous sidecar. */
 export function servesUntilMs(state: State, leading: Leading): number {
-  return Math.max(mustFenceAtMs(state, rulesOf(leading)), state.volatile.lease.servesUntilMs);
+  return Math.max(mustFenceAtMs(state, leaseRulesets(leading)), state.volatile.lease.servesUntilMs);
 }
 
 /** A leader's lease as shown to operators. */
@@ -59,10 +59,10 @@ export interface LeaseView {
 export function leaseOf(state: State): LeaseView | null {
   const { leading, nowMs } = state.volatile;
   if (leading === null || state.config.timings.leaseMs === 0) return null;
-  const rulesets = rulesOf(leading);
+  const rulesets = leaseRulesets(leading);
   const leftMs = servesUntilMs(state, leading) - nowMs;
   return {
     leftMs: leftMs === Number.POSITIVE_INFINITY ? null : Math.max(0, leftMs),
-    lacks: silentGranters(new StepContext(state), rulesets),
+    lacks: missingGrantors(new StepContext(state), rulesets),
   };
 }

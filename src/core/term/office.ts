@@ -5,18 +5,18 @@ import { LSN_ZERO } from "../log/lsn.js";
 import type { Position } from "../log/position.js";
 import type { PromoteRequest } from "../messages/nodes.js";
 import { enforcementFor } from "../quorum/enforcement.js";
-import { formatNames } from "../quorum/sync_standby_names.js";
+import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
 import { followerIdentities } from "../ruleset/members.js";
 import type { Ruleset } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
 import { NOT_STREAMING } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
-import { answerOnLeaving } from "./change_answer.js";
+import { replyToChangeOnStepDown } from "./change_answer.js";
 
 /**
  * Starts the promotion. The same step raises `promotionStarted`, which is thus on disk before PostgreSQL is promoted.
  */
-export function beginLeading(ctx: StepContext, request: PromoteRequest): void {
+export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
   assert(ctx.durable.promotionStarted === request.term, "a promotion started before it was persisted");
   const rulesInForce = [...request.rulesInForce];
   // The recruited nodes are known to be reachable, whereas the old leader may be down.
@@ -24,13 +24,13 @@ export function beginLeading(ctx: StepContext, request: PromoteRequest): void {
   const compiled = enforcementFor(rulesInForce, ctx.self, undefined, counted);
   if (!compiled.ok) {
     // The coordinator checked this before sending `Promote`, so only a coordinator of another version can cause it.
-    ctx.note("error", "not_enforceable", `could not become leader of term ${request.term}: ${compiled.reason}`, {
+    ctx.logEvent("error", "not_enforceable", `could not become leader of term ${request.term}: ${compiled.reason}`, {
       term: Number(request.term),
     });
     return;
   }
-  const names = formatNames(compiled.rule, request.term);
-  const leading = { ...openTerm(ctx, request, rulesInForce, names), counted };
+  const names = formatSyncStandbyNames(compiled.rule, request.term);
+  const leading = { ...initialLeaderState(ctx, request, rulesInForce, names), counted };
   ctx.set({ following: null, leading });
   ctx.operate(
     {
@@ -44,14 +44,14 @@ export function beginLeading(ctx: StepContext, request: PromoteRequest): void {
     request.term,
   );
   ctx.setPostgres({ ...NOT_STREAMING, primaryGone: false });
-  ctx.note("info", "promoting", `promoting this node to leader of term ${request.term}`, {
+  ctx.logEvent("info", "promoting", `promoting this node to leader of term ${request.term}`, {
     term: Number(request.term),
     names,
   });
 }
 
 /** The initial state of a leader that has just been chosen. */
-export function openTerm(
+export function initialLeaderState(
   ctx: StepContext,
   request: PromoteRequest,
   rulesInForce: readonly Ruleset[],
@@ -67,7 +67,7 @@ export function openTerm(
     stage: "promoting",
     history: null,
     systemIdentifier: null,
-    rulesInForce,
+    effectiveRulesets: rulesInForce,
     syncStandbyNames: names,
     counted: null,
     ruleset: request.ruleset,
@@ -82,7 +82,7 @@ export function openTerm(
     replaceAtMs: 0,
     voidWritten: false,
     firstRecord: null,
-    mark: "none",
+    decidedMarker: "none",
     senders: {},
     flushLsn: LSN_ZERO,
     quorumLsn: LSN_ZERO,
@@ -98,20 +98,20 @@ export function openTerm(
 }
 
 /** Ends the term permanently. The standby manager then fences PostgreSQL. */
-export function stepDown(ctx: StepContext, code: string, why: string): void {
+export function stepDown(ctx: StepContext, code: string, reason: string): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;
-  answerOnLeaving(ctx, leading, why);
-  ctx.set({ leading: null, leftWhy: why });
+  replyToChangeOnStepDown(ctx, leading, reason);
+  ctx.set({ leading: null, stepDownReason: reason });
   // PostgreSQL must stop serving before the lease expires. An ordinary fence would wait for the current operation, or
   // for the next start if the postmaster has died and left backends behind.
   if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });
   // Skip the backoff from earlier failures, so that PostgreSQL is fenced immediately.
   ctx.setPostgres({ finalPosition: null, retryAtMs: ctx.nowMs });
-  ctx.note("warn", "stepped_down", `stepped down as leader of term ${leading.term}: ${why}`, {
+  ctx.logEvent("warn", "stepped_down", `stepped down as leader of term ${leading.term}: ${reason}`, {
     term: Number(leading.term),
     code,
-    reason: why,
+    reason,
   });
 }
 
@@ -120,6 +120,6 @@ export function stepDown(ctx: StepContext, code: string, why: string): void {
  * in with roles that the first record creates. A candidate with a partial record would forward it, and followers would
  * then report WAL that its timeline does not contain.
  */
-export function beginsAt({ founding, partialRecord, position }: PromoteRequest): Position | null {
+export function earlyConnectPosition({ founding, partialRecord, position }: PromoteRequest): Position | null {
   return founding || partialRecord === true ? null : position;
 }

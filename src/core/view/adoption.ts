@@ -4,23 +4,23 @@
  */
 
 import { lookUp } from "../look_up.js";
-import type { Unadopted } from "../messages/unadopted.js";
+import type { UnmanagedPostgres } from "../messages/unadopted.js";
 import { UNLOGGED } from "../messages/unadopted.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "./peers.js";
 
 /** A node's unmanaged server; null if it has none or is unreachable. */
-export function unadoptedOf(state: State, id: NodeId): Unadopted | null {
+export function unmanagedPostgresOf(state: State, id: NodeId): UnmanagedPostgres | null {
   if (id === state.config.self) return state.volatile.postgres.unadopted;
   const peer = lookUp(state.volatile.peers, id);
   return isFresh(state, peer) ? (peer.status.unadopted ?? null) : null;
 }
 
 /** The reachable nodes that have an unmanaged server. */
-export function unadoptedNodes(state: State): readonly NodeId[] {
+export function unmanagedNodes(state: State): readonly NodeId[] {
   const ids = [state.config.self, ...Object.keys(state.volatile.peers)];
-  return ids.filter((id) => unadoptedOf(state, id) !== null).sort();
+  return ids.filter((id) => unmanagedPostgresOf(state, id) !== null).sort();
 }
 
 /** Whether the adoption request persisted on this node covers the data of that system. */
@@ -29,7 +29,7 @@ export function isAdopting({ durable }: Pick<State, "durable">, systemIdentifier
 }
 
 /** Why a recruitment may not take over this node's unmanaged server; null if it may. */
-export function whyNotTakenOver(
+export function takeoverBlocker(
   { config, volatile }: State,
   coordinator: NodeId,
   adopts: string | undefined,
@@ -45,6 +45,6 @@ export function whyNotTakenOver(
   if (primary && coordinator !== config.self)
     return `${config.self} has an unmanaged primary, which only its own node can take over`;
   // The operator has accepted that unlogged tables are truncated, or the request would have been refused.
-  const objection = objections.find(({ code }) => code !== UNLOGGED);
-  return objection === undefined ? null : `${config.self} cannot be adopted: ${objection.reason}`;
+  const blocker = objections.find(({ code }) => code !== UNLOGGED);
+  return blocker === undefined ? null : `${config.self} cannot be adopted: ${blocker.reason}`;
 }

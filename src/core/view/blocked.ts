@@ -7,10 +7,10 @@
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { Blocked } from "../messages/nodes.js";
-import { lacksRoom } from "../messages/postgres_facts.js";
+import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
-import { unadoptedNodes } from "./adoption.js";
+import { unmanagedNodes } from "./adoption.js";
 import { isFresh } from "./peers.js";
 import { postgresState } from "./postgres.js";
 
@@ -23,8 +23,8 @@ const WITHOUT_DATA: ReadonlySet<string> = new Set([
 const WAITS_FOR_NODES: ReadonlySet<string> = new Set(["not_enough", "no_quorum", "founding_incomplete"]);
 
 /** @returns `before` if the result is equal to it, so that nothing is published again. */
-export function fitted(state: State, blocked: Blocked, before: Blocked | null = null): Blocked {
-  const now = reworded(state, blocked);
+export function refineBlocked(state: State, blocked: Blocked, before: Blocked | null = null): Blocked {
+  const now = describeBlocked(state, blocked);
   const same =
     now.code === before?.code &&
     now.reason === before.reason &&
@@ -33,22 +33,22 @@ export function fitted(state: State, blocked: Blocked, before: Blocked | null = 
   return same && before !== null ? before : now;
 }
 
-function reworded(state: State, blocked: Blocked): Blocked {
+function describeBlocked(state: State, blocked: Blocked): Blocked {
   const { adopting } = state.durable;
-  const untouched = adopting == null && WITHOUT_DATA.has(blocked.code) ? unadoptedNodes(state) : [];
-  if (untouched.length > 0) return notAdopted(untouched);
-  const holders = adopting == null && WITHOUT_DATA.has(blocked.code) ? holdersOfData(state) : [];
+  const unmanagedIds = adopting == null && WITHOUT_DATA.has(blocked.code) ? unmanagedNodes(state) : [];
+  if (unmanagedIds.length > 0) return notAdopted(unmanagedIds);
+  const holders = adopting == null && WITHOUT_DATA.has(blocked.code) ? nodesWithData(state) : [];
   if (holders.length > 0) return dataNotReady(state, holders);
   if (!WAITS_FOR_NODES.has(blocked.code)) return blocked;
-  const heard = blocked.missing.filter((id) => isHeard(state, id));
-  if (heard.length === 0) return blocked;
-  const silent = blocked.missing.filter((id) => !heard.includes(id));
-  const full = heard.filter((id) => hasFullDisk(state, id));
-  const back = silent.length === 0 ? "" : `; or bring ${silent.join(" or ")} back online`;
-  if (full.length > 0) return { ...blocked, nextStep: `${makeRoom(full)}${back}` };
+  const reachable = blocked.missing.filter((id) => isReachable(state, id));
+  if (reachable.length === 0) return blocked;
+  const unreachableIds = blocked.missing.filter((id) => !reachable.includes(id));
+  const full = reachable.filter((id) => hasFullDisk(state, id));
+  const alternative = unreachableIds.length === 0 ? "" : `; or bring ${unreachableIds.join(" or ")} back online`;
+  if (full.length > 0) return { ...blocked, nextStep: `${freeSpaceHint(full)}${alternative}` };
   return {
     ...blocked,
-    nextStep: `${heard.map((id) => `${id} is running, but ${doing(state, id)}`).join("; ")}${back}`,
+    nextStep: `${reachable.map((id) => `${id} is running, but ${describeNodeState(state, id)}`).join("; ")}${alternative}`,
   };
 }
 
@@ -69,7 +69,7 @@ function notAdopted(holders: readonly NodeId[]): Blocked {
  * data.
  */
 function dataNotReady(state: State, holders: readonly NodeId[]): Blocked {
-  const each = holders.map((id) => `${id}: ${doing(state, id)}`).join("; ");
+  const each = holders.map((id) => `${id}: ${describeNodeState(state, id)}`).join("; ");
   const up = holders.every(
     (id) => (lookUp(state.volatile.peers, id)?.status?.postgres ?? postgresState(state)) === "running",
   );
@@ -83,35 +83,35 @@ function dataNotReady(state: State, holders: readonly NodeId[]): Blocked {
       `${holders.join(" and ")} ${holders.length > 1 ? "have" : "has"} the data, but cannot take part in an ` +
       `election yet (${each})`,
     missing: [],
-    nextStep: full.length === 0 ? wait : makeRoom(full),
+    nextStep: full.length === 0 ? wait : freeSpaceHint(full),
   };
 }
 
-function holdersOfData(state: State): NodeId[] {
+function nodesWithData(state: State): NodeId[] {
   const { config, durable, volatile } = state;
   const peers = Object.entries(volatile.peers).flatMap(([id, peer]) =>
     isFresh(state, peer) && peer.status.systemIdentifier !== null && peer.status.voter ? [id] : [],
   );
-  const own = durable.systemIdentifier !== null && volatile.postgres.data === "present" ? [config.self] : [];
-  return [...own, ...peers].sort();
+  const local = durable.systemIdentifier !== null && volatile.postgres.data === "present" ? [config.self] : [];
+  return [...local, ...peers].sort();
 }
 
 export function hasFullDisk({ config, volatile }: State, id: NodeId): boolean {
-  return lacksRoom(id === config.self ? volatile.postgres : lookUp(volatile.peers, id)?.status);
+  return isLowOnDiskSpace(id === config.self ? volatile.postgres : lookUp(volatile.peers, id)?.status);
 }
 
 /** Promotions have failed because of a full disk, and it is still full. */
-export function noRoomToLead(id: NodeId): Blocked {
+export function blockedByFullDisk(id: NodeId): Blocked {
   return {
     code: "disk_full",
     reason: `${id} has the newest WAL, but could not be promoted because its disk is full`,
     missing: [],
-    nextStep: makeRoom([id]),
+    nextStep: freeSpaceHint([id]),
   };
 }
 
 /** The node was elected repeatedly without becoming established, and would win again. */
-export function notFollowed(id: NodeId): Blocked {
+export function blockedByFollowers(id: NodeId): Blocked {
   return {
     code: "no_quorum",
     reason: `${id} could lead, but too few nodes are following it, and another election would not help`,
@@ -122,22 +122,22 @@ export function notFollowed(id: NodeId): Blocked {
   };
 }
 
-function makeRoom(ids: readonly NodeId[]): string {
+function freeSpaceHint(ids: readonly NodeId[]): string {
   return `free disk space on ${ids.join(" and ")}, or enlarge the disk; a leader is then elected automatically`;
 }
 
-function isHeard(state: State, id: NodeId): boolean {
+function isReachable(state: State, id: NodeId): boolean {
   return id === state.config.self || isFresh(state, lookUp(state.volatile.peers, id));
 }
 
 /** Why a reachable node is not participating. */
-function doing(state: State, id: NodeId): string {
+function describeNodeState(state: State, id: NodeId): string {
   const { config, durable, volatile } = state;
   if (id === config.self) {
     const { data, fault } = volatile.postgres;
     const foreign = data === "present" && !durable.hadData;
-    const does = postgresState(state);
-    const now = does === "running" ? "it is not participating yet" : `its PostgreSQL server is ${does}`;
+    const serverState = postgresState(state);
+    const now = serverState === "running" ? "it is not participating yet" : `its PostgreSQL server is ${serverState}`;
     return fault ?? (foreign ? "it has a data directory that it did not create" : now);
   }
   const status = lookUp(volatile.peers, id)?.status ?? null;

@@ -1,12 +1,12 @@
 /** Whether this node runs on a copy of its `data_dir`, and which members have not yet recorded the relocation. */
 
 import { lookUp } from "../look_up.js";
-import type { Move } from "../messages/nodes.js";
-import { kindsOf, setsThatPass } from "../quorum/alike.js";
+import type { Relocation } from "../messages/nodes.js";
+import { equivalenceClasses, findExtremalSets } from "../quorum/alike.js";
 import { revokes } from "../quorum/sufficiency.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
-import { membersHeard, rulesKnown } from "./membership.js";
+import { membersWithStatus, newestTrustedRulesets } from "./membership.js";
 import { isFresh } from "./peers.js";
 
 /** An operator creates this file in the state directory to attest that no other copy will ever run. */
@@ -16,7 +16,7 @@ export const ONLY_COPY = "only-copy";
  * Whether a duplicate instance of this node may still count. Until that is ruled out, this one neither votes nor
  * follows.
  */
-export function isCopied({ config, durable }: Pick<State, "config" | "durable">): boolean {
+export function isRelocating({ config, durable }: Pick<State, "config" | "durable">): boolean {
   return config.place !== undefined && durable.place !== undefined && durable.place !== config.place;
 }
 
@@ -24,26 +24,29 @@ export function isCopied({ config, durable }: Pick<State, "config" | "durable">)
  * Whether every commit and election needs a member that has recorded the relocation, or all other members have recorded
  * it. The latter is sufficient where a small quorum makes the former impossible.
  */
-export function isKnownToHaveMoved(state: State): boolean {
-  const aware = awareOfMove(state);
-  return mayElectIt(state).every((id) => aware.has(id)) || revokesAll(state, aware);
+export function isRelocationConfirmed(state: State): boolean {
+  const confirmed = confirmingMembers(state);
+  return otherMembers(state).every((id) => confirmed.has(id)) || revokesAll(state, confirmed);
 }
 
 /** The smallest set of members that must record the relocation before this instance may vote. */
-export function unawareOfMove(state: State): readonly NodeId[] {
-  const aware = awareOfMove(state);
-  const unaware = mayElectIt(state).filter((id) => !aware.has(id));
-  const kinds = kindsOf(rulesKnown(state)?.rulesInForce ?? [], unaware);
-  return setsThatPass("smallest", kinds, (more) => revokesAll(state, new Set([...aware, ...more])))[0] ?? unaware;
+export function missingConfirmations(state: State): readonly NodeId[] {
+  const confirmed = confirmingMembers(state);
+  const unconfirmed = otherMembers(state).filter((id) => !confirmed.has(id));
+  const classes = equivalenceClasses(newestTrustedRulesets(state)?.effectiveRulesets ?? [], unconfirmed);
+  return (
+    findExtremalSets("smallest", classes, (more) => revokesAll(state, new Set([...confirmed, ...more])))[0] ??
+    unconfirmed
+  );
 }
 
-function awareOfMove(state: State): ReadonlySet<NodeId> {
-  return new Set(membersHeard(state).flatMap(([id]) => (isAware(state, id) ? [id] : [])));
+function confirmingMembers(state: State): ReadonlySet<NodeId> {
+  return new Set(membersWithStatus(state).flatMap(([id]) => (hasRecordedRelocation(state, id) ? [id] : [])));
 }
 
-function mayElectIt(state: State): readonly NodeId[] {
+function otherMembers(state: State): readonly NodeId[] {
   const { self, initial } = state.config;
-  const named = rulesKnown(state)?.rulesInForce.flatMap(({ cohort }) => cohort) ?? initial.nodes;
+  const named = newestTrustedRulesets(state)?.effectiveRulesets.flatMap(({ cohort }) => cohort) ?? initial.nodes;
   return [...new Set(named.map(({ id }) => id))].filter((id) => id !== self).sort();
 }
 
@@ -51,17 +54,18 @@ function mayElectIt(state: State): readonly NodeId[] {
  * Requires revocation, because a leader that has not recorded the relocation may need fewer nodes for a commit than an
  * election does.
  */
-function revokesAll(state: State, aware: ReadonlySet<NodeId>): boolean {
-  return rulesKnown(state)?.rulesInForce.every((ruleset) => revokes(ruleset, aware)) ?? false;
+function revokesAll(state: State, confirmed: ReadonlySet<NodeId>): boolean {
+  return newestTrustedRulesets(state)?.effectiveRulesets.every((ruleset) => revokes(ruleset, confirmed)) ?? false;
 }
 
-function isAware(state: State, id: NodeId): boolean {
+function hasRecordedRelocation(state: State, id: NodeId): boolean {
   const { incarnation, moved } = state.durable;
   const peer = lookUp(state.volatile.peers, id);
   return (
     isFresh(state, peer) &&
     peer.status.seen.some(
-      (seen) => seen.node === state.config.self && seen.incarnation === incarnation && sameMove(seen.moved, moved),
+      (seen) =>
+        seen.node === state.config.self && seen.incarnation === incarnation && sameRelocation(seen.moved, moved),
     )
   );
 }
@@ -72,17 +76,17 @@ function isAware(state: State, id: NodeId): boolean {
  * Two instances that relocated independently have the same number. The location breaks the tie, so that all nodes
  * choose the same one.
  */
-export function isNewer(move: Move, than: Move | undefined): boolean {
-  if (than === undefined || move.number !== than.number) return move.number > (than?.number ?? 0);
-  return move.place > than.place;
+export function isNewerRelocation(relocation: Relocation, than: Relocation | undefined): boolean {
+  if (than === undefined || relocation.number !== than.number) return relocation.number > (than?.number ?? 0);
+  return relocation.place > than.place;
 }
 
-function sameMove(a: Move | undefined, b: Move | undefined): boolean {
+function sameRelocation(a: Relocation | undefined, b: Relocation | undefined): boolean {
   return a?.number === b?.number && a?.place === b?.place;
 }
 
 /** Extracts only the relocation fields of a record. */
-export function moveIn({ number, place, term, sidecarStart }: Move): Move {
+export function relocationOf({ number, place, term, sidecarStart }: Relocation): Relocation {
   return { number, place, term, sidecarStart };
 }
 
@@ -90,8 +94,8 @@ export function moveIn({ number, place, term, sidecarStart }: Move): Move {
  * Whether a peer may be a stale instance that has not received its node's last relocation. Its acks must not count,
  * because unreachable nodes may hold an election with the other instance.
  */
-export function isUnawareOfItsMove({ durable, volatile }: Pick<State, "durable" | "volatile">, id: NodeId): boolean {
-  const known = durable.moves?.find((move) => move.node === id);
+export function isStaleInstance({ durable, volatile }: Pick<State, "durable" | "volatile">, id: NodeId): boolean {
+  const known = durable.moves?.find((relocation) => relocation.node === id);
   const status = lookUp(volatile.peers, id)?.status;
-  return known !== undefined && status?.incarnation === known.incarnation && isNewer(known, status.moved);
+  return known !== undefined && status?.incarnation === known.incarnation && isNewerRelocation(known, status.moved);
 }

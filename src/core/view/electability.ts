@@ -1,19 +1,19 @@
 /** Whether another node could be elected, and whether it is safe for a node that may lack acknowledged WAL to vote. */
 
 import { lookUp } from "../look_up.js";
-import { kindsOf, someSet } from "../quorum/alike.js";
+import { anySubset, equivalenceClasses } from "../quorum/alike.js";
 import { revokes, suffices, sufficesForAny } from "../quorum/sufficiency.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
-import { membersHeard, rulesKnown } from "./membership.js";
+import { membersWithStatus, newestTrustedRulesets } from "./membership.js";
 import { isFresh } from "./peers.js";
 
 /**
  * Whether a peer reports an established leader or is streaming from one. Followers count because the leader itself may
  * be connected to a duplicate of this node.
  */
-export function isLed(state: State): boolean {
+export function peersHaveLeader(state: State): boolean {
   const { promise } = state.durable;
   return Object.values(state.volatile.peers).some(
     (peer) =>
@@ -26,26 +26,28 @@ export function isLed(state: State): boolean {
  * lack what such a quorum acknowledged. Otherwise withholding its vote protects nothing, and a two-node cluster needs
  * both votes.
  */
-export function mayTipElection(state: State): boolean {
+export function isVoteUnsafe(state: State): boolean {
   const { config, durable } = state;
-  const rules = rulesKnown(state)?.rulesInForce ?? [];
-  const voters = membersHeard(state).flatMap(([id, peer]) => (isFresh(state, peer) && peer.status.voter ? [id] : []));
-  const reachAll = (ids: readonly string[]) => rules.every((ruleset) => revokes(ruleset, new Set(ids)));
+  const rules = newestTrustedRulesets(state)?.effectiveRulesets ?? [];
+  const voters = membersWithStatus(state).flatMap(([id, peer]) =>
+    isFresh(state, peer) && peer.status.voter ? [id] : [],
+  );
+  const intersectsAllQuorums = (ids: readonly string[]) => rules.every((ruleset) => revokes(ruleset, new Set(ids)));
   // Without a voter from every quorum, newer rulesets cannot be ruled out.
-  const isCertain = rules.some((ruleset) => memberOf(ruleset, config.self)?.incarnation === durable.incarnation);
-  if (!isCertain || !reachAll(voters)) return true;
+  const isCurrentMember = rules.some((ruleset) => memberOf(ruleset, config.self)?.incarnation === durable.incarnation);
+  if (!isCurrentMember || !intersectsAllQuorums(voters)) return true;
   const others = new Set(rules.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
   others.delete(config.self);
-  return someSet(
-    kindsOf(rules, [...others]),
-    (some) => !reachAll(some) && sufficesForAny(rules, new Set([...some, config.self])),
+  return anySubset(
+    equivalenceClasses(rules, [...others]),
+    (some) => !intersectsAllQuorums(some) && sufficesForAny(rules, new Set([...some, config.self])),
   );
 }
 
 /** Whether the reachable nodes could elect a node other than this one. */
 export function hasSuccessor(state: State): boolean {
   const { config, volatile } = state;
-  const heard = Object.keys(volatile.peers).filter((id) => isFresh(state, lookUp(volatile.peers, id)));
-  const rules = inForce(volatile.postgres.rulesets)?.rulesInForce ?? [];
-  return heard.some((id) => suffices(rules, new Set([...heard, config.self]), id));
+  const reachable = Object.keys(volatile.peers).filter((id) => isFresh(state, lookUp(volatile.peers, id)));
+  const rules = effectiveRulesetsOf(volatile.postgres.rulesets)?.effectiveRulesets ?? [];
+  return reachable.some((id) => suffices(rules, new Set([...reachable, config.self]), id));
 }

@@ -2,11 +2,11 @@
 
 import { lookUp } from "../look_up.js";
 import type { NodeStatus } from "../messages/nodes.js";
-import type { Trouble } from "../messages/postgres_facts.js";
+import type { Problem } from "../messages/postgres_facts.js";
 import type { ProbeKind } from "../messages/probes.js";
 import type { ProbeFailure } from "../state/leading.js";
 import type { State } from "../state/state.js";
-import { isHandingOver } from "./office.js";
+import { isSwitchingOver } from "./office.js";
 
 export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
 
@@ -18,9 +18,12 @@ export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
 export function probedAs(state: State): "primary" | "standby" | null {
   const { config, volatile } = state;
   const { leading, following, postgres } = volatile;
-  if (config.timings.demandEveryMs === 0 || config.witness === true || postgres.process !== "running") return null;
+  if (config.timings.walHeartbeatIntervalMs === 0 || config.witness === true || postgres.process !== "running")
+    return null;
   if (leading !== null)
-    return leading.stage === "established" && postgres.door === "open" && !isHandingOver(state) ? "primary" : null;
+    return leading.stage === "established" && postgres.clientAccess === "open" && !isSwitchingOver(state)
+      ? "primary"
+      : null;
   if (isProbeFailing(state)) return "standby";
   const leader = following === null ? null : lookUp(volatile.peers, following.leader)?.status;
   return leader?.role === "leader" && reportsFailingProbe(leader) ? "standby" : null;
@@ -46,14 +49,14 @@ export function refusesConnections({ volatile }: Pick<State, "volatile">): boole
   return connect?.confirmed === true && connect.error !== null;
 }
 
-export function healthTroubles({ volatile }: Pick<State, "volatile">): readonly Trouble[] {
+export function healthProblems({ volatile }: Pick<State, "volatile">): readonly Problem[] {
   return PROBE_KINDS.flatMap((kind) => {
     const failure = volatile.progress.probes[kind];
-    return failure?.confirmed === true ? [troubleOf(kind, failure)] : [];
+    return failure?.confirmed === true ? [probeProblem(kind, failure)] : [];
   });
 }
 
-export function troubleOf(kind: ProbeKind, { error }: ProbeFailure): Trouble {
+export function probeProblem(kind: ProbeKind, { error }: ProbeFailure): Problem {
   return kind === "connect"
     ? {
         code: "cannot_connect",

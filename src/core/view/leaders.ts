@@ -5,18 +5,18 @@ import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { NodeStatus } from "../messages/nodes.js";
-import type { Unadopted } from "../messages/unadopted.js";
+import type { UnmanagedPostgres } from "../messages/unadopted.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { heardMsOf, isSilentFor } from "../state/clock.js";
-import { remembered } from "../state/remembered.js";
+import { isUnresponsiveFor, lastContactMsOf } from "../state/clock.js";
+import { memoizeByState } from "../state/remembered.js";
 import type { State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { mayLeadTerm, membersHeard } from "./membership.js";
+import { mayLeadTerm, membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
 
 /** The highest term of this node and the members. The next attempt uses this term plus 1. */
 export function highestTerm(ctx: StepContext): Term {
-  const { settled, shown } = termsShown(ctx);
+  const { settled, shown } = reportedTerms(ctx);
   return max([settled, ...shown.filter((term) => term <= settled + TERM_LEAP_MAX)]);
 }
 
@@ -24,49 +24,55 @@ export function highestTerm(ctx: StepContext): Term {
  * Whether a term is far above the others and reported by at most one node. Accepting such terms could exhaust them. A
  * node that was down refuses a valid term only briefly, until two members have reported it.
  */
-export function isLeap(ctx: StepContext, term: Term): boolean {
+export function isExcessiveTerm(ctx: StepContext, term: Term): boolean {
   return term > highestTerm(ctx) + TERM_LEAP_MAX;
 }
 
 /** Whether this node's next attempt would outbid a promise of this term. */
 export function canOutbid(ctx: StepContext, term: Term): boolean {
-  return term <= termsShown(ctx).settled + TERM_LEAP_MAX;
+  return term <= reportedTerms(ctx).settled + TERM_LEAP_MAX;
 }
 
 /**
  * `shown` is the highest term of each known member. `settled` is the highest term of this node, or reported by two
  * members.
  */
-const termsIn = remembered((state: State): { readonly settled: Term; readonly shown: readonly Term[] } => {
-  const { durable, volatile } = state;
-  const { postgres } = volatile;
-  const shown = membersHeard(state)
-    .map(([, { status }]) =>
-      max(
-        [status.promise, status.ledUntil, status.position.timeline, ledBy(status), namedIn(status.unadopted)].filter(
-          (t) => t <= TERM_REAL_MAX,
+const computeReportedTerms = memoizeByState(
+  (state: State): { readonly settled: Term; readonly shown: readonly Term[] } => {
+    const { durable, volatile } = state;
+    const { postgres } = volatile;
+    const shown = membersWithStatus(state)
+      .map(([, { status }]) =>
+        max(
+          [
+            status.promise,
+            status.ledUntil,
+            status.position.timeline,
+            ledTerm(status),
+            highestUnmanagedTimeline(status.unadopted),
+          ].filter((t) => t <= TERM_REAL_MAX),
         ),
-      ),
-    )
-    .sort((a, b) => (a < b ? 1 : a > b ? -1 : 0));
-  const own = [
-    ...[durable.promise.term, durable.promotionStarted, postgres.position.timeline],
-    namedIn(postgres.unadopted),
-  ];
-  const taken = [volatile.leading?.term ?? TERM_NONE, volatile.following?.term ?? TERM_NONE];
-  return { settled: max([...own, ...taken, shown[1] ?? TERM_NONE]), shown };
-});
+      )
+      .sort((a, b) => (a < b ? 1 : a > b ? -1 : 0));
+    const localTerms = [
+      ...[durable.promise.term, durable.promotionStarted, postgres.position.timeline],
+      highestUnmanagedTimeline(postgres.unadopted),
+    ];
+    const activeTerms = [volatile.leading?.term ?? TERM_NONE, volatile.following?.term ?? TERM_NONE];
+    return { settled: max([...localTerms, ...activeTerms, shown[1] ?? TERM_NONE]), shown };
+  },
+);
 
-function termsShown(ctx: StepContext): ReturnType<typeof termsIn> {
-  return termsIn(ctx.state());
+function reportedTerms(ctx: StepContext): ReturnType<typeof computeReportedTerms> {
+  return computeReportedTerms(ctx.state());
 }
 
 /** The first leader's term must be higher than every timeline in the adopted data. */
-function namedIn(unadopted: Unadopted | null | undefined): Term {
+function highestUnmanagedTimeline(unadopted: UnmanagedPostgres | null | undefined): Term {
   return unadopted?.highestTimeline ?? TERM_NONE;
 }
 
-function ledBy({ role, term }: NodeStatus): Term {
+function ledTerm({ role, term }: NodeStatus): Term {
   return role === "leader" ? term : TERM_NONE;
 }
 
@@ -82,7 +88,7 @@ export interface KnownLeader {
   readonly sinceMs: number;
 }
 
-export const knownLeader = remembered((state: State): KnownLeader | null => {
+export const knownLeader = memoizeByState((state: State): KnownLeader | null => {
   const { leading, following, peers } = state.volatile;
   let known: KnownLeader | null = null;
   const isLater = (term: Term) => known === null || term > known.term;
@@ -92,13 +98,13 @@ export const knownLeader = remembered((state: State): KnownLeader | null => {
   for (const id in peers) {
     const status = lookUp(peers, id)?.status;
     if (status?.role === "leader" && isLater(status.term) && mayLeadTerm(state, status, status.term))
-      known = { leader: id, term: status.term, sinceMs: heardMsOf(state.volatile, id) };
+      known = { leader: id, term: status.term, sinceMs: lastContactMsOf(state.volatile, id) };
   }
   return known;
 });
 
 /** Whether there is an active leader: this node, or a reachable node that reports that it is established. */
-export function seesLeader(state: State, known = knownLeader(state)): boolean {
+export function hasActiveLeader(state: State, known = knownLeader(state)): boolean {
   if (known === null) return false;
   if (known.leader === state.config.self) return true;
   const peer = lookUp(state.volatile.peers, known.leader);
@@ -117,17 +123,17 @@ export function isExpectedBack({ volatile, config }: State, known: Pick<KnownLea
   const { receiver, streaming } = volatile.postgres;
   if (peer?.status == null || peer.status.backWithinMs === 0 || peer.status.term !== known.term) return false;
   if (!streaming || receiver?.leader !== known.leader || receiver.term !== known.term) return false;
-  return !isSilentFor({ volatile }, peer, Math.min(peer.status.backWithinMs, config.timings.backWithinMs));
+  return !isUnresponsiveFor({ volatile }, peer, Math.min(peer.status.backWithinMs, config.timings.backWithinMs));
 }
 
 /** The suspected term of a node that has no known leader: initdb's timeline, which never has one. */
-const OF_NO_LEADER: Term = 1n;
+const NO_LEADER_TERM: Term = 1n;
 
 /** The suspicion that this node reports: the highest term whose leader it considers failed. */
 export function suspectedTerm(state: State): Term {
   const { suspicion } = state.volatile;
   if (suspicion === null) return TERM_NONE;
-  return suspicion.term > TERM_NONE ? suspicion.term : OF_NO_LEADER;
+  return suspicion.term > TERM_NONE ? suspicion.term : NO_LEADER_TERM;
 }
 
 /**
@@ -136,5 +142,5 @@ export function suspectedTerm(state: State): Term {
  */
 export function corroborates(suspects: Term, suspicion: Suspicion): boolean {
   if (suspects === TERM_NONE) return false;
-  return suspects === OF_NO_LEADER || suspects >= suspicion.term;
+  return suspects === NO_LEADER_TERM || suspects >= suspicion.term;
 }

@@ -1,6 +1,6 @@
 import type { Lsn } from "../log/lsn.js";
 import { lookUp } from "../look_up.js";
-import { inForce } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/in_force.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "./peers.js";
 
@@ -8,8 +8,8 @@ import { isFresh } from "./peers.js";
  * The lowest last reported LSN of any data node. A witness retains WAL from there. Null if a data node has never
  * reported its position.
  */
-export function lowestCopy({ config, volatile }: State): Lsn | null {
-  const rules = inForce(volatile.postgres.rulesets);
+export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
+  const rules = effectiveRulesetsOf(volatile.postgres.rulesets);
   let lowest: Lsn | null = null;
   for (const { cohort } of rules?.all ?? [])
     for (const { id, incarnation, witness } of cohort) {
@@ -23,9 +23,9 @@ export function lowestCopy({ config, volatile }: State): Lsn | null {
 }
 
 /** The flush LSNs of the reachable, streaming data nodes. A witness never removes WAL that one of them lacks. */
-export function streamingCopies(state: State): readonly Lsn[] {
+export function streamingDataNodeLsns(state: State): readonly Lsn[] {
   const { postgres, peers } = state.volatile;
-  const members = inForce(postgres.rulesets)?.all.flatMap(({ cohort }) => cohort) ?? [];
+  const members = effectiveRulesetsOf(postgres.rulesets)?.all.flatMap(({ cohort }) => cohort) ?? [];
   return members.flatMap(({ id, incarnation, witness }) => {
     const peer = lookUp(peers, id);
     if (witness === true || !isFresh(state, peer)) return [];

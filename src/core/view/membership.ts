@@ -10,100 +10,107 @@ import type { Term } from "../log/position.js";
 import { lookUp } from "../look_up.js";
 import type { NodeStatus, Sender } from "../messages/nodes.js";
 import { revokes } from "../quorum/sufficiency.js";
-import { type InForce, inForce } from "../ruleset/in_force.js";
+import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/in_force.js";
 import { compareNumbers, type Incarnation, memberOf, type NodeId, type NodeIdentity } from "../ruleset/ruleset.js";
 import { sameItems } from "../same_items.js";
 import { hasPassed } from "../state/clock.js";
-import { remembered } from "../state/remembered.js";
+import { memoizeByState } from "../state/remembered.js";
 import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "./peers.js";
 
-interface Heard extends Peer {
+interface PeerWithStatus extends Peer {
   readonly status: NodeStatus;
 }
 
-function hasTold(peer: Peer): peer is Heard {
+function hasStatus(peer: Peer): peer is PeerWithStatus {
   return peer.status !== null;
 }
 
-interface Believed {
+interface TrustedMembership {
   /** The rulesets in this node's WAL, and newer ones reported by members. */
-  readonly proven: readonly InForce[];
+  readonly proven: readonly EffectiveRulesets[];
   /** `proven`, plus the rulesets reported by any node while too few members are reachable. */
-  readonly rules: readonly InForce[];
-  readonly newest: InForce | undefined;
-  readonly members: readonly (readonly [NodeId, Heard])[];
+  readonly rules: readonly EffectiveRulesets[];
+  readonly newest: EffectiveRulesets | undefined;
+  readonly members: readonly (readonly [NodeId, PeerWithStatus])[];
 }
 
-const believed = remembered((state: State): Believed => {
+const trustedMembership = memoizeByState((state: State): TrustedMembership => {
   const { config, durable, volatile } = state;
   const { peers } = volatile;
-  const isJudged = hasPassed(state, volatile.startedMs, config.timings.detectMs);
-  const told: unknown[] = [volatile.postgres.rulesets, durable.incarnation, isJudged];
-  const heard: [NodeId, Heard][] = [];
+  const startupElapsed = hasPassed(state, volatile.startedMs, config.timings.detectMs);
+  const inputs: unknown[] = [volatile.postgres.rulesets, durable.incarnation, startupElapsed];
+  const reporting: [NodeId, PeerWithStatus][] = [];
   // A single pass without intermediate arrays, because this runs after most statuses.
   for (const id in peers) {
     const peer = lookUp(peers, id);
-    if (peer === undefined || !hasTold(peer)) continue;
+    if (peer === undefined || !hasStatus(peer)) continue;
     const { incarnation, rulesets, voter } = peer.status;
-    heard.push([id, peer]);
-    told.push(id, incarnation, rulesets, voter, isJudged && isFresh(state, peer));
+    reporting.push([id, peer]);
+    inputs.push(id, incarnation, rulesets, voter, startupElapsed && isFresh(state, peer));
   }
-  let last = lastJudged.get(config);
-  if (last === undefined || !sameItems(last.told, told)) {
-    last = judge(state, heard, told);
-    lastJudged.set(config, last);
+  let last = evaluationCache.get(config);
+  if (last === undefined || !sameItems(last.inputs, inputs)) {
+    last = evaluateMembership(state, reporting, inputs);
+    evaluationCache.set(config, last);
   }
-  const { proven, rules, newest, isNamedThere } = last;
-  return { proven, rules, newest, members: heard.filter((_, i) => isNamedThere[i]) };
+  const { proven, rules, newest, memberFlags } = last;
+  return { proven, rules, newest, members: reporting.filter((_, i) => memberFlags[i]) };
 });
 
-interface Judged extends Omit<Believed, "members"> {
+interface MembershipEvaluation extends Omit<TrustedMembership, "members"> {
   /**
    * The cache key: all inputs of the evaluation. Statuses change several times a second, but these fields rarely do.
    */
-  readonly told: readonly unknown[];
+  readonly inputs: readonly unknown[];
   /** For each peer with a status, whether it is a member. */
-  readonly isNamedThere: readonly boolean[];
+  readonly memberFlags: readonly boolean[];
 }
 
 /** The last evaluation of each sidecar. */
-const lastJudged = new WeakMap<State["config"], Judged>();
+const evaluationCache = new WeakMap<State["config"], MembershipEvaluation>();
 
-function judge(state: State, heard: readonly [NodeId, Heard][], told: readonly unknown[]): Judged {
-  const proven = believedRules(state, heard, (id) => isRoot(state, id));
-  const rules = isConclusive(state, proven, heard) ? proven : believedRules(state, heard, () => true);
-  const isNamedThere = heard.map(([id, { status }]) => isNamed(state, rules, id, status.incarnation));
-  return { told, proven, rules, newest: newestOf(rules), isNamedThere };
+function evaluateMembership(
+  state: State,
+  reporting: readonly [NodeId, PeerWithStatus][],
+  inputs: readonly unknown[],
+): MembershipEvaluation {
+  const proven = trustedRulesets(state, reporting, (id) => isRoot(state, id));
+  const rules = isConclusive(state, proven, reporting) ? proven : trustedRulesets(state, reporting, () => true);
+  const memberFlags = reporting.map(([id, { status }]) => isListed(state, rules, id, status.incarnation));
+  return { inputs, proven, rules, newest: newestOf(rules), memberFlags };
 }
 
-function newestOf(rules: readonly InForce[]): InForce | undefined {
+function newestOf(rules: readonly EffectiveRulesets[]): EffectiveRulesets | undefined {
   const [first, ...others] = rules;
   return others.reduce((a, b) => (a && compareNumbers(b.newestNumber, a.newestNumber) > 0 ? b : a), first);
 }
 
 /** A node without a ruleset in its WAL starts by trusting the nodes in its configuration. */
 function isRoot(state: State, id: NodeId): boolean {
-  return inForce(state.volatile.postgres.rulesets) === undefined && isConfigured(state, id);
+  return effectiveRulesetsOf(state.volatile.postgres.rulesets) === undefined && isConfigured(state, id);
 }
 
 /** @param isBelieved selects the nodes that are trusted although they are in no ruleset. */
-function believedRules(
+function trustedRulesets(
   { volatile: { postgres } }: State,
-  heard: readonly [NodeId, Heard][],
-  isBelieved: (id: NodeId) => boolean,
-): readonly InForce[] {
-  const own = inForce(postgres.rulesets);
-  const rules = own === undefined ? [] : [own];
-  let others = heard;
+  reporting: readonly [NodeId, PeerWithStatus][],
+  isTrusted: (id: NodeId) => boolean,
+): readonly EffectiveRulesets[] {
+  const local = effectiveRulesetsOf(postgres.rulesets);
+  const rules = local === undefined ? [] : [local];
+  let others = reporting;
   for (let before = -1; before !== others.length; ) {
     before = others.length;
     others = others.filter(([id, { status }]) => {
-      if (!isBelieved(id) && !names(rules, id, status.incarnation)) return true;
-      const told = inForce(status.rulesets);
-      if (told !== undefined && (own === undefined || compareNumbers(told.newestNumber, own.newestNumber) > 0))
-        rules.push(told);
+      if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
+      const reported = effectiveRulesetsOf(status.rulesets);
+      if (
+        reported !== undefined &&
+        (local === undefined || compareNumbers(reported.newestNumber, local.newestNumber) > 0)
+      )
+        rules.push(reported);
       return false;
     });
   }
@@ -115,17 +122,21 @@ function believedRules(
  * quorum contains one of them. Otherwise the members may have been replaced while this node was down, and it must not
  * reject their successors. So few members can neither elect a leader nor commit.
  */
-function isConclusive(state: State, rules: readonly InForce[], heard: readonly [NodeId, Heard][]): boolean {
+function isConclusive(
+  state: State,
+  rules: readonly EffectiveRulesets[],
+  reporting: readonly [NodeId, PeerWithStatus][],
+): boolean {
   const { config, durable, volatile } = state;
   if (!hasPassed(state, volatile.startedMs, config.timings.detectMs)) return true;
-  const fresh = heard.filter(([, peer]) => isFresh(state, peer));
+  const fresh = reporting.filter(([, peer]) => isFresh(state, peer));
   const newest = newestOf(rules);
   if (newest === undefined) return fresh.some(([id]) => isConfigured(state, id));
-  const knowing = fresh.filter(([, { status }]) => status.voter && status.rulesets.length > 0);
+  const voters = fresh.filter(([, { status }]) => status.voter && status.rulesets.length > 0);
   const informed = new Set(
     [
       [config.self, durable.incarnation] as const,
-      ...knowing.map(([id, { status }]) => [id, status.incarnation] as const),
+      ...voters.map(([id, { status }]) => [id, status.incarnation] as const),
     ]
       .filter(([id, incarnation]) => memberOf(newest.decided, id)?.incarnation === incarnation)
       .map(([id]) => id),
@@ -133,9 +144,9 @@ function isConclusive(state: State, rules: readonly InForce[], heard: readonly [
   return revokes(newest.decided, informed);
 }
 
-function names(rules: readonly InForce[], id: NodeId, incarnation: Incarnation): boolean {
-  return rules.some(({ rulesInForce }) =>
-    rulesInForce.some((ruleset) => memberOf(ruleset, id)?.incarnation === incarnation),
+function listsMember(rules: readonly EffectiveRulesets[], id: NodeId, incarnation: Incarnation): boolean {
+  return rules.some(({ effectiveRulesets }) =>
+    effectiveRulesets.some((ruleset) => memberOf(ruleset, id)?.incarnation === incarnation),
   );
 }
 
@@ -144,25 +155,25 @@ function isConfigured(state: State, id: NodeId): boolean {
 }
 
 /** Before the first ruleset, the configuration defines the members and no incarnations are known. */
-function isNamed(state: State, rules: readonly InForce[], id: NodeId, incarnation: Incarnation): boolean {
-  return rules.length === 0 ? isConfigured(state, id) : names(rules, id, incarnation);
+function isListed(state: State, rules: readonly EffectiveRulesets[], id: NodeId, incarnation: Incarnation): boolean {
+  return rules.length === 0 ? isConfigured(state, id) : listsMember(rules, id, incarnation);
 }
 
 /** The peers whose statuses count, each with its last status. */
-export function membersHeard(state: State): Believed["members"] {
-  return believed(state).members;
+export function membersWithStatus(state: State): TrustedMembership["members"] {
+  return trustedMembership(state).members;
 }
 
 /** The other members that report a running PostgreSQL server. */
 export function runningMembers(state: State): readonly NodeId[] {
-  return membersHeard(state).flatMap(([id, peer]) =>
+  return membersWithStatus(state).flatMap(([id, peer]) =>
     isFresh(state, peer) && peer.status.postgres === "running" ? [id] : [],
   );
 }
 
 /** Whether this node trusts this incarnation of the other node. */
 export function isMember(state: State, { node, incarnation }: Pick<Sender, "node" | "incarnation">): boolean {
-  return isNamed(state, believed(state).rules, node, incarnation);
+  return isListed(state, trustedMembership(state).rules, node, incarnation);
 }
 
 /**
@@ -170,7 +181,7 @@ export function isMember(state: State, { node, incarnation }: Pick<Sender, "node
  * later anyway.
  */
 export function isProvenMember(state: State, { node, incarnation }: Pick<Sender, "node" | "incarnation">): boolean {
-  return isNamed(state, believed(state).proven, node, incarnation);
+  return isListed(state, trustedMembership(state).proven, node, incarnation);
 }
 
 /**
@@ -181,7 +192,7 @@ export function mayLeadTerm(state: State, leader: Pick<Sender, "node" | "incarna
   if (isMember(state, leader)) return true;
   const { following } = state.volatile;
   if (following?.leader === leader.node && following.term === term) return true;
-  return believed(state).rules.some(({ base, pending }) =>
+  return trustedMembership(state).rules.some(({ base, pending }) =>
     [base, ...pending].some(({ number, writtenBy }) => number.term === term && writtenBy === leader.node),
   );
 }
@@ -190,34 +201,41 @@ export function mayLeadTerm(state: State, leader: Pick<Sender, "node" | "incarna
  * The newest trusted rulesets. They determine who may coordinate, so that nodes do not outbid each other. Never use
  * them to decide which acks count.
  */
-export function rulesKnown(state: State): InForce | undefined {
-  return believed(state).newest;
+export function newestTrustedRulesets(state: State): EffectiveRulesets | undefined {
+  return trustedMembership(state).newest;
 }
 
 /** All members of the rulesets in effect in this node's WAL, and of newer trusted rulesets. */
-export function membersKnown(state: State): readonly NodeIdentity[] {
-  const members = believed(state).rules.flatMap(({ rulesInForce }) => rulesInForce.flatMap(({ cohort }) => cohort));
+export function knownMembers(state: State): readonly NodeIdentity[] {
+  const members = trustedMembership(state).rules.flatMap(({ effectiveRulesets }) =>
+    effectiveRulesets.flatMap(({ cohort }) => cohort),
+  );
   const byIdentity = new Map(members.map(({ id, incarnation }) => [`${id} ${incarnation}`, { id, incarnation }]));
   return [...byIdentity.values()];
 }
 
 /** Whether the node is in a ruleset in effect or, before the first ruleset, in the configuration. */
-export function mayCoordinate(state: State, id: NodeId, incarnation: Incarnation, rules = rulesKnown(state)): boolean {
-  return isNamed(state, rules === undefined ? [] : [rules], id, incarnation);
+export function mayCoordinate(
+  state: State,
+  id: NodeId,
+  incarnation: Incarnation,
+  rules = newestTrustedRulesets(state),
+): boolean {
+  return isListed(state, rules === undefined ? [] : [rules], id, incarnation);
 }
 
 /** Whether these rulesets list this incarnation as force-removed. */
-export function isNamedBy(rules: InForce | undefined, { id, incarnation }: NodeIdentity): boolean {
-  const givenUp = rules?.givenUpBy?.givenUp ?? [];
+export function isForceRemovedIn(rules: EffectiveRulesets | undefined, { id, incarnation }: NodeIdentity): boolean {
+  const givenUp = rules?.forceRemovedBy?.givenUp ?? [];
   return givenUp.some((node) => node.id === id && node.incarnation === incarnation);
 }
 
 /** Whether this node's WAL lists this incarnation as force-removed. */
-export function wasGivenUp(ctx: StepContext, node: NodeIdentity): boolean {
-  return isNamedBy(inForce(ctx.postgres.rulesets), node);
+export function wasForceRemoved(ctx: StepContext, node: NodeIdentity): boolean {
+  return isForceRemovedIn(effectiveRulesetsOf(ctx.postgres.rulesets), node);
 }
 
 /** The hint for a force-removed node that is running again. */
-export const GIVEN_UP_ADVICE =
+export const FORCE_REMOVED_HINT =
   "keep the node's data directory, which may hold the only copy of lost commits; to reuse the host, move its " +
   "data and state directories away so that it joins as a new node";

@@ -6,7 +6,7 @@ import { LSN_ZERO } from "../log/lsn.js";
 import type { Blocked } from "../messages/nodes.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { satisfiedAll } from "../quorum/policy.js";
-import { formatNames } from "../quorum/sync_standby_names.js";
+import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
 import { followersOf, withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
@@ -15,12 +15,12 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 
 /** Whether this node abstains from elections, because it stepped down so that another node can lead. */
-export function yields(ctx: StepContext): boolean {
-  return !hasPassed(ctx, ctx.volatile.progress.standsDownUntilMs);
+export function isAbstaining(ctx: StepContext): boolean {
+  return !hasPassed(ctx, ctx.volatile.progress.abstainUntilMs);
 }
 
 /** Whether this leader has closed client access for a switchover. From then on it does nothing else in this term. */
-export function isHandingOver({ volatile }: Pick<State, "volatile">): boolean {
+export function isSwitchingOver({ volatile }: Pick<State, "volatile">): boolean {
   const { leaderTransfer, leading } = volatile;
   return (
     leaderTransfer?.kind === "switchover" && leaderTransfer.stage !== "waiting" && leading?.term === leaderTransfer.term
@@ -29,7 +29,7 @@ export function isHandingOver({ volatile }: Pick<State, "volatile">): boolean {
 
 /** Whether this leader and its streaming followers satisfy every ruleset in effect. */
 export function isQuorumConnected(ctx: StepContext, leading: Leading): boolean {
-  return isConnected(ctx, leading, leading.rulesInForce);
+  return isConnected(ctx, leading, leading.effectiveRulesets);
 }
 
 /** Whether this leader and its streaming followers satisfy these rulesets. */
@@ -46,7 +46,7 @@ export function waitsForQuorum(ctx: StepContext): Blocked | null {
   const { leading } = ctx.volatile;
   if (leading?.stage !== "established") return null;
   if (isQuorumConnected(ctx, leading)) return null;
-  const rulesets = withLiveIncarnations(leading.rulesInForce, leading.liveIncarnations);
+  const rulesets = withLiveIncarnations(leading.effectiveRulesets, leading.liveIncarnations);
   const connected = connectedTo(ctx, leading);
   const missing = followersOf(rulesets, ctx.self).filter((id) => !connected.has(id));
   return {
@@ -60,13 +60,13 @@ export function waitsForQuorum(ctx: StepContext): Blocked | null {
 }
 
 /** The `synchronous_standby_names` that the rulesets in effect require. */
-export function namesWanted(
-  leading: Pick<Leading, "rulesInForce" | "liveIncarnations" | "term" | "counted">,
+export function requiredSyncStandbyNames(
+  leading: Pick<Leading, "effectiveRulesets" | "liveIncarnations" | "term" | "counted">,
   self: NodeId,
 ): string {
-  const compiled = enforcementFor(leading.rulesInForce, self, leading.liveIncarnations, leading.counted);
+  const compiled = enforcementFor(leading.effectiveRulesets, self, leading.liveIncarnations, leading.counted);
   assert(compiled.ok, "the rulesets in effect must be enforceable");
-  return formatNames(compiled.rule, leading.term);
+  return formatSyncStandbyNames(compiled.rule, leading.term);
 }
 
 /** The quorum LSN to report; null while none is known. */

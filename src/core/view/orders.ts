@@ -1,9 +1,9 @@
 /** An administrative request in progress on this node, for display and for cancellation. */
 
-import { type Change, isGivenUp, mayBeGivenUp } from "../state/change.js";
+import { type Change, canRollBack, isRollingBack } from "../state/change.js";
 import type { State } from "../state/state.js";
 
-export interface OrderUnderWay {
+export interface ActiveAdminRequest {
   readonly kind: "change" | "switchover" | "failover" | "restart";
   /** Description of the request and its reason. */
   readonly order: string;
@@ -17,11 +17,11 @@ export interface OrderUnderWay {
 }
 
 /** Excludes operations that the node initiated itself. */
-export function ordersUnderWay(state: State): readonly OrderUnderWay[] {
-  return [changeOrdered(state), restartOrdered(state), transferOrdered(state)].filter((order) => order !== null);
+export function activeAdminRequests(state: State): readonly ActiveAdminRequest[] {
+  return [activeChange(state), activeRestart(state), activeTransfer(state)].filter((order) => order !== null);
 }
 
-function changeOrdered({ volatile }: State): OrderUnderWay | null {
+function activeChange({ volatile }: State): ActiveAdminRequest | null {
   const change = volatile.leading?.change ?? null;
   if (change === null || change.call === null) return null;
   const { cause } = change.request;
@@ -30,19 +30,19 @@ function changeOrdered({ volatile }: State): OrderUnderWay | null {
     kind: "change",
     order: cause,
     cause,
-    waitsFor: waits ? change.noted : "",
+    waitsFor: waits ? change.waitReason : "",
     untilMs: waits ? change.untilMs : null,
-    tooLate: waits || mayBeGivenUp(change) ? null : whyChangeGoesOn(change),
+    tooLate: waits || canRollBack(change) ? null : describeUncancellableChange(change),
   };
 }
 
-function whyChangeGoesOn(change: Change): string {
-  return change.stage === "voided" || isGivenUp(change)
+function describeUncancellableChange(change: Change): string {
+  return change.stage === "voided" || isRollingBack(change)
     ? "the change is already being rolled back"
     : `the new ruleset is already being applied (${change.stage}), which takes only a moment`;
 }
 
-function transferOrdered({ config, volatile: { leaderTransfer, restart } }: State): OrderUnderWay | null {
+function activeTransfer({ config, volatile: { leaderTransfer, restart } }: State): ActiveAdminRequest | null {
   if (leaderTransfer === null || leaderTransfer.call === null || leaderTransfer.call === restart?.call) return null;
   const { kind, to, stage, cause, waitsFor, untilMs } = leaderTransfer;
   const waits = stage === "waiting";
@@ -60,7 +60,7 @@ function transferOrdered({ config, volatile: { leaderTransfer, restart } }: Stat
   };
 }
 
-function restartOrdered({ config, volatile: { leaderTransfer, restart } }: State): OrderUnderWay | null {
+function activeRestart({ config, volatile: { leaderTransfer, restart } }: State): ActiveAdminRequest | null {
   if (restart === null) return null;
   const { stage, cause, untilMs } = restart;
   const order = { kind: "restart", order: `restart of ${config.self}: ${cause}`, cause } as const;
@@ -71,12 +71,12 @@ function restartOrdered({ config, volatile: { leaderTransfer, restart } }: State
       ? (leaderTransfer?.waitsFor ?? "")
       : stage === "flushing"
         ? "a checkpoint, which shortens the shutdown"
-        : (restart.asked?.waitsFor ?? "another PostgreSQL operation");
+        : (restart.rerouteRequest?.waitsFor ?? "another PostgreSQL operation");
   return { ...order, waitsFor, untilMs: leaderTransfer?.untilMs ?? untilMs, tooLate: null };
 }
 
 /** The reason and hint for a request that conflicts with a running ruleset change. */
-export function changeInTheWay({ call, stage, request }: Change): {
+export function describeConflictingChange({ call, stage, request }: Change): {
   readonly reason: string;
   readonly nextStep: string;
 } {

@@ -1,21 +1,21 @@
 /** Which peers are reachable, and which have lost a promise or have no vote. */
 
 import { lookUp } from "../look_up.js";
-import type { NodeStatus, RecruitAnswer, Seen } from "../messages/nodes.js";
+import type { NodeStatus, PeerRecord, RecruitReply } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 import { sameFields } from "../same_items.js";
-import { isSilentFor } from "../state/clock.js";
-import { hasForgotten } from "../state/durable.js";
+import { isUnresponsiveFor } from "../state/clock.js";
+import { hasLostPromise } from "../state/durable.js";
 import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 
 /** Whether a peer is connected and its last status is younger than `detect`. */
 export function isFresh(state: State, peer: Peer | undefined): peer is Peer & { readonly status: NodeStatus } {
-  return peer?.status != null && peer.connected && !isSilentFor(state, peer, state.config.timings.detectMs);
+  return peer?.status != null && peer.connected && !isUnresponsiveFor(state, peer, state.config.timings.detectMs);
 }
 
 /** This node's record of a peer; null if it has no information about it. */
-export function seenOf(state: State, id: NodeId): Seen | null {
+export function peerRecordOf(state: State, id: NodeId): PeerRecord | null {
   const moved = state.durable.moves?.find((move) => move.node === id);
   const seen = lookUp(state.volatile.peers, id)?.seen ?? moved;
   if (seen === undefined) return null;
@@ -31,50 +31,51 @@ export function seenOf(state: State, id: NodeId): Seen | null {
 }
 
 /** This node's records of all peers, as published. Returns the previous array if they are unchanged. */
-export function allSeen(state: State): readonly Seen[] {
+export function allPeerRecords(state: State): readonly PeerRecord[] {
   const { volatile, durable } = state;
-  const seen: Seen[] = [];
+  const seen: PeerRecord[] = [];
   const add = (id: NodeId): void => {
-    const one = seenOf(state, id);
-    if (one !== null) seen.push(one);
+    const record = peerRecordOf(state, id);
+    if (record !== null) seen.push(record);
   };
   for (const id in volatile.peers) add(id);
   for (const { node } of durable.moves ?? []) if (lookUp(volatile.peers, node) === undefined) add(node);
   seen.sort((a, b) => (a.node < b.node ? -1 : 1));
-  const before = lastSeen.get(state.config);
-  if (before?.length === seen.length && before.every((one, i) => sameFields(one, seen[i] as Seen))) return before;
-  lastSeen.set(state.config, seen);
+  const before = peerRecordCache.get(state.config);
+  if (before?.length === seen.length && before.every((record, i) => sameFields(record, seen[i] as PeerRecord)))
+    return before;
+  peerRecordCache.set(state.config, seen);
   return seen;
 }
 
-const lastSeen = new WeakMap<State["config"], readonly Seen[]>();
+const peerRecordCache = new WeakMap<State["config"], readonly PeerRecord[]>();
 
 /**
  * Whether a recruited node has lost a promise that this node or another recruited node has on record. Its position then
  * proves nothing. Promises above `term` are ignored, because they may be newer than the reply.
  */
-export function isFromThePast(
+export function replyShowsLostPromise(
   state: State,
   id: NodeId,
-  answers: Readonly<Record<NodeId, RecruitAnswer>>,
+  replies: Readonly<Record<NodeId, RecruitReply>>,
   term: bigint,
 ): boolean {
-  const { incarnation, promises } = lookUp(answers, id) ?? {};
-  const told = Object.values(answers).flatMap((answer) => answer.seen.filter((s) => s.node === id));
-  return [seenOf(state, id), ...told].some(
+  const { incarnation, promises } = lookUp(replies, id) ?? {};
+  const reported = Object.values(replies).flatMap((reply) => reply.seen.filter((s) => s.node === id));
+  return [peerRecordOf(state, id), ...reported].some(
     (seen) =>
       seen?.incarnation === incarnation &&
-      [seen, seen?.moved].some((made) => made && made.term <= term && hasForgotten(promises ?? [], made)),
+      [seen, seen?.moved].some((promise) => promise && promise.term <= term && hasLostPromise(promises ?? [], promise)),
   );
 }
 
 /** Whether a peer has no vote: it reports so, or it has lost a promise that this node has on record. */
-export function isDoubted(peer: Peer | undefined): boolean {
-  return peer !== undefined && (peer.forgotPromise || peer.status?.voter === false);
+export function isNonVoter(peer: Peer | undefined): boolean {
+  return peer !== undefined && (peer.lostPromise || peer.status?.voter === false);
 }
 
 /** The incarnation that currently uses this name; undefined if the node is unreachable. */
-export function shownIncarnation(ctx: StepContext, id: NodeId): Incarnation | undefined {
+export function reportedIncarnation(ctx: StepContext, id: NodeId): Incarnation | undefined {
   if (id === ctx.self) return ctx.durable.incarnation;
   const peer = lookUp(ctx.volatile.peers, id);
   return isFresh(ctx.state(), peer) ? peer.status.incarnation : undefined;

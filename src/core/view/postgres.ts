@@ -6,22 +6,22 @@ import type { NodeStatus, PostgresState } from "../messages/nodes.js";
 import type { FinalPosition, LocalPostgres } from "../state/postgres.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { hasLostItsData } from "./self.js";
+import { hasLostData } from "./self.js";
 
-const NO_LOG: FinalPosition = Object.freeze({
+const NO_WAL: FinalPosition = Object.freeze({
   position: POSITION_EMPTY,
   replayLsn: null,
   rulesets: [],
   partialRecord: false,
   receivedMore: false,
   emptyTimelines: [],
-  afresh: false,
+  restarted: false,
 });
 
 /** The position at which this node may be promoted; null until it is final and replayed. */
 export function finalPositionOf(ctx: StepContext): FinalPosition | null {
-  const held = flushedPositionOf(ctx);
-  return held?.replayLsn === null ? held : null;
+  const flushed = flushedPositionOf(ctx);
+  return flushed?.replayLsn === null ? flushed : null;
 }
 
 /** The position that this node may vote with, replayed or not; null while it is not final. */
@@ -29,18 +29,18 @@ export function flushedPositionOf(ctx: StepContext): FinalPosition | null {
   const { postgres } = ctx.volatile;
   // After an unfinished rewind or with damaged WAL there is no position to count, so no coordinator has to wait for
   // this node.
-  if (postgres.data === "rewind_incomplete" || postgres.data === "wal_damaged") return NO_LOG;
+  if (postgres.data === "rewind_incomplete" || postgres.data === "wal_damaged") return NO_WAL;
   if (postgres.op !== null) return null;
   if (postgres.data === "unadopted") return null;
-  if (postgres.data !== "present") return NO_LOG;
+  if (postgres.data !== "present") return NO_WAL;
   return postgres.finalPosition;
 }
 
 /** The settings pending a restart of the running server. Those observed on an earlier process are obsolete. */
-export function settingsShown({ settings, postmasterPid }: LocalPostgres): NodeStatus["settings"] {
+export function pendingSettingsOf({ settings, postmasterPid }: LocalPostgres): NodeStatus["settings"] {
   if (settings === null || settings.postmasterPid !== postmasterPid) return undefined;
-  const { pending, held } = settings;
-  return pending.length + held.length === 0 ? undefined : { pending, held };
+  const { pending, held: flushed } = settings;
+  return pending.length + flushed.length === 0 ? undefined : { pending, held: flushed };
 }
 
 /** Final while replication is stopped, and an estimate while WAL is arriving. */
@@ -69,7 +69,7 @@ export function postgresState(state: State): PostgresState {
   if (postgres.op?.what === "rewind") return "rewinding";
   if (postgres.clone !== null) return "cloning";
   if (postgres.process === "running") return "running";
-  if (postgres.data === "absent") return hasLostItsData(state) ? "failed" : "stopped";
+  if (postgres.data === "absent") return hasLostData(state) ? "failed" : "stopped";
   // Earlier versions do not count a node whose PostgreSQL is starting. This keeps them from treating the node as empty.
   if (postgres.data === "unadopted") return "starting";
   if (postgres.failures >= 3 || postgres.data === "wal_damaged") return "failed";

@@ -1,11 +1,11 @@
 import type { Term } from "../log/position.js";
 import { TERM_NONE } from "../log/position.js";
-import type { MoveNotes } from "../messages/postgres_facts.js";
-import { keepsReadersAway, memberOf } from "../ruleset/ruleset.js";
+import type { MigrationStatus } from "../messages/postgres_facts.js";
+import { hasNoLoadBalanceLabel, memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { refusesConnections } from "./health.js";
-import { rulesKnown } from "./membership.js";
-import { isHandingOver } from "./office.js";
+import { newestTrustedRulesets } from "./membership.js";
+import { isSwitchingOver } from "./office.js";
 
 /** The state that a pooler needs in order to route clients to a node. */
 export interface Route {
@@ -31,11 +31,11 @@ export interface Route {
   /** The PostgreSQL port. */
   readonly port: number;
   /** Absent unless this cluster is part of a migration. */
-  readonly part?: MovePart | undefined;
+  readonly part?: MigrationRouting | undefined;
 }
 
 /** A cluster's role in an online migration: docs/operations/major-upgrade.md#how-the-cutover-works */
-export interface MovePart {
+export interface MigrationRouting {
   /** If false, clients must use the other cluster. */
   readonly serves: boolean;
   /** The number of cutovers so far. */
@@ -46,18 +46,18 @@ export function routeOf(state: State): Route {
   const { leading, leaderTransfer, following, postgres, restart } = state.volatile;
   const port = state.config.postgresPort;
   const closed: Route = { state: "closed", term: TERM_NONE, askedMs: null, port };
-  const open = postgres.door === "open" && !refusesConnections(state);
+  const open = postgres.clientAccess === "open" && !refusesConnections(state);
   if (leading?.stage !== "established") {
-    if (restart?.stage === "due" && restart.asked !== undefined)
-      return { ...closed, state: "leaves", askedMs: restart.asked.atMs };
-    const reads = open && leading === null && following !== null && postgres.streaming && takesReaders(state);
+    if (restart?.stage === "due" && restart.rerouteRequest !== undefined)
+      return { ...closed, state: "leaves", askedMs: restart.rerouteRequest.atMs };
+    const reads = open && leading === null && following !== null && postgres.streaming && acceptsReaders(state);
     return reads ? { state: "reads", term: following.term, askedMs: null, port } : closed;
   }
   const { term } = leading;
-  const asked =
-    leaderTransfer?.stage === "waiting" && leaderTransfer.term === term ? leaderTransfer.askedMs : undefined;
-  if (asked !== undefined) return { state: "leaves", term, askedMs: asked, port };
-  if (isHandingOver(state)) return { state: "leaves", term, askedMs: null, port };
+  const requestedMs =
+    leaderTransfer?.stage === "waiting" && leaderTransfer.term === term ? leaderTransfer.pauseRequestedMs : undefined;
+  if (requestedMs !== undefined) return { state: "leaves", term, askedMs: requestedMs, port };
+  if (isSwitchingOver(state)) return { state: "leaves", term, askedMs: null, port };
   return open ? { state: "serves", term, askedMs: null, port } : closed;
 }
 
@@ -71,30 +71,36 @@ export function isFollowerLeaving({ state, term }: Route): boolean {
  * one that is about to cut over has its clients paused.
  * @param askedMs identifies the pause request.
  */
-export function routeInMove(route: Route, notes: MoveNotes | null, askedMs: number | null): Route {
-  if (notes === null || isFollowerLeaving(route)) return route;
-  const { state, turn } = notes;
+export function routeDuringMigration(route: Route, migration: MigrationStatus | null, askedMs: number | null): Route {
+  if (migration === null || isFollowerLeaving(route)) return route;
+  const { state, turn } = migration;
   const { term, port } = route;
   if (state === "follows" || state === "left") {
     // A standalone source has no sidecar that could request the pause.
-    const asks = route.state === "serves" ? askedMs : null;
+    const pauseRequest = route.state === "serves" ? askedMs : null;
     const leads = route.state === "serves" || route.state === "leaves";
-    return { state: "closed", term: leads ? term : TERM_NONE, askedMs: asks, port, part: { serves: false, turn } };
+    return {
+      state: "closed",
+      term: leads ? term : TERM_NONE,
+      askedMs: pauseRequest,
+      port,
+      part: { serves: false, turn },
+    };
   }
   const part = { serves: true, turn };
   const leaves = route.state === "serves" && (state === "shut" || askedMs !== null);
   return leaves ? { state: "leaves", term, askedMs, port, part } : { ...route, part };
 }
 
-function takesReaders(state: State): boolean {
+function acceptsReaders(state: State): boolean {
   const { self, initial } = state.config;
-  return !isMaintained(state) && !keepsReadersAway(initial.nodes.find(({ id }) => id === self)?.labels);
+  return !isInMaintenance(state) && !hasNoLoadBalanceLabel(initial.nodes.find(({ id }) => id === self)?.labels);
 }
 
 /** Whether the node is configured as eligible but is currently ineligible in the ruleset (`quorate maintenance`). */
-function isMaintained(state: State): boolean {
+function isInMaintenance(state: State): boolean {
   const { self, initial } = state.config;
-  const rules = rulesKnown(state);
+  const rules = newestTrustedRulesets(state);
   const member = rules === undefined ? undefined : memberOf(rules.newest, self);
   return member?.eligible === false && initial.nodes.find(({ id }) => id === self)?.lead !== false;
 }

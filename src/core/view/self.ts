@@ -3,35 +3,35 @@
  */
 
 import type { Sender } from "../messages/nodes.js";
-import { FOUNDS_NOTHING, initialRulesetText } from "../ruleset/ruleset.js";
+import { BOOTSTRAP_DISABLED, initialRulesetText } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isCopied } from "./copied.js";
+import { isRelocating } from "./copied.js";
 
 /** Whether data that may have counted toward a quorum is missing. The node then neither votes nor follows. */
-export function hasLostItsData(state: Pick<State, "durable" | "volatile">): boolean {
+export function hasLostData(state: Pick<State, "durable" | "volatile">): boolean {
   return state.durable.hadData && state.volatile.postgres.data !== "present";
 }
 
 /** Whether this node's reply counts in a recruitment. */
 export function hasVote(state: State): boolean {
   const { nonVoter, givenUp } = state.durable;
-  return !nonVoter && givenUp !== true && !isCopied(state) && !hasLostItsData(state) && !hasLostItsRulesets(state);
+  return !nonVoter && givenUp !== true && !isRelocating(state) && !hasLostData(state) && !hasLostRulesets(state);
 }
 
 /**
  * Whether a user has dropped the rulesets that this node must read at its final position. Rulesets read earlier are no
  * substitute: one proposed since then would be in effect, and would be missed (docs/development/protocol.md#h6).
  */
-export function hasLostItsRulesets({ volatile: { postgres } }: Pick<State, "volatile">): boolean {
+export function hasLostRulesets({ volatile: { postgres } }: Pick<State, "volatile">): boolean {
   return postgres.data === "present" && postgres.finalPosition !== null && postgres.finalPosition.rulesets === null;
 }
 
-type Word = Pick<State, "config" | "durable">;
+type BootstrapState = Pick<State, "config" | "durable">;
 
 /** The initial ruleset text that this node reports to its peers. */
-export function foundingText({ config, durable }: Word): string {
-  return foundsNothing({ config, durable }) ? FOUNDS_NOTHING : initialRulesetText(config.initial);
+export function bootstrapText({ config, durable }: BootstrapState): string {
+  return isBootstrapDisabled({ config, durable }) ? BOOTSTRAP_DISABLED : initialRulesetText(config.initial);
 }
 
 /**
@@ -40,7 +40,7 @@ export function foundingText({ config, durable }: Word): string {
  * on finding its data under another name. One such node is enough, because a bootstrap requires all configured nodes. A
  * node that once had data needs no such record, since without the data it has no vote.
  */
-export function foundsNothing({ config, durable }: Word): boolean {
+export function isBootstrapDisabled({ config, durable }: BootstrapState): boolean {
   return (
     config.initial.founded === true ||
     config.dataUnder !== undefined ||
@@ -52,8 +52,8 @@ export function foundsNothing({ config, durable }: Word): boolean {
  * Returns an error if the sender has another system identifier, or null. Such a node must not change this node's
  * promise.
  */
-export function otherSystemId(ctx: StepContext, from: Sender): string | null {
-  const own = ctx.durable.systemIdentifier;
-  if (own === null || from.systemIdentifier === null || own === from.systemIdentifier) return null;
-  return `system identifier mismatch: ${from.node} has ${from.systemIdentifier}, but this node has ${own}`;
+export function systemIdMismatch(ctx: StepContext, from: Sender): string | null {
+  const local = ctx.durable.systemIdentifier;
+  if (local === null || from.systemIdentifier === null || local === from.systemIdentifier) return null;
+  return `system identifier mismatch: ${from.node} has ${from.systemIdentifier}, but this node has ${local}`;
 }

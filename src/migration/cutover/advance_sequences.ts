@@ -1,6 +1,6 @@
 /** Advances sequences when their values on the source are unknown, from the columns that use them. */
 import { type Client, escapeLiteral } from "pg";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { type Row, rowsOf } from "../session.js";
 
 /** Lost transactions have used values too, which other systems may have stored. A small sequence skips 1 % of its remaining values. */
@@ -8,7 +8,7 @@ const SKIPPED_VALUES = 100_000n;
 
 const SEQUENCES = `
   select name, t.oid, seqincrement as increment, seqmin as min, seqmax as max
-    from (${OWN_TABLES}) as t join pg_catalog.pg_sequence on seqrelid = t.oid order by name`;
+    from (${USER_TABLES_SQL}) as t join pg_catalog.pg_sequence on seqrelid = t.oid order by name`;
 
 /** Serial and identity columns, and columns whose default names the sequence. */
 const COLUMNS = `

@@ -32,8 +32,8 @@ type Ends = Pick<Pair, "database" | "from" | "to">;
 async function unsubscribed({ from, to }: Ends): Promise<readonly string[]> {
   const sql = `select name from unnest($1::text[]) as name
     where not exists (select from pg_catalog.pg_subscription_rel where srrelid = pg_catalog.to_regclass(name))`;
-  const lacking = (await rowsOf(to, sql, [await publishedTables(from)])).map(({ name }) => name ?? "");
-  return [...new Set([...(await unpublished(from)), ...lacking])];
+  const missing = (await rowsOf(to, sql, [await publishedTables(from)])).map(({ name }) => name ?? "");
+  return [...new Set([...(await unpublished(from)), ...missing])];
 }
 
 /** Sessions in the state databases of the serving and the subscribing cluster. */

@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { hangUp } from "../../feed/sessions.js";
-import { messageOf } from "../../platform/errors.js";
+import { destroyClient } from "../../feed/sessions.js";
+import { connectionErrorMessage } from "../../platform/errors.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { CutoverRequest, CutoverResult, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
@@ -16,7 +16,14 @@ import { slotOf } from "../replication/subscription.js";
 import { catalogVersion } from "../schema/fingerprints.js";
 import { connectPrimary, STATE_DATABASE, withSession } from "../session.js";
 import { requireSameMigration } from "../source_address.js";
-import { awaitQuorum, durably, type MigratedDatabase, type MigrationState, readState, stateIn } from "../state.js";
+import {
+  awaitQuorum,
+  commitDurably,
+  type MigratedDatabase,
+  type MigrationState,
+  readState,
+  stateIn,
+} from "../state.js";
 import { upgradeMigration } from "../upgrade.js";
 import { requireAllDatabases, requireNoPreparedTransactions, requireSameSchema } from "./completeness.js";
 import { copyLargeObjects } from "./large_objects.js";
@@ -32,7 +39,7 @@ import {
 import { terminateSessions } from "./terminate_sessions.js";
 import { OPEN_LIMIT_MS, tryCleanup, withTimeLimit } from "./time_limit.js";
 import { copySequences } from "./unreplicated.js";
-import { blockWritesFor, step } from "./write_block.js";
+import { blockWritesFor, runStep } from "./write_block.js";
 import { turnToEnter } from "./write_block_rules.js";
 import { createWriteTriggers, dropWriteTriggersAfterCutover } from "./write_triggers.js";
 
@@ -59,7 +66,7 @@ export async function cutover(request: CutoverRequest): Promise<CutoverResult> {
     const pausedMs = await transferWrites(prepared);
     return { pausedMs, noWayBack: await afterOpening(request, from.databases, from.access.turn + 1) };
   } finally {
-    for (const client of prepared.sessions) hangUp(client);
+    for (const client of prepared.sessions) destroyClient(client);
   }
 }
 
@@ -85,11 +92,11 @@ async function resumeCutover(
   await withSession(request.from, STATE_DATABASE, awaitQuorum);
   // Clients are waiting, so the cluster opens even without the slots. The result then reports that no rollback is possible.
   await withTimeLimit(recreateLostSlots(request.to, from.databases), OPEN_LIMIT_MS, "no slot was created").catch(
-    (error: unknown) => request.report(`could not prepare reverse replication: ${messageOf(error)}`),
+    (error: unknown) => request.report(`could not prepare reverse replication: ${connectionErrorMessage(error)}`),
   );
   // The step does nothing if that cluster has opened already.
   await withSession(request.to, STATE_DATABASE, (client) =>
-    step(client, "enter", { turn: turnToEnter(from.access), attempt: "" }),
+    runStep(client, "enter", { turn: turnToEnter(from.access), attempt: "" }),
   );
   // The pause request of the interrupted command would keep the pooler clients of a standalone server waiting.
   await tryCleanup(withSession(request.from, STATE_DATABASE, (client) => resumeClients(client, null)));
@@ -105,7 +112,7 @@ async function afterOpening(request: CutoverRequest, databases: readonly Migrate
       if (await servesAt(to, turn))
         await withSession(to, name, (client) => dropWriteTriggersAfterCutover(client, report));
   } catch (error) {
-    report(`inactive triggers remain on ${to.name} until quorate move end: ${messageOf(error)}`);
+    report(`inactive triggers remain on ${to.name} until quorate move end: ${connectionErrorMessage(error)}`);
   }
   return noRollback;
 }
@@ -118,22 +125,23 @@ async function requireState(endpoint: Endpoint): Promise<MigrationState> {
 
 async function cancelAbandonedAttempt(endpoint: Endpoint, { access }: MigrationState): Promise<void> {
   await withSession(endpoint, STATE_DATABASE, (client) =>
-    step(client, "takeBack", { turn: access.turn, attempt: access.attempt ?? "" }),
+    runStep(client, "takeBack", { turn: access.turn, attempt: access.attempt ?? "" }),
   );
 }
 
 /** @returns the write pause in milliseconds. */
 async function transferWrites(prepared: PreparedCutover): Promise<number> {
   const { from, to, state, attempt, deadlineMs, report } = prepared;
-  const answered = <T>(endpoint: Endpoint, work: Promise<T>) =>
+  const withinDeadline = <T>(endpoint: Endpoint, work: Promise<T>) =>
     withTimeLimit(work, deadlineMs, `${endpoint.name} did not respond`);
   const guard = await connectPrimary(from, STATE_DATABASE);
   const blockedAtMs = performance.now();
   try {
-    if (!(await answered(from, blockWritesFor(guard, state.from, attempt, deadlineMs)))) throw concurrentCutover();
+    if (!(await withinDeadline(from, blockWritesFor(guard, state.from, attempt, deadlineMs))))
+      throw concurrentCutover();
     report(`writes are blocked on ${from.name}`);
-    await answered(to, drain(prepared, blockedAtMs + deadlineMs));
-    if (!(await answered(from, step(state.from, "leave", attempt))))
+    await withinDeadline(to, drain(prepared, blockedAtMs + deadlineMs));
+    if (!(await withinDeadline(from, runStep(state.from, "leave", attempt))))
       throw new MigrationRefused(
         `the cutover took longer than ${deadlineMs / 1000} s`,
         "repeat the command, or raise --deadline",
@@ -142,10 +150,10 @@ async function transferWrites(prepared: PreparedCutover): Promise<number> {
   } catch (error) {
     await cancelUnlessDecided(prepared, error);
   } finally {
-    hangUp(guard);
+    destroyClient(guard);
   }
   await withTimeLimit(
-    step(state.to, "enter", attempt),
+    runStep(state.to, "enter", attempt),
     OPEN_LIMIT_MS,
     `${to.name} has all rows but did not start accepting writes`,
   );
@@ -185,8 +193,8 @@ async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> 
     );
   await Promise.all(
     pairs.map(async (pair) => {
-      const { from, to, trace } = pair;
-      if ((await catalogVersion(from)) !== trace) await requireSameSchema(state, pair, prepared);
+      const { from, to, schemaVersion } = pair;
+      if ((await catalogVersion(from)) !== schemaVersion) await requireSameSchema(state, pair, prepared);
       await copySequences(from, to);
       await copyLargeObjects(pair, pair.largeObjects, report);
       // The sessions that held the locks are gone, except for an autovacuum that prevents wraparound.
@@ -198,7 +206,7 @@ async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> 
     }),
   );
   // Apply workers do not wait for a quorum. This commit does, for itself and for everything before it.
-  await durably(state.to, RECORD_SERVING_LSN);
+  await commitDurably(state.to, RECORD_SERVING_LSN);
 }
 
 /** A server that restarted during the write block has lost the statement that lifts the block. */
@@ -220,7 +228,7 @@ async function cancelUnlessDecided(prepared: PreparedCutover, error: unknown): P
   const { from, state, pairs, sessions, attempt, report } = prepared;
   const cancel = () =>
     withSession(from, STATE_DATABASE, async (client) => {
-      await step(client, "takeBack", attempt);
+      await runStep(client, "takeBack", attempt);
       await resumeClients(client, attempt.attempt);
       await tryCleanup(resumeClients(state.to, attempt.attempt));
       const access = (await stateIn(client))?.access;
@@ -231,19 +239,19 @@ async function cancelUnlessDecided(prepared: PreparedCutover, error: unknown): P
     report(`${from.name} is unreachable: waiting for it in order to lift the write block`),
   ).catch((unreachable: unknown) => {
     throw new MigrationRefused(
-      `${messageOf(error)}. Could not read the migration state of ${from.name}: ${messageOf(unreachable)}`,
+      `${connectionErrorMessage(error)}. Could not read the migration state of ${from.name}: ${connectionErrorMessage(unreachable)}`,
       "repeat the command once that cluster is reachable. Until then both clusters may reject writes; no data is lost",
       "outcome_unknown",
     );
   });
   if (access?.state === "follows") return;
-  for (const client of sessions) hangUp(client);
+  for (const client of sessions) destroyClient(client);
   const databases = pairs.map(({ database }) => database);
   await undoPreparation(prepared, attempt.turn, databases);
   const { reason, next, code } =
     error instanceof MigrationRefused
       ? error
-      : { reason: messageOf(error), next: "repeat the command", code: "cutover_failed" };
+      : { reason: connectionErrorMessage(error), next: "repeat the command", code: "cutover_failed" };
   throw new MigrationRefused(
     `${reason}. The cutover was cancelled: ${from.name} serves as before, and nothing is lost`,
     next,

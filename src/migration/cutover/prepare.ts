@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import type { Client } from "pg";
-import { hangUp } from "../../feed/sessions.js";
+import { destroyClient } from "../../feed/sessions.js";
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { dropUnusedSlots, takeMigrationLock } from "../lock.js";
@@ -11,7 +11,7 @@ import { howToFinish, leaderChangeSince, NO_LEADER } from "../replication/leader
 import { awaitLowLag, type Pair } from "../replication/markers.js";
 import { publish } from "../replication/publication.js";
 import { requireNoPublisherFailover } from "../replication/publisher_failover.js";
-import { dropSlot, makeSlot } from "../replication/subscription.js";
+import { createSlot, dropSlot } from "../replication/subscription.js";
 import { installTruncateFunctions } from "../replication/truncate.js";
 import { schemaCopyOf } from "../schema/copy.js";
 import { catalogVersion } from "../schema/fingerprints.js";
@@ -81,8 +81,8 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
       const publisher = await open(from, database.name);
       // A migration started by an earlier version does not have them.
       await installTruncateFunctions(publisher);
-      const trace = await catalogVersion(publisher);
-      pairs.push({ database, from: publisher, to: await open(to, database.name), trace });
+      const schemaVersion = await catalogVersion(publisher);
+      pairs.push({ database, from: publisher, to: await open(to, database.name), schemaVersion });
     }
     const state = { from: await open(from, STATE_DATABASE), to: await open(to, STATE_DATABASE) };
     for (const pair of pairs) await takeMigrationLock(pair.to);
@@ -118,7 +118,7 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     );
     return { ...request, pairs: prepared, state, sessions, ownPids, attempt: { turn: access.turn, attempt } };
   } catch (error) {
-    for (const client of sessions) hangUp(client);
+    for (const client of sessions) destroyClient(client);
     await undoPreparation(request, access.turn, databases);
     throw error;
   }
@@ -178,15 +178,15 @@ async function prepareDatabase(
   await publish(state.to, to, database);
   report(`creating the slot for reverse replication, which waits for open transactions on ${request.to.name}`);
   await dropSlot(to, database);
-  await makeSlot(to, database);
+  await createSlot(to, database);
   await copySequences(from, to);
   const firstPass = await copyLargeObjects(pair, null, report);
   const locked = await createWriteTriggers(from, { retryMs: TRIGGER_RETRY_MS, report });
   // The triggers have changed the catalogs, and the write pause should not have to compare the schemas again.
-  const trace = await catalogVersion(from);
+  const schemaVersion = await catalogVersion(from);
   await requireSameSchema(state, pair, request);
   const largeObjects = await copyLargeObjects(pair, firstPass, report);
-  return { ...pair, trace, largeObjects, lacksTriggers: locked.length > 0 };
+  return { ...pair, schemaVersion, largeObjects, lacksTriggers: locked.length > 0 };
 }
 
 /** Changes of passwords and grants leave no trace in any database, so they are copied as late as possible. */

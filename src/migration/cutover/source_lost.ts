@@ -3,12 +3,12 @@
  * is the one operation that can lose acknowledged rows. docs/operations/major-upgrade.md#if-the-source-is-lost
  */
 import { type Client, DatabaseError } from "pg";
-import { addressesOf, connected, hangUp, intoDatabase, placeOf } from "../../feed/sessions.js";
+import { addressesOf, destroyClient, hostPortOf, openSession, uriWithDatabase } from "../../feed/sessions.js";
 import type { Endpoint, PossibleLoss, SourceLostRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { takeMigrationLock } from "../lock.js";
 import { leaderChangeSince, NO_LEADER } from "../replication/leader_tracking.js";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { dropSlot, slotOf, unsubscribe } from "../replication/subscription.js";
 import { unsynchronizedTables } from "../schema/ddl_apply.js";
 import { connectPrimary, firstValue, rowsOf, STATE_DATABASE, withSession } from "../session.js";
@@ -16,7 +16,7 @@ import { type MigratedDatabase, type MigrationState, readState } from "../state.
 import { advanceSequences, untraceableSequences } from "./advance_sequences.js";
 import { concurrentCutover } from "./prepare.js";
 import { analyze, materializedViews, refreshMaterializedView } from "./unreplicated.js";
-import { step } from "./write_block.js";
+import { runStep } from "./write_block.js";
 import { dropWriteTriggersAfterCutover } from "./write_triggers.js";
 
 interface Copy {
@@ -54,7 +54,7 @@ export async function cutoverWithoutSource(request: SourceLostRequest): Promise<
     for (const { client } of copies) await dropWriteTriggersAfterCutover(client, report);
     return losses.map((loss) => ({ ...loss, unrefreshed_views: unrefreshed.get(loss.database) ?? [] }));
   } finally {
-    for (const { client } of copies) hangUp(client);
+    for (const { client } of copies) destroyClient(client);
   }
 }
 
@@ -64,13 +64,13 @@ const RECEIVING = `
 
 /** Any response from a server counts, including an error or a response from a standby. */
 async function requireSourceDown(source: Endpoint, target: Endpoint, { databases }: MigrationState): Promise<void> {
-  const probes = addressesOf(intoDatabase(source.uri, STATE_DATABASE)).map((uri) =>
-    connected({ uri, logins: source.logins }, "quorate_move", "sql").then(
+  const probes = addressesOf(uriWithDatabase(source.uri, STATE_DATABASE)).map((uri) =>
+    openSession({ uri, logins: source.logins }, "quorate_move", "sql").then(
       (client) => {
-        hangUp(client);
-        return [placeOf(uri)];
+        destroyClient(client);
+        return [hostPortOf(uri)];
       },
-      (error: unknown) => (isUnreachable(error) ? [] : [placeOf(uri)]),
+      (error: unknown) => (isUnreachable(error) ? [] : [hostPortOf(uri)]),
     ),
   );
   const answering = (await Promise.all(probes)).flat();
@@ -102,7 +102,7 @@ const ORIGIN = `
    where subname = $1`;
 /** An interrupted start may have created a table and not yet added it to the subscription. */
 const STILL_COPYING = `
-  select name from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p'
+  select name from (${USER_TABLES_SQL}) as t where relkind = 'r' and relpersistence = 'p'
      and oid not in (select srrelid from pg_catalog.pg_subscription_rel where srsubstate in ('r', 's')) order by 1`;
 
 async function assess(
@@ -185,7 +185,7 @@ async function open(
     if ((await firstValue(client, subscribed, [slotOf(database)])) !== null)
       await client.query(`alter subscription ${slotOf(database)} disable`);
   const opened = await withSession(target, STATE_DATABASE, (client) =>
-    step(client, "enter", { turn: access.turn, attempt: "" }),
+    runStep(client, "enter", { turn: access.turn, attempt: "" }),
   );
   if (!opened) throw concurrentCutover();
   return failed;

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
-import { messageOf } from "../../platform/errors.js";
+import { connectionErrorMessage } from "../../platform/errors.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, rowsOf } from "../session.js";
 
@@ -46,7 +46,9 @@ export async function terminateSessions(
     const failures: string[] = [];
     for (const { pid, usename, application_name: application } of writers) {
       const terminate = client.query("select pg_catalog.pg_terminate_backend($1::int)", [pid]);
-      await terminate.catch((error: unknown) => failures.push(`${usename} (${application}): ${messageOf(error)}`));
+      await terminate.catch((error: unknown) =>
+        failures.push(`${usename} (${application}): ${connectionErrorMessage(error)}`),
+      );
     }
     if (performance.now() > untilMs)
       throw new MigrationRefused(

@@ -1,11 +1,11 @@
 /** What logical replication does not carry: sequences, the rows of materialized views, and statistics. See also large_objects.ts. */
 
 import type { Client } from "pg";
-import { messageOf } from "../../platform/errors.js";
+import { connectionErrorMessage } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import type { Pair } from "../replication/markers.js";
-import { changedReplicaIdentities, OWN_TABLES } from "../replication/publication.js";
+import { changedReplicaIdentities, USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue, type Row, rowsOf, withApplicationSession } from "../session.js";
 import { copyAccessSettings } from "../state.js";
 import { copyLargeObjects } from "./large_objects.js";
@@ -20,7 +20,7 @@ const SEQUENCES = `
 
 /** A sequence that a role may not read appears unused to that role. */
 export async function hiddenSequences(client: Client): Promise<readonly string[]> {
-  const sql = `select name from (${OWN_TABLES}) as t
+  const sql = `select name from (${USER_TABLES_SQL}) as t
     where case when relkind = 'S' then not pg_catalog.has_sequence_privilege(oid, 'select') end`;
   return (await rowsOf(client, sql)).map(({ name }) => name ?? "");
 }
@@ -64,9 +64,9 @@ async function sequencesOf(client: Client) {
 
 /** Sets only those that differ, since it runs during the write pause. */
 export async function copySequences(from: Client, to: Client): Promise<void> {
-  const [theirs, own] = await Promise.all([sequencesOf(from), sequencesOf(to)]);
-  const known = new Set(own.map((each) => JSON.stringify(each)));
-  const newer = theirs.filter((each) => !known.has(JSON.stringify(each)));
+  const [source, target] = await Promise.all([sequencesOf(from), sequencesOf(to)]);
+  const known = new Set(target.map((each) => JSON.stringify(each)));
+  const newer = source.filter((each) => !known.has(JSON.stringify(each)));
   if (newer.length === 0) return;
   // A missing sequence is a schema change that the user chose to ignore.
   await to.query(
@@ -79,7 +79,7 @@ export async function copySequences(from: Client, to: Client): Promise<void> {
 /** A view that reads others, directly or through plain views, comes after them. */
 const MATERIALIZED_VIEWS = `
   with recursive reads(top, id, depth) as (
-    select oid, oid, 0 from (${OWN_TABLES}) as t where relkind = 'm' and (relispopulated or $1)
+    select oid, oid, 0 from (${USER_TABLES_SQL}) as t where relkind = 'm' and (relispopulated or $1)
     union
     select top, d.refobjid, depth + 1 from reads join pg_catalog.pg_rewrite r on r.ev_class = id and r.ev_type = '1'
       join pg_catalog.pg_depend d on d.classid = r.tableoid and d.objid = r.oid and d.refclassid = 'pg_class'::regclass and d.refobjid <> id
@@ -103,7 +103,7 @@ export async function refreshMaterializedView(endpoint: Endpoint, client: Client
   await withApplicationSession(endpoint, client.database ?? "", owner, (session) =>
     session.query(`refresh materialized view ${name}`).catch((error: unknown) => {
       throw new MigrationRefused(
-        `could not refresh materialized view ${name} on ${endpoint.name}: ${messageOf(error)}`,
+        `could not refresh materialized view ${name} on ${endpoint.name}: ${connectionErrorMessage(error)}`,
         "on the serving cluster, fix its query or run REFRESH MATERIALIZED VIEW ... WITH NO DATA",
         "view_refresh_failed",
       );
@@ -114,7 +114,7 @@ export async function refreshMaterializedView(endpoint: Endpoint, client: Client
 /** The tables were copied with the replica identities that the migration set, so the target has to restore them at the end too. */
 export async function copyReplicaIdentities(
   state: Pick<Pair, "from" | "to">,
-  { database, from, to }: Omit<Pair, "trace">,
+  { database, from, to }: Omit<Pair, "schemaVersion">,
 ): Promise<void> {
   for (const { name, before } of await changedReplicaIdentities(state.from, from, database))
     await state.to.query("insert into quorate_move.identities values ($1, $2, $3) on conflict do nothing", [
@@ -126,16 +126,16 @@ export async function copyReplicaIdentities(
 
 /** A query on a table without statistics may take a thousand times as long. */
 export async function analyze(client: Client): Promise<void> {
-  const bare = `
+  const unanalyzed = `
     select s.relid::pg_catalog.regclass::text as name from pg_catalog.pg_stat_user_tables s
      where s.last_analyze is null and s.last_autoanalyze is null and s.schemaname <> 'quorate_move'`;
-  for (const { name } of await rowsOf(client, bare)) await client.query(`analyze ${name}`);
+  for (const { name } of await rowsOf(client, unanalyzed)) await client.query(`analyze ${name}`);
 }
 
 /** What a cutover would copy last, so that the target has a recent version of it even if the source is lost. */
 export async function copyUnreplicated(
   state: Pick<Pair, "from" | "to">,
-  pair: Omit<Pair, "trace">,
+  pair: Omit<Pair, "schemaVersion">,
   report: (line: string) => void,
 ): Promise<void> {
   await copySequences(pair.from, pair.to);

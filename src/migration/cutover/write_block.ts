@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
 import { hasCode } from "../../platform/errors.js";
 import { firstValue } from "../session.js";
-import { durably, EXISTING } from "../state.js";
+import { commitDurably, existingDatabasesSql } from "../state.js";
 import { type Attempt, type StepName, stepSql } from "./write_block_rules.js";
 import { SET_READ_ONLY } from "./write_triggers.js";
 
@@ -46,7 +46,7 @@ function body(name: StepName, { turn, attempt }: Attempt): string {
   return `
     ${stepSql(name, `${turn}`, escapeLiteral(attempt))};
     if not found then raise sqlstate '${STATE_CHANGED}' using message = 'the migration state has changed'; end if;
-    for recorded in ${EXISTING("*")} loop ${settingsOf(name, turn)} end loop;
+    for recorded in ${existingDatabasesSql("*")} loop ${settingsOf(name, turn)} end loop;
     ${name === "enter" ? ENTERED : ""}`;
 }
 
@@ -63,8 +63,8 @@ function succeeds(work: Promise<unknown>): Promise<boolean> {
 }
 
 /** Runs a step and changes the databases' settings accordingly. False: its precondition failed, and nothing was changed. */
-export function step(client: Client, name: StepName, expected: Attempt): Promise<boolean> {
-  return succeeds(durably(client, block(body(name, expected))));
+export function runStep(client: Client, name: StepName, expected: Attempt): Promise<boolean> {
+  return succeeds(commitDurably(client, block(body(name, expected))));
 }
 
 /**

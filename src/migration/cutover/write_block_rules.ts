@@ -46,7 +46,7 @@ export interface Attempt {
 }
 
 /** Null: the precondition fails. `stepSql` does the same in PostgreSQL. */
-export function take(access: Access, name: StepName, { turn, attempt }: Attempt): Access | null {
+export function applyStep(access: Access, name: StepName, { turn, attempt }: Attempt): Access | null {
   const { before, after, turns } = STEPS[name];
   if (access.state !== before || access.turn !== turn || (before === "shut" && access.attempt !== attempt)) return null;
   return { state: after, turn: turn + turns, attempt: after === "shut" ? attempt : null };

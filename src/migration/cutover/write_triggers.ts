@@ -9,7 +9,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeIdentifier } from "pg";
 import { hasCode } from "../../platform/errors.js";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { WRITE_TRIGGER } from "../schema/fingerprints.js";
 import { firstValue, rowsOf } from "../session.js";
 
@@ -47,7 +47,7 @@ const TRIGGERS = `
    where tgname = '${WRITE_TRIGGER}' and tgfoid = pg_catalog.to_regproc('quorate_move.reject_write')`;
 /** A statement trigger fires only for the table that the statement names, so partitions and their parents each need one. */
 const UNPROTECTED = `
-  select name from (${OWN_TABLES}) as t
+  select name from (${USER_TABLES_SQL}) as t
    where relkind in ('r', 'p') and oid not in (select tgrelid from (${TRIGGERS}) as g where tgenabled = 'O')`;
 const PROTECTED = `select tgrelid::regclass::text as name from (${TRIGGERS}) as g`;
 
@@ -61,7 +61,7 @@ const REPORT_AFTER_MS = 2_000;
 /** Lock not available, deadlock, and a table that was dropped or renamed meanwhile. */
 const RETRYABLE = ["55P03", "40P01", "42P01"];
 
-export interface Patience {
+export interface LockRetryOptions {
   /** How long to retry tables that are locked. 0: each is tried once. */
   readonly retryMs: number;
   readonly report: (line: string) => void;
@@ -70,24 +70,24 @@ export interface Patience {
 const isSuperuser = async (client: Client) => (await firstValue(client, "show is_superuser")) === "on";
 
 /** @returns the tables that still have no trigger, because they are locked. */
-export async function createWriteTriggers(client: Client, patience: Patience): Promise<readonly string[]> {
+export async function createWriteTriggers(client: Client, options: LockRetryOptions): Promise<readonly string[]> {
   await client.query((await isSuperuser(client)) ? `${FUNCTIONS}; ${EVENT_TRIGGER}` : FUNCTIONS);
   const create = (table: string) => `
     create or replace trigger ${WRITE_TRIGGER} before insert or update or delete or truncate on ${table}
       for each statement execute function quorate_move.reject_write()`;
-  return forEachTable(client, UNPROTECTED, create, patience);
+  return forEachTable(client, UNPROTECTED, create, options);
 }
 
 /** For a database of the target before the cutover. The triggers take effect at once. A later call retries locked tables. */
-export async function blockWrites(client: Client, report: Patience["report"]): Promise<void> {
+export async function blockWrites(client: Client, report: LockRetryOptions["report"]): Promise<void> {
   await client.query(`alter database ${escapeIdentifier(client.database ?? "")} ${SET_READ_ONLY}`);
   await createWriteTriggers(client, { retryMs: 0, report });
 }
 
 /** @returns the tables that keep their trigger, because they are locked. */
-export async function dropWriteTriggers(client: Client, patience: Patience): Promise<readonly string[]> {
+export async function dropWriteTriggers(client: Client, options: LockRetryOptions): Promise<readonly string[]> {
   const drop = (table: string) => `drop trigger if exists ${WRITE_TRIGGER} on ${table}`;
-  const locked = await forEachTable(client, PROTECTED, drop, patience);
+  const locked = await forEachTable(client, PROTECTED, drop, options);
   const functions = ["reject_ddl() cascade", ...(locked.length === 0 ? ["reject_write()"] : [])];
   const statements = functions.map((name) => `drop function if exists quorate_move.${name}`);
   await client.query(statements.join(";"));
@@ -95,7 +95,7 @@ export async function dropWriteTriggers(client: Client, patience: Patience): Pro
 }
 
 /** Applications are writing by now. A trigger that remains rejects nothing. */
-export async function dropWriteTriggersAfterCutover(client: Client, report: Patience["report"]): Promise<void> {
+export async function dropWriteTriggersAfterCutover(client: Client, report: LockRetryOptions["report"]): Promise<void> {
   const locked = await dropWriteTriggers(client, { retryMs: DROP_RETRY_MS, report });
   if (locked.length > 0)
     report(`${client.database}: locked tables keep an inactive trigger until quorate move end: ${locked.join(", ")}`);
@@ -106,7 +106,7 @@ async function forEachTable(
   client: Client,
   pending: string,
   statement: (table: string) => string,
-  { retryMs, report }: Patience,
+  { retryMs, report }: LockRetryOptions,
 ): Promise<readonly string[]> {
   const settings = [LOCK_TIMEOUT, "set local synchronous_commit = off"];
   if (await isSuperuser(client)) settings.push(CANCEL_AUTOVACUUM);

@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { type Client, escapeLiteral } from "pg";
-import { addressesOf, intoDatabase, placeOf } from "../../feed/sessions.js";
-import { hasCode, messageOf } from "../../platform/errors.js";
+import { addressesOf, hostPortOf, uriWithDatabase } from "../../feed/sessions.js";
+import { connectionErrorMessage, hasCode } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { firstValue, withSession } from "../session.js";
 import type { Problem } from "./problem.js";
@@ -18,11 +18,11 @@ export async function connectivityProblems(
   target: Endpoint,
   database: string,
 ): Promise<readonly Problem[]> {
-  const found: Problem[] = [];
+  const problems: Problem[] = [];
   // The source's pg_hba.conf need not admit quorate_move: the target can also subscribe as the role that runs the command.
   const forward = await connectionError(target, source, database, NO_ANSWER);
   if (forward !== null)
-    found.push({
+    problems.push({
       kind: "stop",
       code: "source_unreachable",
       database: null,
@@ -31,14 +31,14 @@ export async function connectivityProblems(
     });
   const reverse = await connectionError(source, target, database, new RegExp(`${NO_ANSWER.source}|pg_hba\\.conf`));
   if (reverse !== null)
-    found.push({
+    problems.push({
       kind: "note",
       code: "target_unreachable",
       database: null,
       what: `the source could not connect to the target, so reverse replication would not start and a rollback would be impossible: ${reverse}`,
       next: "open the target's port for the source's servers, and admit role quorate_move from them in postgres.hba",
     });
-  return found;
+  return problems;
 }
 
 /**
@@ -50,14 +50,15 @@ function connectionError(subscriber: Endpoint, publisher: Endpoint, database: st
     if ((await firstValue(client, "show is_superuser")) !== "on") return null;
     await client.query("set lc_messages = 'C'; set statement_timeout = '5s'; set session_replication_role = replica");
     const errors: string[] = [];
-    for (const place of addressesOf(publisher.uri).map(placeOf)) {
+    for (const address of addressesOf(publisher.uri).map(hostPortOf)) {
       try {
-        await connectOnce(client, intoDatabase(`postgresql://quorate_move@${place}/`, database));
+        await connectOnce(client, uriWithDatabase(`postgresql://quorate_move@${address}/`, database));
         return null;
       } catch (error) {
-        if (hasCode(error, QUERY_CANCELED)) errors.push(`${place} does not respond`);
+        if (hasCode(error, QUERY_CANCELED)) errors.push(`${address} does not respond`);
         else if (!hasCode(error, CONNECTION_FAILURE)) throw error;
-        else if (fatal.test(messageOf(error))) errors.push(messageOf(error).split("\n")[0] ?? "");
+        else if (fatal.test(connectionErrorMessage(error)))
+          errors.push(connectionErrorMessage(error).split("\n")[0] ?? "");
         else return null;
       }
     }

@@ -2,7 +2,7 @@
 import { formatMegabytes, MB } from "../../platform/format.js";
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { firstValue, withSession } from "../session.js";
-import { RATE } from "../status.js";
+import { WAL_RATE_SQL } from "../status.js";
 
 /** A third of the rate in docs/reference/benchmarks.md: the network may be slower, and tables may have more indexes. */
 const COPIED_BYTES_PER_S = 10 * MB;
@@ -23,33 +23,33 @@ export async function diskSpaceFindings(
   bytes: number,
 ): Promise<readonly Finding[]> {
   // A running migration has already copied part of the data.
-  const lacking = bytes - (target === null ? 0 : await sizeOf(target, databases));
-  const found: Finding[] = freeSpace
-    .filter(({ freeBytes }) => freeBytes < lacking)
+  const remainingBytes = bytes - (target === null ? 0 : await sizeOf(target, databases));
+  const findings: Finding[] = freeSpace
+    .filter(({ freeBytes }) => freeBytes < remainingBytes)
     .map(({ node, freeBytes }) => ({
       kind: "note",
       code: "target_disk_space",
       database: null,
       object: node,
-      what: `target node ${node} has ${formatMegabytes(freeBytes)} free, and ${formatMegabytes(lacking)} are to be copied: its disk may fill`,
+      what: `target node ${node} has ${formatMegabytes(freeBytes)} free, and ${formatMegabytes(remainingBytes)} are to be copied: its disk may fill`,
       next: "free enough disk space for the databases and for the WAL of their copy",
     }));
-  const [lastsS, copyS] = [await walRetentionS(source), lacking / COPIED_BYTES_PER_S];
+  const [lastsS, copyS] = [await walRetentionS(source), remainingBytes / COPIED_BYTES_PER_S];
   if (lastsS < copyS)
-    found.push({
+    findings.push({
       kind: "note",
       code: "source_wal_retention",
       database: null,
       what: `the source retains WAL for ${Math.floor(lastsS)} s at its average rate, and the copy may take ${Math.ceil(copyS)} s: it would then have to restart`,
       next: "raise rejoin.keep_wal in a Quorate cluster, and max_slot_wal_keep_size elsewhere; or copy at a quiet time",
     });
-  return found;
+  return findings;
 }
 
 function walRetentionS(endpoint: Endpoint): Promise<number> {
   return withSession(endpoint, "template1", async (client) => {
     const keptMb = await firstValue(client, KEPT_MB);
     if (keptMb === null) return Number.POSITIVE_INFINITY;
-    return (Number(keptMb) * MB) / Math.max(1, Number(await firstValue(client, RATE)));
+    return (Number(keptMb) * MB) / Math.max(1, Number(await firstValue(client, WAL_RATE_SQL)));
   });
 }

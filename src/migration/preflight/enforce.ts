@@ -17,17 +17,17 @@ interface Scope {
 /** Reads only the catalogs. @param wanted skips the queries whose result the caller would not use. */
 export async function findProblems(
   { source, target, databases }: Scope,
-  wanted: (check: Pick<Problem, "kind" | "blocks">) => boolean = () => true,
+  filter: (check: Pick<Problem, "kind" | "blocks">) => boolean = () => true,
 ): Promise<readonly Problem[]> {
-  const found = [...(await sourceProblems(source, databases))];
-  if (target !== null) found.push(...(await targetProblems(target, databases.length)));
+  const problems = [...(await sourceProblems(source, databases))];
+  if (target !== null) problems.push(...(await targetProblems(target, databases.length)));
   for (const name of databases)
-    found.push(...(await withSession(source, name, (client) => problemsIn(client, name, wanted))));
+    problems.push(...(await withSession(source, name, (client) => problemsIn(client, name, filter))));
   return [
-    ...found,
+    ...problems,
     ...(await loginProblems(source, target, databases)),
     ...(await privilegeProblems(source, target, databases)),
-  ].filter(wanted);
+  ].filter(filter);
 }
 
 /** @param toCopy the databases that get their first copy. */

@@ -1,19 +1,19 @@
 /** Catalog queries on one source database: what would stop a migration, or would not be migrated. */
 
 import type { Client } from "pg";
-import { hasCode, messageOf } from "../../platform/errors.js";
-import { NAMESAKES, OWN_TABLES, PUBLICATION, WITHOUT_KEY } from "../replication/publication.js";
+import { connectionErrorMessage, hasCode } from "../../platform/errors.js";
+import { PUBLICATION, RESERVED_SCHEMA_TABLES, USER_TABLES_SQL, WITHOUT_KEY } from "../replication/publication.js";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { rowsOf } from "../session.js";
 import type { Problem } from "./problem.js";
 
-interface Question extends Pick<Problem, "kind" | "code" | "blocks" | "acceptable"> {
+interface CatalogCheck extends Pick<Problem, "kind" | "code" | "blocks" | "acceptable"> {
   /** Returns the columns `what` and `next`, and optionally `object`. It must not read or plan a user's table. */
   readonly sql: string;
 }
 
 const BY_ALL_COLUMNS = `
-  select name, oid from (${OWN_TABLES}) as t
+  select name, oid from (${USER_TABLES_SQL}) as t
    where relreplident = 'f' and not exists (select from pg_catalog.pg_index where indrelid = t.oid and indisprimary)`;
 /**
  * A row without a key is found by comparing all its columns. An array, a domain or a composite type has the equality of its parts.
@@ -46,14 +46,14 @@ const SET_SEARCH_PATH =
   "pg_catalog.format('alter function %s set search_path = %s, pg_temp', p.oid::pg_catalog.regprocedure, p.pronamespace::pg_catalog.regnamespace)";
 const LARGE_OBJECTS_MAX = 100 * 1024 ** 2;
 
-const QUESTIONS: readonly Question[] = [
+const CATALOG_CHECKS: readonly CatalogCheck[] = [
   // Harmless for a table that only gets inserts.
   { kind: "stop", code: "incomparable_column", blocks: "copy", acceptable: true, sql: INCOMPARABLE },
   {
     kind: "stop",
     code: "reserved_schema",
     sql: `select pg_catalog.format('%s is in schema quorate, which is reserved and is not migrated', name) as what,
-                 'alter schema quorate rename to another name' as next from (${NAMESAKES}) as t`,
+                 'alter schema quorate rename to another name' as next from (${RESERVED_SCHEMA_TABLES}) as t`,
   },
   {
     kind: "stop",
@@ -73,21 +73,21 @@ const QUESTIONS: readonly Question[] = [
             from pg_catalog.pg_roles r
            where not pg_catalog.pg_has_role(r.oid, 'usage') and r.oid in (
              select datdba from pg_catalog.pg_database where datname = pg_catalog.current_database()
-             union select relowner from (${OWN_TABLES}) as t)`,
+             union select relowner from (${USER_TABLES_SQL}) as t)`,
   },
   {
     kind: "stop",
     code: "row_security",
     sql: `select pg_catalog.format('row security hides rows of %s from this role, and the copy would lack them', name) as what,
                  pg_catalog.format('alter role %I bypassrls, or alter table %s no force row level security', current_user, name) as next
-            from (${OWN_TABLES}) as t where relkind = 'r' and pg_catalog.row_security_active(oid)`,
+            from (${USER_TABLES_SQL}) as t where relkind = 'r' and pg_catalog.row_security_active(oid)`,
   },
   {
     kind: "stop",
     code: "generated_identity",
     sql: `select pg_catalog.format('rows of %s are identified by the generated column %I: PostgreSQL 18 rejects their updates during a migration', name, attname) as what,
                  'give the table a primary key without that column, and replica identity default' as next
-            from (${OWN_TABLES}) as t join pg_catalog.pg_attribute on attrelid = t.oid and attgenerated <> '' and not attisdropped
+            from (${USER_TABLES_SQL}) as t join pg_catalog.pg_attribute on attrelid = t.oid and attgenerated <> '' and not attisdropped
            where relkind = 'r' and relpersistence = 'p' and not exists (
              select from pg_catalog.pg_index where indrelid = t.oid and attnum <> all(indkey)
                 and (indisreplident or indisprimary and indimmediate and relreplident = 'd'))`,
@@ -113,7 +113,7 @@ const QUESTIONS: readonly Question[] = [
     code: "replica_trigger",
     sql: `select pg_catalog.format('trigger %I on %s also fires for replicated rows, so it would run again on the target', tgname, t.name) as what,
                  pg_catalog.format('alter table %s enable trigger %I, until the migration has ended', t.name, tgname) as next
-            from pg_catalog.pg_trigger g join (${OWN_TABLES}) as t on t.oid = g.tgrelid
+            from pg_catalog.pg_trigger g join (${USER_TABLES_SQL}) as t on t.oid = g.tgrelid
            where g.tgenabled in ('A', 'R') and tgname <> '${TRUNCATE_TRIGGER}' and not g.tgisinternal`,
   },
   {
@@ -133,7 +133,7 @@ const QUESTIONS: readonly Question[] = [
     blocks: "cutover",
     sql: `select pg_catalog.format('this role cannot read sequence %s, whose value the cutover copies', name) as what, name as object,
                  pg_catalog.format('grant select on sequence %s to %I', name, current_user) as next
-            from (${OWN_TABLES}) as t where case when relkind = 'S' then not pg_catalog.has_sequence_privilege(oid, 'select') end`,
+            from (${USER_TABLES_SQL}) as t where case when relkind = 'S' then not pg_catalog.has_sequence_privilege(oid, 'select') end`,
   },
   {
     kind: "stop",
@@ -143,7 +143,7 @@ const QUESTIONS: readonly Question[] = [
     sql: `select pg_catalog.format('%s is not valid: a row that violates it would stop the copy', pg_catalog.pg_describe_object(tableoid, oid, 0)) as what,
                  'validate the constraint, or drop it until the migration has ended' as next
             from pg_catalog.pg_constraint
-           where not convalidated and contype <> 'f' and coninhcount = 0 and (contypid <> 0 or conrelid in (select oid from (${OWN_TABLES}) as t))`,
+           where not convalidated and contype <> 'f' and coninhcount = 0 and (contypid <> 0 or conrelid in (select oid from (${USER_TABLES_SQL}) as t))`,
   },
   {
     kind: "stop",
@@ -155,7 +155,7 @@ const QUESTIONS: readonly Question[] = [
                  ${SET_SEARCH_PATH} as next
             from pg_catalog.pg_depend d
             join (${PATH_DEPENDENT}) as p on d.refclassid = 'pg_catalog.pg_proc'::pg_catalog.regclass and d.refobjid = p.oid
-           where (d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and exists (select from (${OWN_TABLES}) as t where t.oid = d.objid and t.relkind = 'i')
+           where (d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass and exists (select from (${USER_TABLES_SQL}) as t where t.oid = d.objid and t.relkind = 'i')
                or d.classid = 'pg_catalog.pg_constraint'::pg_catalog.regclass
                or d.classid = 'pg_catalog.pg_attrdef'::pg_catalog.regclass and d.objid in (
                  select e.oid from pg_catalog.pg_attrdef e join pg_catalog.pg_attribute on attrelid = adrelid and attnum = adnum where attgenerated <> ''))`,
@@ -202,7 +202,7 @@ const QUESTIONS: readonly Question[] = [
     sql: `select distinct t.name as object,
                  pg_catalog.format('materialized view %s uses the function %s, which may depend on search_path. PostgreSQL 17 and later refresh it with only pg_catalog in the path, and the cutover is refused if that fails',
                    t.name, p.oid::pg_catalog.regprocedure) as what, ${SET_SEARCH_PATH} as next
-            from (${OWN_TABLES}) as t join pg_catalog.pg_rewrite r on r.ev_class = t.oid and t.relkind = 'm' and t.relispopulated
+            from (${USER_TABLES_SQL}) as t join pg_catalog.pg_rewrite r on r.ev_class = t.oid and t.relkind = 'm' and t.relispopulated
             join pg_catalog.pg_depend d on d.classid = r.tableoid and d.objid = r.oid
             join (${PATH_DEPENDENT}) as p on d.refclassid = 'pg_catalog.pg_proc'::pg_catalog.regclass and d.refobjid = p.oid`,
   },
@@ -218,7 +218,7 @@ const QUESTIONS: readonly Question[] = [
     kind: "note",
     code: "unlogged_table",
     sql: `select pg_catalog.format('unlogged table %s is empty on the target', name) as what, 'fill it on the target after the cutover' as next
-            from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'u'`,
+            from (${USER_TABLES_SQL}) as t where relkind = 'r' and relpersistence = 'u'`,
   },
   {
     kind: "note",
@@ -250,14 +250,14 @@ const INSUFFICIENT_PRIVILEGE = "42501";
 export async function problemsIn(
   client: Client,
   database: string,
-  wanted: (question: Question) => boolean,
+  filter: (check: CatalogCheck) => boolean,
 ): Promise<readonly Problem[]> {
-  const found: Problem[] = [];
-  for (const { sql, ...question } of QUESTIONS.filter(wanted))
+  const problems: Problem[] = [];
+  for (const { sql, ...check } of CATALOG_CHECKS.filter(filter))
     try {
       for (const { what, next, object } of await rowsOf(client, sql))
-        found.push({
-          ...question,
+        problems.push({
+          ...check,
           database,
           ...(object == null ? {} : { object }),
           what: what ?? "",
@@ -266,8 +266,8 @@ export async function problemsIn(
     } catch (error) {
       // Only a superuser can read pg_largeobject.
       if (!hasCode(error, INSUFFICIENT_PRIVILEGE)) throw error;
-      const what = `could not check for ${question.code}: ${messageOf(error)}`;
-      found.push({
+      const what = `could not check for ${check.code}: ${connectionErrorMessage(error)}`;
+      problems.push({
         kind: "note",
         code: "not_visible",
         database,
@@ -275,5 +275,5 @@ export async function problemsIn(
         next: "connect as a superuser, if there is one",
       });
     }
-  return found;
+  return problems;
 }

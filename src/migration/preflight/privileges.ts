@@ -1,7 +1,7 @@
 /** What would keep the subscriptions from running with the least privileges. docs/security/threat-model.md#online-migration */
 import type { Endpoint } from "../api.js";
 import { APPLY_ROLE, REPLICATION_ROLE, roleNameTaken, roleStatus } from "../replication/migration_roles.js";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import {
   APPLIES_AS_OWNER_FROM,
   OWNER_CANNOT_APPLY,
@@ -13,7 +13,7 @@ import { readState } from "../state.js";
 import { type Problem, rehearse } from "./problem.js";
 
 const ORDINARY_OWNERS = `
-  select string_agg(distinct quote_ident(rolname), ', ') from (${OWN_TABLES}) as t join pg_roles r on r.oid = relowner
+  select string_agg(distinct quote_ident(rolname), ', ') from (${USER_TABLES_SQL}) as t join pg_roles r on r.oid = relowner
    where relkind = 'r' and not rolsuper`;
 
 export async function privilegeProblems(
@@ -28,15 +28,16 @@ export async function privilegeProblems(
       if ((await firstValue(client, "show is_superuser")) === "on")
         subscribers.push({ endpoint, major: await majorOf(client) });
     });
-  const found: Problem[] = [];
-  for (const { endpoint } of subscribers) found.push(...(await rehearse(null, () => requireFreeRoleNames(endpoint))));
+  const problems: Problem[] = [];
+  for (const { endpoint } of subscribers)
+    problems.push(...(await rehearse(null, () => requireFreeRoleNames(endpoint))));
   const asSuperuser = subscribers.filter(({ major }) => major < APPLIES_AS_OWNER_FROM);
   const asOwner = target === null || subscribers.length > asSuperuser.length;
   const trusted = target === null ? [] : await trustedDatabases(target);
   for (const database of databases)
     await withSession(source, database, async (client) => {
       for (const { what, next } of asOwner ? await tablesUnwritableByOwner(client) : [])
-        found.push({
+        problems.push({
           kind: trusted.includes(database) ? "note" : "stop",
           code: OWNER_CANNOT_APPLY,
           acceptable: true,
@@ -46,7 +47,7 @@ export async function privilegeProblems(
         });
       const owners = asSuperuser.length === 0 ? null : await firstValue(client, ORDINARY_OWNERS);
       if (owners !== null)
-        found.push({
+        problems.push({
           kind: "note",
           code: "applies_as_superuser",
           database,
@@ -54,7 +55,7 @@ export async function privilegeProblems(
           next: "migrate only if you trust these roles: see docs/security/threat-model.md",
         });
     });
-  return found;
+  return problems;
 }
 
 /** The source does not need the replication role. */

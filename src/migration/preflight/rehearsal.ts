@@ -31,7 +31,7 @@ export async function rehearseCutover(request: Request, state: MigrationState): 
   // A database of an unfinished start may not exist on the target yet.
   if (subscribed.length > 0) return subscribed;
   const serving = (await readState(source))?.databases ?? [];
-  const found = [...(await rehearse(null, () => requireAllDatabases(source, serving)))];
+  const problems = [...(await rehearse(null, () => requireAllDatabases(source, serving)))];
   for (const database of serving) {
     const { name } = database;
     report(`${name}: rehearsing the cutover`);
@@ -45,9 +45,9 @@ export async function rehearseCutover(request: Request, state: MigrationState): 
         }),
       ),
     );
-    found.push(...refusals);
+    problems.push(...refusals);
   }
-  return found;
+  return problems;
 }
 
 function withSessions<T>(

@@ -51,37 +51,37 @@ export async function sourceProblems(source: Endpoint, databases: readonly strin
 }
 
 async function sourceSettings(client: Client, databases: number): Promise<readonly Problem[]> {
-  const found: Problem[] = [];
+  const problems: Problem[] = [];
   const level = await setting(client, "wal_level");
   if (level !== "logical")
-    found.push(
+    problems.push(
       stop("source_wal_level", `wal_level of the source is ${level}`, "set it to logical, and restart PostgreSQL"),
     );
   const needed = databases + COPY_SLOTS;
-  for (const [things, name, others] of [
+  for (const [resource, name, others] of [
     ["replication slots", "max_replication_slots", OTHER_SLOTS],
     ["WAL senders", "max_wal_senders", OTHER_SENDERS],
   ] as const) {
     const used = Number(await firstValue(client, others));
     const free = Number(await setting(client, name)) - used;
     if (free >= needed) continue;
-    const what = `the source has ${free} free ${things}, and the migration needs ${needed}`;
+    const what = `the source has ${free} free ${resource}, and the migration needs ${needed}`;
     const next = `raise ${name} to at least ${used + needed}, and restart PostgreSQL`;
-    found.push({ ...stop(`source_${name}`, what, next), ...CAPACITY });
+    problems.push({ ...stop(`source_${name}`, what, next), ...CAPACITY });
   }
-  return found;
+  return problems;
 }
 
 async function privileges(client: Client, databases: number): Promise<readonly Problem[]> {
-  const found: Problem[] = [];
+  const problems: Problem[] = [];
   const [role] = await rowsOf(client, ROLE);
   if (role?.creates_databases !== "true") {
     const what = `role ${client.user} cannot create database ${STATE_DATABASE}, which stores the migration state`;
-    found.push({ ...stop("no_createdb", what, "alter role ... createdb"), blocks: "copy" });
+    problems.push({ ...stop("no_createdb", what, "alter role ... createdb"), blocks: "copy" });
   }
   if (role?.is_superuser !== "true")
     return [
-      ...found,
+      ...problems,
       note(
         "no_superuser",
         `role ${client.user} is not a superuser: there is no reverse replication after the cutover, and role passwords are not copied`,
@@ -98,9 +98,9 @@ async function privileges(client: Client, databases: number): Promise<readonly P
     const value = Number(await setting(client, name));
     if (value >= needed) continue;
     const what = `${name} of the source is ${value}: reverse replication of ${databases} databases would not run, so a rollback would be impossible`;
-    found.push(note(`source_${name}`, what, `raise it to at least ${needed}, and restart PostgreSQL`));
+    problems.push(note(`source_${name}`, what, `raise it to at least ${needed}, and restart PostgreSQL`));
   }
-  return found;
+  return problems;
 }
 
 async function skippedDatabases(client: Client, migrated: readonly string[]): Promise<readonly Problem[]> {
@@ -139,10 +139,10 @@ async function standbysOf(source: Endpoint): Promise<readonly Problem[]> {
 
 export function targetProblems(target: Endpoint, databases: number): Promise<readonly Problem[]> {
   return withSession(target, "template1", async (client) => {
-    const found: Problem[] = [];
+    const problems: Problem[] = [];
     const level = await setting(client, "wal_level");
     if (level !== "logical")
-      found.push(
+      problems.push(
         stop(
           "target_wal_level",
           `wal_level of the target is ${level}, and reverse replication needs logical`,
@@ -162,8 +162,8 @@ export function targetProblems(target: Endpoint, databases: number): Promise<rea
       const value = await setting(client, name);
       if (value === "" || Number(value) >= needed) continue;
       const what = `${name} of the target is ${value}, which is too low for ${databases} databases`;
-      found.push({ ...stop(`target_${name}`, what, `raise it to at least ${needed}`), blocks, acceptable: true });
+      problems.push({ ...stop(`target_${name}`, what, `raise it to at least ${needed}`), blocks, acceptable: true });
     }
-    return found;
+    return problems;
   });
 }

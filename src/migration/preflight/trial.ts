@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { escapeIdentifier, escapeLiteral } from "pg";
-import { messageOf } from "../../platform/errors.js";
+import { connectionErrorMessage } from "../../platform/errors.js";
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { dropTrial, restoreTrial, schemaCopyOf } from "../schema/copy.js";
 import { rowsOf, withSession } from "../session.js";
@@ -14,7 +14,7 @@ export async function trialRestore(
   databases: readonly MigratedDatabase[],
   { binDirs, report }: Pick<CheckRequest, "binDirs" | "report">,
 ): Promise<readonly Finding[]> {
-  const found: Finding[] = [];
+  const problems: Finding[] = [];
   await withSession(to, "template1", async (client) => {
     const copy = await withSession(from, "template1", (source) =>
       schemaCopyOf({ from, to, binDirs }, { from: source, to: client }),
@@ -25,16 +25,16 @@ export async function trialRestore(
       try {
         await client.query(await createLike(from, name, trial));
         for (const { text } of await restoreTrial(copy, name, trial))
-          found.push({
+          problems.push({
             kind: "stop",
             code: "schema_rejected",
             database: name,
             what: `the target rejects the schema: ${text}`,
-            next: nextFor(text),
+            next: hintFor(text),
           });
       } catch (error) {
-        const what = `could not create a matching database on the target: ${messageOf(error)}`;
-        found.push({
+        const what = `could not create a matching database on the target: ${connectionErrorMessage(error)}`;
+        problems.push({
           kind: "stop",
           code: "database_rejected",
           database: name,
@@ -46,10 +46,10 @@ export async function trialRestore(
       }
     }
   });
-  return found;
+  return problems;
 }
 
-function nextFor(text: string): string {
+function hintFor(text: string): string {
   if (/^unrecognized parameter "pg_/.test(text))
     return "the source is a more recent minor release than pg_dump: install the latest minor release of the target's version, on this host and on the target";
   return /extension|could not open|\$libdir/.test(text)

@@ -45,7 +45,7 @@ async function awaitRecovery({ database, to }: Pick<Pair, "database" | "to">): P
   const watch = new WorkerWatch(to, database, true);
   while ((await workerFailure(to, database)) !== null) {
     await sleep(RECOVERY_POLL_MS);
-    const failure = await watch.lastingFailure();
+    const failure = await watch.persistentFailure();
     if (failure !== null) return failure;
   }
   return null;
@@ -59,7 +59,7 @@ async function awaitCatchUp({ database, from, to, report }: CatchUp, scope: Scop
   for (;;) {
     const tables = copies ? await tablesStillCopying(to) : 0;
     if (tables === 0 && (await hasMarker(to, marker))) return null;
-    const failure = await watch.lastingFailure();
+    const failure = await watch.persistentFailure();
     if (failure !== null) return failure;
     if (tables !== reported.tables && performance.now() - reported.atMs > REPORT_AFTER_MS) {
       reported = { tables, atMs: performance.now() };

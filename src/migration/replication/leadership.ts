@@ -65,12 +65,13 @@ export interface Terms {
 export function termsSince(endpoint: Endpoint, term: number): Promise<Terms> {
   const leaders =
     "select pg_catalog.json_agg(distinct written_by) from quorate.ruleset_history where term >= $1::bigint";
-  const givenUp = "select 1 from quorate.given_up where term > $1::bigint";
+  const forceRemoved = "select 1 from quorate.given_up where term > $1::bigint";
   return withSession(endpoint, "postgres", async (client) => {
     const readable = await firstValue(client, SIDECAR_TABLE, ["given_up"]);
     return {
       leaders: JSON.parse((await firstValue(client, leaders, [term])) ?? "[]") as string[],
-      forced: readable === "false" || (readable === "true" && (await firstValue(client, givenUp, [term])) !== null),
+      forced:
+        readable === "false" || (readable === "true" && (await firstValue(client, forceRemoved, [term])) !== null),
     };
   });
 }

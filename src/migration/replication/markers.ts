@@ -10,7 +10,7 @@ import { WorkerFailed, WorkerWatch, workerFailure } from "./worker_failure.js";
 /** A marker that arrives within this time shows that every worker is running and none is lagging. */
 const READY_MS = 300;
 const READY_WITHIN_MS = 60_000;
-const PATIENCE_MS = 15_000;
+const ACCEPT_LAG_AFTER_MS = 15_000;
 const REPORT_EVERY_MS = 2_000;
 const POLL_MS = 2;
 
@@ -19,7 +19,7 @@ export interface Pair {
   readonly from: Client;
   readonly to: Client;
   /** The catalog version of the publisher, from before the schemas were compared. */
-  readonly trace: string;
+  readonly schemaVersion: string;
 }
 
 /** Under heavy load the workers always lag a little. The write pause is then that much longer. */
@@ -31,7 +31,7 @@ export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report }
     const late = await passMarkers(pairs, startedMs + READY_WITHIN_MS);
     const tookMs = performance.now() - atMs;
     if (tookMs < READY_MS) return;
-    if (late.length === 0 && atMs - startedMs > PATIENCE_MS && tookMs < deadlineMs / 4) return;
+    if (late.length === 0 && atMs - startedMs > ACCEPT_LAG_AFTER_MS && tookMs < deadlineMs / 4) return;
     if (late.length > 0 || performance.now() - startedMs > READY_WITHIN_MS)
       throw new MigrationRefused(
         `replication lag is ${late.length > 0 ? "over " : ""}${Math.round(tookMs)} ms, which is too much for a deadline of ${deadlineMs / 1000} s`,
@@ -52,7 +52,7 @@ export async function passMarkers(pairs: readonly Pair[], untilMs: number): Prom
       const watch = new WorkerWatch(to, database, false);
       while (!(await hasMarker(to, marker))) {
         const isLate = performance.now() > untilMs;
-        const failure = isLate ? await workerFailure(to, database) : await watch.lastingFailure();
+        const failure = isLate ? await workerFailure(to, database) : await watch.persistentFailure();
         if (failure !== null) throw new WorkerFailed(database, failure);
         if (isLate) return [database.name];
         await sleep(POLL_MS);

@@ -31,12 +31,12 @@ export async function roleStatus(
   role: MigrationRole,
 ): Promise<"absent" | "ours" | "foreign"> {
   const sql = `select oid, (${HAS_ATTRIBUTES[role]})::text as privileged from pg_roles where rolname = $1`;
-  const [found] = await rowsOf(client, sql, [role]);
-  if (found === undefined) return "absent";
-  if (kind === "target") return found.privileged === "true" ? "ours" : "foreign";
+  const [existing] = await rowsOf(client, sql, [role]);
+  if (existing === undefined) return "absent";
+  if (kind === "target") return existing.privileged === "true" ? "ours" : "foreign";
   if (client.database !== STATE_DATABASE || (await firstValue(client, "select to_regclass($1)", [CREATED])) === null)
     return "foreign";
-  return (await firstValue(client, `select 1 from ${CREATED} where id = $1`, [found.oid])) === null
+  return (await firstValue(client, `select 1 from ${CREATED} where id = $1`, [existing.oid])) === null
     ? "foreign"
     : "ours";
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Client } from "pg";
-import { messageOf } from "../../platform/errors.js";
+import { connectionErrorMessage } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, STATE_DATABASE, withSession } from "../session.js";
@@ -46,7 +46,7 @@ function rewrite(subscriber: Endpoint, change: (lines: readonly string[]) => rea
     const copy = `copy (select unnest(current_setting('quorate_move.lines')::text[])) to program '${WRITE}' ${VERBATIM}`;
     await client.query(copy).catch((error: unknown) => {
       throw new MigrationRefused(
-        `could not write ${PASSWORD_FILE} in the data directory of ${subscriber.name}: ${messageOf(error)}`,
+        `could not write ${PASSWORD_FILE} in the data directory of ${subscriber.name}: ${connectionErrorMessage(error)}`,
         "see its server log. The server needs a POSIX shell with cat, sync and mv for COPY TO PROGRAM",
         "password_file_failed",
       );

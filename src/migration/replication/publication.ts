@@ -19,7 +19,7 @@ export const SHAPES = "quorate_move.shapes";
 export const EVENT_TRIGGERS = { ddl_command_end: "quorate_move_changes", sql_drop: "quorate_move_drops" } as const;
 
 /** Extensions fill their own tables. Quorate's tables belong to their cluster. */
-export const OWN_TABLES = `
+export const USER_TABLES_SQL = `
   select c.oid::pg_catalog.regclass::text as name, c.*
     from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
    where c.oid >= 16384 and n.nspname not in ('information_schema', 'quorate', 'quorate_move') and n.nspname !~ '^pg_'
@@ -27,7 +27,7 @@ export const OWN_TABLES = `
                         and d.objid = c.oid and d.deptype = 'e')`;
 
 /** An unlogged table is never replicated, and is empty after a crash anyway. */
-const PUBLISHED = `select name from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p' order by name`;
+const PUBLISHED = `select name from (${USER_TABLES_SQL}) as t where relkind = 'r' and relpersistence = 'p' order by name`;
 
 /**
  * Without a replica identity, UPDATE and DELETE fail once the table is published. A replica identity index may have
@@ -35,7 +35,7 @@ const PUBLISHED = `select name from (${OWN_TABLES}) as t where relkind = 'r' and
  */
 export const WITHOUT_KEY = `
   select name, relreplident::text as before, oid
-    from (${OWN_TABLES}) as t
+    from (${USER_TABLES_SQL}) as t
    where relkind = 'r' and relpersistence = 'p' and relreplident <> 'f' and not exists (
      select from pg_catalog.pg_index where indrelid = t.oid and indisvalid and indimmediate
         and (relreplident = 'd' and indisprimary or relreplident = 'i' and indisreplident))`;
@@ -49,7 +49,7 @@ export async function databasesToMigrate(
   endpoint: Endpoint,
   except: readonly string[] = [],
 ): Promise<readonly MigratedDatabase[]> {
-  const found = await withSession(endpoint, "template1", (client) =>
+  const rows = await withSession(endpoint, "template1", (client) =>
     rowsOf(
       client,
       `select datname as name, oid::text as oid from pg_catalog.pg_database
@@ -59,9 +59,9 @@ export async function databasesToMigrate(
     ),
   );
   const databases: MigratedDatabase[] = [];
-  for (const { name, oid } of found) {
-    const one = { name: name ?? "", id: oid ?? "" };
-    if (one.name !== "postgres" || (await migratesPostgres(endpoint))) databases.push(one);
+  for (const { name, oid } of rows) {
+    const database = { name: name ?? "", id: oid ?? "" };
+    if (database.name !== "postgres" || (await migratesPostgres(endpoint))) databases.push(database);
   }
   return databases;
 }
@@ -83,7 +83,7 @@ export async function publishedTables(client: Client): Promise<readonly string[]
 }
 
 /** A user's tables in a schema named `quorate`. They would be silently omitted from the migration. */
-export const NAMESAKES = `
+export const RESERVED_SCHEMA_TABLES = `
   select c.oid::pg_catalog.regclass::text as name
     from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
    where n.nspname = 'quorate' and c.relkind in ('r', 'p') and pg_catalog.to_regclass('quorate.ruleset_history') is null
@@ -93,7 +93,7 @@ export const NAMESAKES = `
  * An application's pg_dump must be able to read the migration's tables. A superuser executes their content, so neither
  * default privileges nor `pg_write_all_data` may allow other roles to write.
  */
-export const OTHERS_ONLY_READ = `
+export const RESTRICT_TO_READ_ONLY = `
   do $body$
   declare
     one record;
@@ -114,7 +114,7 @@ export const OTHERS_ONLY_READ = `
   end $body$`;
 
 /** The owner of the schema could substitute its own code for what a superuser runs. */
-export async function createOwnSchema(client: Client): Promise<void> {
+export async function createMigrationSchema(client: Client): Promise<void> {
   await client.query("create schema if not exists quorate_move");
   const otherOwner = await firstValue(
     client,

@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { escapeLiteral } from "pg";
-import { intoDatabase } from "../../feed/sessions.js";
-import { hasCode, messageOf } from "../../platform/errors.js";
+import { uriWithDatabase } from "../../feed/sessions.js";
+import { connectionErrorMessage, hasCode } from "../../platform/errors.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { isSuperuser, majorOf, passwordOf, STATE_DATABASE, withSession } from "../session.js";
@@ -61,16 +61,16 @@ export async function preparePublisher(link: Link): Promise<Publisher> {
 /** Prefers the migration's own role. A source that cannot have it is read as the role that runs the command. @returns the role. */
 async function chooseLogin(link: Link, major: number): Promise<string> {
   const { publisher, subscriber, databases, report } = link;
-  let obstacle = publisher.kind === "source" ? await whyNoReplicationRole(publisher) : null;
-  if (obstacle === null) {
+  let reason = publisher.kind === "source" ? await replicationRoleBlocker(publisher) : null;
+  if (reason === null) {
     if (subscriber.kind === "target") await reserveReplicationRole(subscriber);
     // A new password would fail the workers that connect before the file has it.
     const password = (await storedPassword(subscriber, REPLICATION_ROLE)) ?? randomBytes(24).toString("hex");
     await createReplicationRole(publisher, password, databases);
     await storePassword(subscriber, REPLICATION_ROLE, password);
-    obstacle = await loginError(link, connectionString(publisher, REPLICATION_ROLE, major));
-    if (obstacle === null) return REPLICATION_ROLE;
-    if (publisher.kind === "target") throw loginFailed(link, obstacle);
+    reason = await loginError(link, connectionString(publisher, REPLICATION_ROLE, major));
+    if (reason === null) return REPLICATION_ROLE;
+    if (publisher.kind === "target") throw loginFailed(link, reason);
   }
   const { user, password } = await withSession(publisher, STATE_DATABASE, async (client) => ({
     user: client.user ?? "",
@@ -81,13 +81,13 @@ async function chooseLogin(link: Link, major: number): Promise<string> {
   if (error !== null) throw loginFailed(link, error);
   await withSession(publisher, STATE_DATABASE, (client) => dropRole(publisher, client, REPLICATION_ROLE));
   report(
-    `warning: replicating as role ${user} instead of ${REPLICATION_ROLE}: ${obstacle}. Until the migration ends, ` +
+    `warning: replicating as role ${user} instead of ${REPLICATION_ROLE}: ${reason}. Until the migration ends, ` +
       `its password is in ${PASSWORD_FILE} in the data directory of the primary of ${subscriber.name}`,
   );
   return user;
 }
 
-async function whyNoReplicationRole(source: Endpoint): Promise<string | null> {
+async function replicationRoleBlocker(source: Endpoint): Promise<string | null> {
   if (!(await isSuperuser(source))) return "creating that role requires a superuser";
   const status = await withSession(source, STATE_DATABASE, (client) => roleStatus(source, client, REPLICATION_ROLE));
   return status === "foreign" ? "another role has that name" : null;
@@ -113,13 +113,13 @@ function loginError({ subscriber, databases }: Link, uri: string): Promise<strin
       for (const database of databases)
         await client.query(`
           begin;
-          create subscription ${name} connection ${escapeLiteral(intoDatabase(uri, database))} publication ${name}
+          create subscription ${name} connection ${escapeLiteral(uriWithDatabase(uri, database))} publication ${name}
             with (create_slot = false, enabled = false, slot_name = none, copy_data = false);
           rollback`);
       return null;
     } catch (error) {
       if (!hasCode(error, CONNECTION_FAILURE)) throw error;
-      return messageOf(error).replaceAll(/\s*\n\s*/g, " ");
+      return connectionErrorMessage(error).replaceAll(/\s*\n\s*/g, " ");
     }
   });
 }

@@ -4,7 +4,7 @@
  * shows whether that happened, so every failover counts unless Quorate performed it. docs/development/postgres.md#subscriptions
  */
 import type { Client } from "pg";
-import { addressesOf, connected, hangUp, intoDatabase } from "../../feed/sessions.js";
+import { addressesOf, destroyClient, openSession, uriWithDatabase } from "../../feed/sessions.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
@@ -115,12 +115,12 @@ async function timelineHistory(
   { name }: MigratedDatabase,
   timeline: number,
 ): Promise<string | null> {
-  const tries = addressesOf(intoDatabase(uri, name)).map(async (address) => {
-    const client = await connected({ uri: address, logins }, "quorate_move", "walsender");
+  const tries = addressesOf(uriWithDatabase(uri, name)).map(async (address) => {
+    const client = await openSession({ uri: address, logins }, "quorate_move", "walsender");
     try {
       return (await client.query<Row>(`TIMELINE_HISTORY ${timeline}`)).rows[0]?.content ?? null;
     } finally {
-      hangUp(client);
+      destroyClient(client);
     }
   });
   return Promise.any(tries).catch(() => null);

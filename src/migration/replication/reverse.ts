@@ -1,6 +1,6 @@
 /** Reverse replication: after a cutover, the cluster that stopped serving subscribes, so that a rollback loses nothing. */
 
-import { messageOf } from "../../platform/errors.js";
+import { connectionErrorMessage } from "../../platform/errors.js";
 import type { CutoverRequest, Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { takeMigrationLock } from "../lock.js";
@@ -10,7 +10,7 @@ import { beginSubscribing, howToFinish, NO_LEADER, recordLeader } from "./leader
 import { leadershipOf } from "./leadership.js";
 import { preparePublisher } from "./publisher.js";
 import { recordPublisher } from "./publisher_failover.js";
-import { dropSlot, hasSlot, isSubscriptionEnabled, makeSlot, subscribe, unsubscribe } from "./subscription.js";
+import { createSlot, dropSlot, hasSlot, isSubscriptionEnabled, subscribe, unsubscribe } from "./subscription.js";
 
 /**
  * Clients already write to the other cluster, whatever fails here. Its slots retain the changes, so the next command can continue.
@@ -24,7 +24,7 @@ export async function startReverseReplication(
   try {
     return await reverse(request, databases, turn);
   } catch (error) {
-    const reason = error instanceof MigrationRefused ? error.reason : messageOf(error);
+    const reason = error instanceof MigrationRefused ? error.reason : connectionErrorMessage(error);
     return `${reason}. Hint: fix the cause, then run ${howToFinish(request.from, { turn })}`;
   }
 }
@@ -42,11 +42,11 @@ async function reverse(
     await withSession(to, database.name, (client) => unsubscribe(client, database));
     await withSession(from, STATE_DATABASE, (client) => dropSlot(client, database));
   }
-  const why = await whyImpossible(request, databases);
-  if (why !== null) {
+  const reason = await reverseReplicationBlocker(request, databases);
+  if (reason !== null) {
     for (const database of databases) await withSession(to, database.name, (client) => dropSlot(client, database));
     await recordLeader(from, NO_LEADER);
-    return why;
+    return reason;
   }
   const leader = await beginSubscribing(from);
   await subscribeAll(request, databases, turn);
@@ -54,7 +54,7 @@ async function reverse(
   return null;
 }
 
-async function whyImpossible(
+async function reverseReplicationBlocker(
   { from, to }: CutoverRequest,
   databases: readonly MigratedDatabase[],
 ): Promise<string | null> {
@@ -72,7 +72,7 @@ export async function recreateLostSlots(endpoint: Endpoint, databases: readonly 
     await withSession(endpoint, database.name, async (client) => {
       if (!(await stillFollows()) || (await hasSlot(client, database))) return;
       await dropSlot(client, database);
-      await makeSlot(client, database);
+      await createSlot(client, database);
       if (!(await stillFollows())) await dropSlot(client, database);
     });
 }

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
-import { intoDatabase } from "../../feed/sessions.js";
+import { uriWithDatabase } from "../../feed/sessions.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { firstValue, majorOf, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
@@ -48,7 +48,7 @@ export async function subscribe(
   const major = await majorOf(client);
   if (copies && publisher.major >= KEEPS_SLOTS_FROM && major >= KEEPS_SLOTS_FROM) options.push("failover = true");
   if (major >= APPLIES_AS_OWNER_FROM) options.push(`run_as_owner = ${publisher.trusted.includes(database.name)}`);
-  const connection = escapeLiteral(intoDatabase(publisher.uri, database.name));
+  const connection = escapeLiteral(uriWithDatabase(publisher.uri, database.name));
   const role = await firstValue(client, "show role");
   await client.query(`set role ${APPLY_ROLE}`);
   await client.query(
@@ -78,7 +78,10 @@ export async function reconfigureSubscription(
     [name],
   );
   if (now === undefined) return;
-  const [uri, trusted] = [intoDatabase(publisher.uri, database.name), `${publisher.trusted.includes(database.name)}`];
+  const [uri, trusted] = [
+    uriWithDatabase(publisher.uri, database.name),
+    `${publisher.trusted.includes(database.name)}`,
+  ];
   const changes = [
     ...(now.owner === APPLY_ROLE ? [] : [`owner to ${APPLY_ROLE}`]),
     ...(now.trusted === null || now.trusted === trusted ? [] : [`set (run_as_owner = ${trusted})`]),
@@ -107,12 +110,12 @@ export async function hasLostCopySlot({ from, to }: { readonly from: Client; rea
   const needed = `select format('pg_%s_sync_%s_%s', srsubid, srrelid, system_identifier) as name
     from pg_catalog.pg_subscription_rel, pg_catalog.pg_control_system() where srsubstate = 'f'`;
   const before = await rowsOf(to, needed);
-  const there = (await rowsOf(from, "select slot_name from pg_catalog.pg_replication_slots")).map(
+  const existing = (await rowsOf(from, "select slot_name from pg_catalog.pg_replication_slots")).map(
     (row) => row.slot_name,
   );
   // One that has caught up meanwhile has dropped its slot.
-  const still = (await rowsOf(to, needed)).map(({ name }) => name);
-  return before.some(({ name }) => !there.includes(name) && still.includes(name));
+  const stillNeeded = (await rowsOf(to, needed)).map(({ name }) => name);
+  return before.some(({ name }) => !existing.includes(name) && stillNeeded.includes(name));
 }
 
 /** Drops the synchronization slots and origins of dropped tables. Call it while no table of the database is being copied. */
@@ -153,7 +156,7 @@ export async function unsubscribe(client: Client, database: MigratedDatabase): P
  * Retains WAL for the other cluster from now on. It waits for every writing transaction of the cluster, in any database, so call it
  * before writes are blocked. @param client in the database.
  */
-export async function makeSlot(client: Client, database: MigratedDatabase): Promise<void> {
+export async function createSlot(client: Client, database: MigratedDatabase): Promise<void> {
   const failover = (await majorOf(client)) >= KEEPS_SLOTS_FROM ? ", false, true" : "";
   await client.query(`select pg_catalog.pg_create_logical_replication_slot($1, 'pgoutput', false${failover})`, [
     slotOf(database),

@@ -7,7 +7,7 @@ import type { Client } from "pg";
 import type { Endpoint } from "../api.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { readState } from "../state.js";
-import { OWN_TABLES } from "./publication.js";
+import { USER_TABLES_SQL } from "./publication.js";
 
 export const APPLIES_AS_OWNER_FROM = 16;
 
@@ -18,7 +18,7 @@ export const OWNER_CANNOT_APPLY = "owner_cannot_apply";
 const TRUSTED = "quorate_move.trusted_owners";
 
 const UNWRITABLE = `
-  select problem.* from (${OWN_TABLES}) as t join pg_roles r on r.oid = relowner and not rolsuper, lateral (
+  select problem.* from (${USER_TABLES_SQL}) as t join pg_roles r on r.oid = relowner and not rolsuper, lateral (
     select format('table %s forces row security on its owner %I', name, rolname) as what,
            format('alter table %s no force row level security, or alter role %I bypassrls', name, rolname) as next
      where relrowsecurity and relforcerowsecurity and not rolbypassrls

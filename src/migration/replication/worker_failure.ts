@@ -212,8 +212,8 @@ export class WorkerFailed extends MigrationRefused {
 
 const CHECK_EVERY_MS = 500;
 /** The first error may precede its remedy, and the second one may be a network fault. */
-const LASTING_ATTEMPTS = 3;
-const LASTING_MS = 5_000;
+const PERSISTENT_ATTEMPTS = 3;
+const PERSISTENT_MS = 5_000;
 const NO_WORKER_MS = 60_000;
 
 /** Is there any worker that copies a table? The subscriptions of all databases share them. */
@@ -234,7 +234,7 @@ export class WorkerWatch {
   ) {}
 
   /** Costs nothing in the first half second, so it can be called while writes are blocked. */
-  async lastingFailure(): Promise<WorkerFailure | null> {
+  async persistentFailure(): Promise<WorkerFailure | null> {
     const { client, database, copies } = this;
     const nowMs = performance.now();
     if (nowMs - this.checkedMs < CHECK_EVERY_MS) return null;
@@ -258,7 +258,7 @@ export class WorkerWatch {
     if (failure?.cause === "disabled") return failure;
     if (failure !== null && found?.pid != null) this.since.pids.add(found.pid);
     const attempts = Math.max(this.since.pids.size, errors - this.since.errors);
-    if (failure !== null && attempts >= LASTING_ATTEMPTS && nowMs - this.since.ms > LASTING_MS) return failure;
+    if (failure !== null && attempts >= PERSISTENT_ATTEMPTS && nowMs - this.since.ms > PERSISTENT_MS) return failure;
     if (nowMs - this.workedMs < NO_WORKER_MS) return null;
     if (failure !== null) return failure;
     const next =

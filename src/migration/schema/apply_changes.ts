@@ -9,7 +9,7 @@ import { dropCopySlots, slotOf } from "../replication/subscription.js";
 import { firstValue, withSession } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 import { dumpSchema, type SchemaCopy } from "./copy.js";
-import { abandonTableSyncs, applyTableShapes, recordSynchronized, removeUnproven } from "./ddl_apply.js";
+import { abandonTableSyncs, applyTableShapes, dropUnverifiedTables, recordSynchronized } from "./ddl_apply.js";
 import { captureTableShapes } from "./ddl_capture.js";
 import { differing, fingerprintsOf, recordFingerprints } from "./fingerprints.js";
 import { propertiesOf } from "./in_place.js";
@@ -30,7 +30,7 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   const { database, from, to, state, schemaCopy, report } = work;
   await setReplicaIdentities(state.from, from, database);
   const fingerprints = await fingerprintsOf(from);
-  const [shapes, tables, fresh] = [
+  const [shapes, tables, unpublishedTables] = [
     await captureTableShapes(from),
     await publishedTables(from),
     await unpublished(from),
@@ -38,10 +38,10 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
   await catchUp(work, shapes);
   const dumpTarget = async () => {
     const { objects } = await dumpSchema(schemaCopy.binDir, schemaCopy.to, database.name);
-    const again = differing(fingerprints, await fingerprintsOf(from));
-    if (again.length === 0) return objects;
+    const changed = differing(fingerprints, await fingerprintsOf(from));
+    if (changed.length === 0) return objects;
     throw new MigrationRefused(
-      `the schema of database ${database.name} changed during the synchronization: ${again.join(", ")}`,
+      `the schema of database ${database.name} changed during the synchronization: ${changed.join(", ")}`,
       "repeat the command when the application's schema changes have finished",
       "schema_changed_again",
     );
@@ -53,7 +53,7 @@ export async function applySchemaChanges(work: SchemaChanges): Promise<void> {
     database,
     new Map([...fingerprints, ["objects of an unfinished quorate move start", ""]]),
   );
-  await removeUnproven(to, shapes, fresh);
+  await dropUnverifiedTables(to, shapes, unpublishedTables);
   // A new foreign key is validated against the rows of both tables, so it waits until they are copied.
   const keys = await synchronizeSchema(
     sync,

@@ -1,7 +1,7 @@
 /** Copies databases and their schemas to the target cluster. */
 
 import { type Client, escapeIdentifier } from "pg";
-import { intoDatabase } from "../../feed/sessions.js";
+import { uriWithDatabase } from "../../feed/sessions.js";
 import type { Endpoint } from "../api.js";
 import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
@@ -55,7 +55,7 @@ export async function dumpSchema(
   database: string,
   more: readonly string[] = [],
 ): Promise<Dump> {
-  const from = { ...login, uri: intoDatabase(login.uri, database) };
+  const from = { ...login, uri: uriWithDatabase(login.uri, database) };
   const archive = readArchive(await dump({ directory, program: "pg_dump", args: [...SCHEMA_ONLY, ...more], from }));
   const own: readonly string[] = [...Object.values(EVENT_TRIGGERS), WRITE_TRIGGER];
   const isOwn = ({ type, name }: ArchiveEntry) =>

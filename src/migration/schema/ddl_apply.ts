@@ -4,9 +4,9 @@
  * the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it again.
  */
 import type { Client } from "pg";
-import { createOwnSchema, OTHERS_ONLY_READ, SHAPES } from "../replication/publication.js";
+import { createMigrationSchema, RESTRICT_TO_READ_ONLY, SHAPES } from "../replication/publication.js";
 import { firstValue, rowsOf } from "../session.js";
-import { olderValue, PLAIN_SESSION, SHAPES_TABLE } from "./ddl_capture.js";
+import { FIXED_SETTINGS, missingValueSql, SHAPES_TABLE } from "./ddl_capture.js";
 
 /** The shape that each copy has. *Aligned:* the rest of its schema matches the source too. */
 const HELD = `
@@ -25,7 +25,7 @@ const BOTH = `${columnsIn("was", "a")} full join ${columnsIn("now", "b")} using 
 const STAND_IN = "quorate_move: stands in until the next start";
 
 const routine = (head: string, variables: string, body: string) =>
-  `create or replace function quorate_move.${head} language plpgsql ${PLAIN_SESSION} as $body$ declare ${variables} begin ${body} end $body$`;
+  `create or replace function quorate_move.${head} language plpgsql ${FIXED_SETTINGS} as $body$ declare ${variables} begin ${body} end $body$`;
 
 /** Runs with the privileges of its caller. @returns the number of rows. */
 const RUN = routine(
@@ -89,7 +89,7 @@ const CREATE_STAND_IN = routine(
  * If intermediate shapes are missing, two columns or tables may have swapped names and swapped back, so at most one
  * column may have been modified.
  */
-const KEEPS_ROWS = routine(
+const PRESERVES_ROWS = routine(
   "keeps_rows(was jsonb, now jsonb, stepwise boolean, in_order boolean) returns boolean",
   "columns record;",
   `select count(*) filter (where a.stamp is distinct from b.stamp) as touched,
@@ -141,7 +141,7 @@ const RESHAPE = routine(
    end loop;
    if exists (select from ${BOTH} left join pg_attribute m on m.attrelid = copy and m.attname = b.name
                where b.name is not null and (m.attname is null
-                  or a.name is null and now->>'file' <> '0' and ${olderValue("m")} is distinct from b.older))
+                  or a.name is null and now->>'file' <> '0' and ${missingValueSql("m")} is distinct from b.older))
    then raise 'its columns differ from those on the source cluster'; end if;`,
 );
 
@@ -219,7 +219,7 @@ const APPLY_TRIGGER = [
 ];
 
 const ROUTINES = [
-  ...[RUN, AS_OWNER, REMOVE, CREATE_STAND_IN, KEEPS_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW],
+  ...[RUN, AS_OWNER, REMOVE, CREATE_STAND_IN, PRESERVES_ROWS, RENAME, RESHAPE, FOLLOW_TABLE, FOLLOW_ENUM, FOLLOW],
   // Default privileges may withhold it.
   "grant execute on function quorate_move.run to public",
 ];
@@ -236,8 +236,8 @@ const CAPTURED = `pg_catalog.jsonb_populate_recordset(null::${SHAPES}, $1) as to
 /** @param shapes of the source, captured before its schema was dumped. */
 export async function installDdlApply(client: Client, shapes: string): Promise<void> {
   await client.query("drop schema if exists quorate_move cascade");
-  await createOwnSchema(client);
-  await client.query([SHAPES_TABLE, HELD, ...ROUTINES, ...APPLY_TRIGGER, OTHERS_ONLY_READ].join(";"));
+  await createMigrationSchema(client);
+  await client.query([SHAPES_TABLE, HELD, ...ROUTINES, ...APPLY_TRIGGER, RESTRICT_TO_READ_ONLY].join(";"));
   await recordSynchronized(client, shapes);
 }
 
@@ -258,7 +258,11 @@ export async function applyTableShapes(client: Client, shapes: string): Promise<
 }
 
 /** Drops tables whose rows may be wrong: those without a recorded shape, and those whose changes the source has not published. */
-export async function removeUnproven(client: Client, shapes: string, unpublished: readonly string[]): Promise<void> {
+export async function dropUnverifiedTables(
+  client: Client,
+  shapes: string,
+  unpublished: readonly string[],
+): Promise<void> {
   await client.query(
     `select quorate_move.remove(oid) from pg_catalog.pg_class where relkind in ('r', 'p') and oid in (
        select to_regclass(${nameIn("shape")}) from ${CAPTURED} where shape ? 'columns' and id not in (select id from quorate_move.held)

@@ -6,7 +6,7 @@
 
 import type { Client } from "pg";
 import { hasCode } from "../../platform/errors.js";
-import { EVENT_TRIGGERS, OTHERS_ONLY_READ, OWN_TABLES, SHAPES } from "../replication/publication.js";
+import { EVENT_TRIGGERS, RESTRICT_TO_READ_ONLY, SHAPES, USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue } from "../session.js";
 
 /** On both clusters. *Stepwise:* a single command led from the previous version to this one. A dropped object has a null shape. */
@@ -15,12 +15,12 @@ export const SHAPES_TABLE = `
     id oid primary key, version int not null, stepwise boolean not null, depth int not null, shape jsonb)`;
 
 /** Both clusters print a value in the same way, whatever the session has set. */
-export const PLAIN_SESSION = `
+export const FIXED_SETTINGS = `
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres'
   set extra_float_digits = 3 set bytea_output = 'hex' set quote_all_identifiers = off set client_min_messages = warning`;
 
 /** The value, as text, that a column has in rows that predate it (attmissingval). */
-export const olderValue = (column: string): string => `(${column}.attmissingval::text::text[])[1]`;
+export const missingValueSql = (column: string): string => `(${column}.attmissingval::text::text[])[1]`;
 
 /** The stamp changes with each command that touches the column, also within one transaction. */
 const COLUMNS = `
@@ -28,7 +28,7 @@ const COLUMNS = `
            'n', a.attnum, 'name', a.attname, 'required', a.attnotnull, 'inherited', a.attinhcount > 0, 'computed', a.attgenerated <> '',
            'type', format_type(a.atttypid, a.atttypmod) || coalesce(' collate ' || nullif(a.attcollation, y.typcollation)::regcollation, ''),
            'type_id', concat_ws(' ', a.atttypid, a.atttypmod, a.attcollation), 'stamp', concat(a.xmin, a.ctid),
-           'older', (select ${olderValue("m")} from pg_attribute m
+           'older', (select ${missingValueSql("m")} from pg_attribute m
                       where m.attrelid = any(array(select id from quorate_move.family(array[t.oid]) where t.relkind = 'p') || t.oid)
                         and m.attname = a.attname and m.atthasmissing limit 1)) order by a.attnum)
     from pg_attribute a join pg_type y on y.oid = a.atttypid
@@ -80,7 +80,7 @@ const TABLES = `
                       md5(t.relpartbound::text)),
            'parents', array(select inhparent::text from pg_inherits where inhrelid = t.oid order by inhseqno),
            'columns', coalesce((${COLUMNS}), '[]'), 'rules', coalesce((${RULES}), '{}'), 'uses', coalesce((${USES}), '{}')) as shape
-    from (${OWN_TABLES}) as t where t.oid = f.id and t.relkind in ('r', 'p') and t.relpersistence = 'p'`;
+    from (${USER_TABLES_SQL}) as t where t.oid = f.id and t.relkind in ('r', 'p') and t.relpersistence = 'p'`;
 
 const ENUMS = `
   select y.oid, jsonb_build_object('schema', y.typnamespace::regnamespace, 'name', quote_ident(y.typname), 'labels',
@@ -89,7 +89,7 @@ const ENUMS = `
      and not exists (select from pg_depend d where d.classid = 'pg_type'::regclass and d.objid = y.oid and d.deptype = 'e')`;
 
 const FAMILY = `
-  create or replace function quorate_move.family(oid[]) returns table (id oid, depth int) stable rows 5 language sql ${PLAIN_SESSION} as $body$
+  create or replace function quorate_move.family(oid[]) returns table (id oid, depth int) stable rows 5 language sql ${FIXED_SETTINGS} as $body$
     with recursive below(id, depth) as (
       select unnest($1), 0 union select inhrelid, depth + 1 from pg_inherits join below on inhparent = id)
     select id, max(depth) from below group by id
@@ -101,7 +101,7 @@ const EVERYTHING = `array(
 
 /** Enums come before tables, and parents before their children. A capture by `quorate move` yields to a concurrent DDL command. */
 const CAPTURE = `
-  create or replace function quorate_move.tell(touched oid[], by_command boolean) returns void language sql ${PLAIN_SESSION} set jit = off as $body$
+  create or replace function quorate_move.tell(touched oid[], by_command boolean) returns void language sql ${FIXED_SETTINGS} set jit = off as $body$
     insert into ${SHAPES} as s
     select f.id, coalesce(told.version, 0) + 1, by_command, case when now.shape ? 'labels' then -1 else f.depth end as depth, now.shape
       from quorate_move.family(touched) as f left join ${SHAPES} told using (id)
@@ -115,7 +115,7 @@ const CAPTURE = `
 
 /** Runs in the sessions of applications as the role of the migration, so it reads only catalogs and evaluates no expression of a user. */
 const WATCH = `
-  create or replace function quorate_move.watch() returns event_trigger security definer language plpgsql ${PLAIN_SESSION} as $body$
+  create or replace function quorate_move.watch() returns event_trigger security definer language plpgsql ${FIXED_SETTINGS} as $body$
   declare
     touched oid[];
   begin
@@ -139,7 +139,7 @@ const NOT_ALLOWED = "42501";
 
 /** Without a superuser there is usually no event trigger, and only `captureTableShapes` captures shapes. */
 export async function installDdlCapture(client: Client): Promise<void> {
-  await client.query([SHAPES_TABLE, FAMILY, CAPTURE, WATCH, OTHERS_ONLY_READ].join(";"));
+  await client.query([SHAPES_TABLE, FAMILY, CAPTURE, WATCH, RESTRICT_TO_READ_ONLY].join(";"));
   const triggers = Object.entries(EVENT_TRIGGERS).map(
     ([event, name]) => `
       drop event trigger if exists ${name};

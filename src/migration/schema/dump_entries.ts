@@ -97,7 +97,7 @@ export function ownerStatement(entry: ArchiveEntry): string | null {
  * Equal for entries that mean the same. Grants are listed in the order in which they were given. PostgreSQL 18 names a NOT NULL
  * constraint after the names that its table and column had at that time.
  */
-export function meaningOf(entry: Entry): string {
+export function canonicalForm(entry: Entry): string {
   const { type, title, sql } = entry;
   if (type.endsWith("ACL")) return [title, ...[...statementsOf(sql)].sort()].join("\n");
   const comparable = type === "TABLE" ? rewrite(sql, /CONSTRAINT \S+ NOT NULL/g, "NOT NULL") : sql;
@@ -107,7 +107,7 @@ export function meaningOf(entry: Entry): string {
 const DEFAULTS = "(ALTER DEFAULT PRIVILEGES .*? )?";
 
 /** Statements that create no object, each with the one that reverts it. The first match applies. */
-const OPPOSITES: readonly (readonly [RegExp, string])[] = (
+const INVERSES: readonly (readonly [RegExp, string])[] = (
   [
     [`${DEFAULTS}GRANT (.*) TO (${NAME})(?: WITH .*?)?( GRANTED BY ${NAME})?;`, "$1REVOKE $2 FROM $3$4 CASCADE;"],
     [`${DEFAULTS}REVOKE (.*) FROM (${NAME});`, "$1GRANT $2 TO $3;"],
@@ -126,8 +126,8 @@ const OPPOSITES: readonly (readonly [RegExp, string])[] = (
 ).map(([statement, opposite]) => [new RegExp(`^${statement}$`, "s"), opposite]);
 
 /** Null: none is known. */
-export function oppositeOf(statement: string): string | null {
-  const found = OPPOSITES.find(([form]) => matchSql(statement, form) !== null);
+export function inverseOf(statement: string): string | null {
+  const found = INVERSES.find(([form]) => matchSql(statement, form) !== null);
   return found === undefined ? null : rewrite(statement, ...found);
 }
 
@@ -136,7 +136,7 @@ export function revertStatement({ type, name, sql }: Entry): string | null {
   // pg_dump lists this schema only for its owner.
   if (type === "SCHEMA" && name === "public" && sql.startsWith("--"))
     return "ALTER SCHEMA public OWNER TO pg_database_owner;";
-  if (!type.endsWith("ACL")) return oppositeOf(sql);
-  const opposites = statementsOf(sql).flatMap((statement) => oppositeOf(statement) ?? []);
+  if (!type.endsWith("ACL")) return inverseOf(sql);
+  const opposites = statementsOf(sql).flatMap((statement) => inverseOf(statement) ?? []);
   return opposites.reverse().join("\n");
 }

@@ -1,10 +1,10 @@
 /** Properties of tables and domains that can be changed in place. Any other change requires copying the table again. */
 import type { Client } from "pg";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { rowsOf } from "../session.js";
 import type { OwnerStatement } from "./as_owner.js";
 
-const TABLES = `(select * from (${OWN_TABLES}) as t where relkind in ('r', 'p')) as t`;
+const TABLES = `(select * from (${USER_TABLES_SQL}) as t where relkind in ('r', 'p')) as t`;
 
 /** `apply` is null for a property that is not set. */
 const PROPERTIES = `
@@ -55,14 +55,14 @@ export async function propertiesOf(client: Client): Promise<Properties> {
 }
 
 /** Both are from the same version of PostgreSQL. */
-export function changesInPlace(current: Properties, wanted: Properties): readonly OwnerStatement[] {
+export function changesInPlace(current: Properties, expected: Properties): readonly OwnerStatement[] {
   const statement = (sql: string, { owner, schema }: Property) => ({
     sql,
     owner,
     privileges: () => [`usage on schema ${schema}`],
   });
   return [
-    ...[...current].flatMap(([apply, property]) => (wanted.has(apply) ? [] : statement(property.revert, property))),
-    ...[...wanted].flatMap(([apply, property]) => (current.has(apply) ? [] : statement(apply, property))),
+    ...[...current].flatMap(([apply, property]) => (expected.has(apply) ? [] : statement(property.revert, property))),
+    ...[...expected].flatMap(([apply, property]) => (current.has(apply) ? [] : statement(apply, property))),
   ];
 }

@@ -6,7 +6,7 @@ import { UNLOGGED } from "../session_settings.js";
 import type { MigratedDatabase } from "../state.js";
 import { dump } from "./client_programs.js";
 import { concernsOwnRole, databaseStatements, dumpSchema, type SchemaCopy } from "./copy.js";
-import { oppositeOf } from "./dump_entries.js";
+import { inverseOf } from "./dump_entries.js";
 import { isCopiedForPostgres, isPostgresAccessible } from "./postgres_database.js";
 import { errorsOf, requireNoErrors } from "./restore.js";
 import { matchSql, NAME, statementsOf } from "./sql_lexer.js";
@@ -100,6 +100,6 @@ async function applyChanges(
   }
   await state.query(
     "insert into quorate_move.brought values ($1, $2) on conflict (what) do update set statements = excluded.statements",
-    [subject, JSON.stringify([...now].map(([hash, sql]) => [hash, oppositeOf(sql)]))],
+    [subject, JSON.stringify([...now].map(([hash, sql]) => [hash, inverseOf(sql)]))],
   );
 }

@@ -7,7 +7,7 @@ import type { Client } from "pg";
 import { MigrationRefused } from "../error.js";
 import { firstValue } from "../session.js";
 import { runAsOwner } from "./as_owner.js";
-import { type Entry, meaningOf, revertStatement } from "./dump_entries.js";
+import { canonicalForm, type Entry, revertStatement } from "./dump_entries.js";
 import { changesInPlace, type Properties, propertiesOf } from "./in_place.js";
 import { errorsOf, replaceEntry, restoreEntry, type SqlError } from "./restore.js";
 
@@ -78,8 +78,8 @@ export function creatingText(title: string): string {
 }
 
 function without(these: readonly Entry[], those: readonly Entry[]): Entry[] {
-  const known = new Set(those.map(meaningOf));
-  return these.filter((entry) => !known.has(meaningOf(entry)));
+  const known = new Set(those.map(canonicalForm));
+  return these.filter((entry) => !known.has(canonicalForm(entry)));
 }
 
 /** By size: planning a query on the table would evaluate its owner's index expressions. */

@@ -68,10 +68,10 @@ export async function compareCopies(copies: Both<Copy>, advance: (fraction: numb
 /** Divides the table into buckets at sampled keys, and as many differing buckets as possible into single keys. */
 async function locate(copies: Both<Copy>, format: RowFormat, whole: Group): Promise<Group[]> {
   const key = format.sortKey;
-  const most = Math.max(...whole.rows);
-  const { reader, table } = copies[whole.rows[0] === most ? 0 : 1];
+  const maxRows = Math.max(...whole.rows);
+  const { reader, table } = copies[whole.rows[0] === maxRows ? 0 : 1];
   const bounds: string[] = [];
-  const sample = (rows: string) => `select ${key} from ${rows} as t where random() < ${BUCKETS / most}`;
+  const sample = (rows: string) => `select ${key} from ${rows} as t where random() < ${BUCKETS / maxRows}`;
   for await (const { lines } of reader.scan(table, sample)) bounds.push(...lines);
   const bucket = `width_bucket(k, '{${bounds
     .sort()

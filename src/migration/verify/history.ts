@@ -1,8 +1,8 @@
 /** When each database last passed a verification. It is stored on the target cluster. */
 import type { Endpoint } from "../api.js";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue, rowsOf, STATE_DATABASE, withSession } from "../session.js";
-import { EXISTING } from "../state.js";
+import { existingDatabasesSql } from "../state.js";
 
 const CREATE = `
   create table if not exists quorate_move.verified (database text primary key, copy text not null, at timestamptz not null)`;
@@ -11,7 +11,7 @@ const CREATE = `
 const COPY = `
   select encode(sha256(convert_to(concat_ws(' ',
            (select oid from pg_database where datname = current_database()),
-           (select array_agg(oid order by oid) from (${OWN_TABLES}) as t where relkind = 'r')), 'UTF8')), 'hex')`;
+           (select array_agg(oid order by oid) from (${USER_TABLES_SQL}) as t where relkind = 'r')), 'UTF8')), 'hex')`;
 
 /** Identifies the tables that the target has now. */
 export function copyIdOf(target: Endpoint, database: string): Promise<string | null> {
@@ -35,7 +35,7 @@ export async function recordVerification(
 
 const PASSES = `
   select name, copy, to_char(at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') as at
-    from (${EXISTING("name")}) as d left join quorate_move.verified on database = name order by at`;
+    from (${existingDatabasesSql("name")}) as d left join quorate_move.verified on database = name order by at`;
 
 /** The oldest of the databases' last passes, in ISO 8601. Null: the current copy of some database has not passed. */
 export async function lastVerified(target: Endpoint): Promise<string | null> {

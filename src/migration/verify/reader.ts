@@ -6,7 +6,7 @@
  * by the code it calls.
  */
 import { type Client, escapeLiteral, type QueryResult } from "pg";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue, type Row, rowsOf } from "../session.js";
 import type { Table } from "./tables.js";
 
@@ -26,7 +26,7 @@ const CHUNK_SETTINGS = Object.entries({
   .map(([name, value]) => `set local ${name} = '${value}'`)
   .join("; ");
 
-const OWNERS = `select distinct relowner::text as oid, relowner::regrole::text as name from (${OWN_TABLES}) as t where relkind = 'r'`;
+const OWNERS = `select distinct relowner::text as oid, relowner::regrole::text as name from (${USER_TABLES_SQL}) as t where relkind = 'r'`;
 const runner = (owner: string) => `pg_temp.quorate_verify_${owner}`;
 
 /**

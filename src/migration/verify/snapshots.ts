@@ -11,8 +11,8 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, escapeLiteral } from "pg";
-import { hangUp } from "../../feed/sessions.js";
-import { hasCode, messageOf } from "../../platform/errors.js";
+import { destroyClient } from "../../feed/sessions.js";
+import { connectionErrorMessage, hasCode } from "../../platform/errors.js";
 import type { VerifyRequest } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { PUBLICATION, writeMarker } from "../replication/publication.js";
@@ -40,7 +40,7 @@ const TOO_MANY_SLOTS = "53400";
 /** These timeouts release the worker if this host freezes or loses its network. */
 const HOLDER_TIMEOUTS = "set idle_in_transaction_session_timeout = '10s'; set lock_timeout = '5s'";
 /** "quor" and "veri" as numbers. Two verifications would wait for each other's locks. */
-const TAKE_TURN = `select pg_try_advisory_lock(${0x71756f72}, ${0x76657269})::text`;
+const TRY_VERIFY_LOCK = `select pg_try_advisory_lock(${0x71756f72}, ${0x76657269})::text`;
 
 const WORKER = `
   select pid::text, pg_blocking_pids(pid)::text as blockers from pg_stat_subscription
@@ -94,9 +94,9 @@ export async function beginMatchingSnapshots(
       cause = "the apply worker had already passed the snapshot";
     } catch (error) {
       if (!hasCode(error, LOCK_NOT_AVAILABLE) && !hasCode(error, DEADLOCK)) throw error;
-      cause = `another session locks a replicated table on ${request.to.name}: ${messageOf(error)}`;
+      cause = `another session locks a replicated table on ${request.to.name}: ${connectionErrorMessage(error)}`;
     } finally {
-      for (const client of clients) hangUp(client);
+      for (const client of clients) destroyClient(client);
     }
     await readers.from.query("rollback");
   }
@@ -148,7 +148,7 @@ class Attempt {
     const { from, to } = this.control;
     await to.query("set idle_session_timeout = '10s'");
     await this.until(
-      async () => (await firstValue(to, TAKE_TURN)) === "true",
+      async () => (await firstValue(to, TRY_VERIFY_LOCK)) === "true",
       async () => "another quorate move verify",
     );
     await this.requireSameHistory();
@@ -242,7 +242,7 @@ class Attempt {
     const [row] = await creating.catch((error: unknown) => {
       if (!hasCode(error, TOO_MANY_SLOTS)) throw error;
       throw new MigrationRefused(
-        `could not create a temporary replication slot on ${this.request.from.name}: ${messageOf(error)}`,
+        `could not create a temporary replication slot on ${this.request.from.name}: ${connectionErrorMessage(error)}`,
         "drop an unused slot or increase max_replication_slots",
         UNAVAILABLE,
       );
@@ -272,7 +272,7 @@ class Attempt {
     const watch = new WorkerWatch(this.control.to, database, false);
     const met = async () => {
       if (await condition()) return true;
-      const failure = await watch.lastingFailure();
+      const failure = await watch.persistentFailure();
       if (failure !== null) throw new WorkerFailed(database, failure);
       return false;
     };

@@ -1,6 +1,6 @@
 /** The tables of one database, as the catalog describes them. */
 import type { Client } from "pg";
-import { OWN_TABLES } from "../replication/publication.js";
+import { USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue, rowsOf } from "../session.js";
 
 export interface Table {
@@ -26,7 +26,7 @@ export interface Table {
 
 /** Each partition and each inheritance child is a table of its own. Of an extension's tables, only those that hold user data. */
 const TABLES = `
-  with own as (select oid from (${OWN_TABLES}) as t)
+  with own as (select oid from (${USER_TABLES_SQL}) as t)
   select json_build_object(
     'oid', c.oid, 'name', c.oid::regclass::text, 'owner', relowner, 'filenode', relfilenode,
     'sqlName', '"' || replace(nspname, '"', '""') || '"."' || replace(relname, '"', '""') || '"',
@@ -57,6 +57,6 @@ export async function tablesOf(client: Client): Promise<ReadonlyMap<string, Tabl
 }
 
 export async function replicatedBytes(client: Client): Promise<number> {
-  const sql = `select sum(pg_table_size(oid)) from (${OWN_TABLES}) as t where relkind = 'r' and relpersistence = 'p'`;
+  const sql = `select sum(pg_table_size(oid)) from (${USER_TABLES_SQL}) as t where relkind = 'r' and relpersistence = 'p'`;
   return Number(await firstValue(client, sql));
 }

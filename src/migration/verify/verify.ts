@@ -27,7 +27,7 @@ import { Reader, TableChanged } from "./reader.js";
 import { beginMatchingSnapshots, UNAVAILABLE } from "./snapshots.js";
 import { replicatedBytes, type Table, tablesOf } from "./tables.js";
 
-const RANGES_SHOWN = 20;
+const MAX_RANGES = 20;
 /** A cutover verifies up to this many bytes of tables by itself. */
 const SMALL_BYTES = 1024 ** 3;
 /** A long transaction must not hold up a cutover, which would terminate it. */
@@ -55,21 +55,21 @@ export async function verifyBeforeCutover(
     return "too_large";
   }
   report("verifying the rows of all tables");
-  const found: Findings = { tables: 0, rows: 0, differences: [], skipped: [] };
-  const result = await compareDatabases({ waitMs: CUTOVER_WAIT_MS, ...request }, databases, bytes, found).catch(
+  const findings: Findings = { tables: 0, rows: 0, differences: [], skipped: [] };
+  const result = await compareDatabases({ waitMs: CUTOVER_WAIT_MS, ...request }, databases, bytes, findings).catch(
     (error: unknown) => {
       if (!(error instanceof MigrationRefused) || error.code !== UNAVAILABLE) throw error;
       report(`rows not verified: ${error.reason}`);
       return null;
     },
   );
-  if (found.differences.length > 0)
+  if (findings.differences.length > 0)
     throw new MigrationRefused(
-      `rows differ between source and target in ${found.differences.map(({ database, table }) => `${table} of database ${database}`).join(", ")}`,
+      `rows differ between source and target in ${findings.differences.map(({ database, table }) => `${table} of database ${database}`).join(", ")}`,
       `quorate move verify shows the keys. ${from.kind === "source" ? "quorate move start --resync copies everything again, and " : ""}--no-verify accepts the difference`,
       "rows_differ",
     );
-  for (const { database, table, reason } of found.skipped)
+  for (const { database, table, reason } of findings.skipped)
     report(`${database}: ${table ?? "database"} not compared: ${reason}`);
   return result === null ? "unavailable" : result.outcome === "equal" ? "equal" : "incomplete";
 }
@@ -124,7 +124,7 @@ async function compareDatabases(
   request: VerifyRequest,
   databases: readonly MigratedDatabase[],
   total: number,
-  found: Findings = { tables: 0, rows: 0, differences: [], skipped: [] },
+  findings: Findings = { tables: 0, rows: 0, differences: [], skipped: [] },
 ): Promise<VerifyResult> {
   const { from, to } = request;
   const target = from.kind === "target" ? from : to;
@@ -141,11 +141,11 @@ async function compareDatabases(
         const readers = { from: await Reader.prepare(publisher), to: await Reader.prepare(subscriber) };
         await beginMatchingSnapshots(request, database, { from: publisher, to: subscriber });
         const takenAt = new Date();
-        await compareTables({ request, database: database.name, readers, found, advance });
+        await compareTables({ request, database: database.name, readers, findings, advance });
         return takenAt;
       }),
     );
-    const outcome = outcomeOf(found, database.name);
+    const outcome = outcomeOf(findings, database.name);
     // Equal rows show that an earlier failover of the publisher lost nothing.
     if (outcome === "equal") await recordPublisher(to, database, leadership);
     if (outcome !== "incomplete")
@@ -155,31 +155,31 @@ async function compareDatabases(
     from,
     databases.map(({ name }) => name),
   ))
-    found.skipped.push({
+    findings.skipped.push({
       database: name,
       table: null,
       code: "not_replicated",
       reason: "the database is not part of the migration",
     });
-  return { outcome: outcomeOf(found), publisher: from.kind, bytes: Math.round(bytes), ...found };
+  return { outcome: outcomeOf(findings), publisher: from.kind, bytes: Math.round(bytes), ...findings };
 }
 
 interface Work {
   readonly request: VerifyRequest;
   readonly database: string;
   readonly readers: { readonly from: Reader; readonly to: Reader };
-  readonly found: Findings;
+  readonly findings: Findings;
   readonly advance: (table: string, bytes: number) => void;
 }
 
 type Skip = Pick<SkippedTable, "code" | "reason">;
 
 async function compareTables(work: Work): Promise<void> {
-  const { request, database, readers, found, advance } = work;
+  const { request, database, readers, findings, advance } = work;
   const [published, subscribed] = await Promise.all([tablesOf(readers.from.client), tablesOf(readers.to.client)]);
   for (const [id, table] of new Map([...subscribed, ...published])) {
     const [original, copy] = [published.get(id), subscribed.get(id)];
-    let skip = whyNotComparable(request, table, original, copy);
+    let skip = skipIfNotComparable(request, table, original, copy);
     if (skip === null && copy !== undefined)
       try {
         const comparison = await compareCopies(
@@ -189,17 +189,22 @@ async function compareTables(work: Work): Promise<void> {
           ],
           (fraction) => advance(table.name, fraction * table.bytes),
         );
-        found.tables += 1;
-        found.rows += comparison.rows[0];
-        if (!comparison.equal) found.differences.push(describe(work, table, comparison));
+        findings.tables += 1;
+        findings.rows += comparison.rows[0];
+        if (!comparison.equal) findings.differences.push(describe(work, table, comparison));
       } catch (error) {
-        skip = whyUnreadable(error);
+        skip = skipForError(error);
       }
-    if (skip !== null) found.skipped.push({ database, table: table.name, ...skip });
+    if (skip !== null) findings.skipped.push({ database, table: table.name, ...skip });
   }
 }
 
-function whyNotComparable({ from, to }: VerifyRequest, { kind }: Table, original?: Table, copy?: Table): Skip | null {
+function skipIfNotComparable(
+  { from, to }: VerifyRequest,
+  { kind }: Table,
+  original?: Table,
+  copy?: Table,
+): Skip | null {
   if (kind === "unlogged") return { code: "unlogged", reason: "unlogged tables are not replicated" };
   if (kind === "extension") return { code: "extension", reason: "tables of extensions are not replicated" };
   if (original === undefined || copy === undefined)
@@ -210,7 +215,7 @@ function whyNotComparable({ from, to }: VerifyRequest, { kind }: Table, original
 }
 
 /** @throws the error unless it concerns one table only. */
-function whyUnreadable(error: unknown): Skip {
+function skipForError(error: unknown): Skip {
   const undefinedTableOrColumn = hasCode(error, "42P01") || hasCode(error, "42703");
   if (error instanceof TableChanged || undefinedTableOrColumn)
     return { code: "changed", reason: "the table was truncated, rewritten or altered during the verification" };
@@ -229,7 +234,7 @@ function describe({ request, database }: Work, table: Table, { rows, ranges }: C
     table: table.name,
     ...counts(rows),
     key: table.key,
-    ranges: ranges.slice(0, RANGES_SHOWN).map(({ first, last, rows: each }) => ({ first, last, ...counts(each) })),
-    more_ranges: Math.max(0, ranges.length - RANGES_SHOWN),
+    ranges: ranges.slice(0, MAX_RANGES).map(({ first, last, rows: each }) => ({ first, last, ...counts(each) })),
+    more_ranges: Math.max(0, ranges.length - MAX_RANGES),
   };
 }

@@ -26,21 +26,21 @@ export class ServiceManager {
   }
 
   /** Whether systemd expects notifications from this process. */
-  get listens(): boolean {
+  get isEnabled(): boolean {
     return (this.options.env.NOTIFY_SOCKET ?? "") !== "";
   }
 
   /** The watchdog timeout in ms, or null if the watchdog is disabled. */
   get watchdogMs(): number | null {
     const { WATCHDOG_USEC: usec, WATCHDOG_PID: pid } = this.options.env;
-    if (!this.listens || usec === undefined || !/^[1-9]\d{0,14}$/.test(usec)) return null;
+    if (!this.isEnabled || usec === undefined || !/^[1-9]\d{0,14}$/.test(usec)) return null;
     if (pid !== undefined && pid !== String(this.options.pid)) return null;
     return Number(usec) / 1000;
   }
 
   /** `STATUS=` is shown by `systemctl status`. Resolves after delivery or failure; never rejects. */
   send(assignments: Readonly<Record<string, string>>): Promise<void> {
-    if (!this.listens) return Promise.resolve();
+    if (!this.isEnabled) return Promise.resolve();
     const { env, program = "systemd-notify" } = this.options;
     const args = Object.entries(assignments).map(([name, value]) => `${name}=${value.replaceAll(/\s+/g, " ")}`);
     return new Promise((resolve) => {
@@ -49,7 +49,7 @@ export class ServiceManager {
         args,
         { env: { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }, timeout: SEND_DEADLINE_MS },
         (error) => {
-          if (error !== null) this.failed(program, error);
+          if (error !== null) this.warnOnce(program, error);
           resolve();
         },
       );
@@ -57,7 +57,7 @@ export class ServiceManager {
   }
 
   /** Warns once. If the watchdog is enabled, systemd kills a sidecar whose notifications do not arrive. */
-  private failed(program: string, error: Error): void {
+  private warnOnce(program: string, error: Error): void {
     if (this.warned) return;
     this.warned = true;
     this.options.warn(
@@ -68,23 +68,23 @@ export class ServiceManager {
 }
 
 /** Sends the systemd watchdog keepalive only while the main loop is responsive: a timer alone would not prove that. */
-export class Watchdog {
+export class SystemdWatchdog {
   private timer: NodeJS.Timeout | null = null;
   private stopped = false;
   private readonly manager: ServiceManager;
-  private readonly progress: () => Promise<string | null>;
+  private readonly probe: () => Promise<string | null>;
   private readonly warn: (text: string) => void;
 
   /** @param progress resolves to a one-line node status, or to null if the main loop is unresponsive. */
-  constructor(manager: ServiceManager, progress: () => Promise<string | null>, warn: (text: string) => void) {
+  constructor(manager: ServiceManager, probe: () => Promise<string | null>, warn: (text: string) => void) {
     this.manager = manager;
-    this.progress = progress;
+    this.probe = probe;
     this.warn = warn;
   }
 
   start(): void {
     const { watchdogMs } = this.manager;
-    if (watchdogMs !== null) this.again(watchdogMs / 2);
+    if (watchdogMs !== null) this.schedule(watchdogMs / 2);
   }
 
   stop(): void {
@@ -92,19 +92,19 @@ export class Watchdog {
     if (this.timer !== null) clearTimeout(this.timer);
   }
 
-  private again(everyMs: number): void {
+  private schedule(intervalMs: number): void {
     if (this.stopped) return;
-    this.timer = setTimeout(() => void this.beat(everyMs), everyMs);
+    this.timer = setTimeout(() => void this.sendKeepalive(intervalMs), intervalMs);
   }
 
-  private async beat(everyMs: number): Promise<void> {
-    const line = await this.progress().catch((error: unknown) => {
+  private async sendKeepalive(intervalMs: number): Promise<void> {
+    const line = await this.probe().catch((error: unknown) => {
       this.warn(`could not check whether the main loop is responsive: ${String(error)}`);
       return null;
     });
     if (this.stopped) return;
     if (line === null) this.warn("main loop is unresponsive; not sending the systemd watchdog keepalive");
     else void this.manager.send({ WATCHDOG: "1", STATUS: line });
-    this.again(everyMs);
+    this.schedule(intervalMs);
   }
 }

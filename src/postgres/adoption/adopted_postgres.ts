@@ -4,24 +4,24 @@
  */
 
 import type { OpId, PostgresAction, PostgresReport } from "../../core/messages/postgres.js";
-import type { Unadopted } from "../../core/messages/unadopted.js";
+import type { UnmanagedPostgres } from "../../core/messages/unadopted.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { PostgresPort } from "../../runtime/ports.js";
-import { UnadoptedLook } from "./look.js";
+import { UnmanagedInspector } from "./look.js";
 import type { AdoptionOptions } from "./session.js";
-import { runsForeign, takeOver } from "./take_over.js";
+import { isUnmanagedServerRunning, takeOver } from "./take_over.js";
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /**
  * The poll interval during recruitment, when the primary waits for an observation that shows it ahead of the other
  * nodes.
  */
-const LOOK_SOON_MS = 50;
+const ADOPTING_POLL_INTERVAL_MS = 50;
 
 export interface AdoptedPostgresOptions extends AdoptionOptions {
   /** The adapter that manages the server after the takeover. */
-  readonly behind: PostgresPort;
+  readonly adapter: PostgresPort;
   readonly report: (report: PostgresReport) => void;
   readonly warn: (text: string, cause: unknown) => void;
   readonly timed: (what: string, ms: number) => void;
@@ -29,71 +29,76 @@ export interface AdoptedPostgresOptions extends AdoptionOptions {
   readonly isAdopting: () => boolean;
   readonly followers: () => readonly NodeIdentity[];
   /** Runs before the adapter receives its first action. From then on, PostgreSQL must be fenced if the sidecar dies. */
-  readonly takenOver: () => Promise<void>;
+  readonly onTakenOver: () => Promise<void>;
 }
 
 export class AdoptedPostgres implements PostgresPort {
   private readonly options: AdoptedPostgresOptions;
-  private readonly look: UnadoptedLook;
+  private readonly inspector: UnmanagedInspector;
   private timer: NodeJS.Timeout | null = null;
   /** True until the server has been taken over. It may still be running under its previous manager. */
-  untouched: boolean;
+  isUnmanaged: boolean;
   private stopped = false;
-  private looking: Promise<void> = Promise.resolve();
+  private pendingInspection: Promise<void> = Promise.resolve();
   private observe: readonly [OpId, PostgresAction] | null = null;
 
   /** @param untouched false if there is nothing to adopt, in which case all actions are forwarded. */
-  constructor(options: AdoptedPostgresOptions, untouched: boolean) {
+  constructor(options: AdoptedPostgresOptions, isUnmanaged: boolean) {
     this.options = options;
-    this.untouched = untouched;
-    this.look = new UnadoptedLook(options);
+    this.isUnmanaged = isUnmanaged;
+    this.inspector = new UnmanagedInspector(options);
   }
 
   /** The initial inspection, which runs before the core is created. */
-  first(): Promise<Unadopted> {
-    return this.look.look(this.options.isAdopting());
+  inspectInitial(): Promise<UnmanagedPostgres> {
+    return this.inspector.inspect(this.options.isAdopting());
   }
 
   /**
    * Reports the current blockers to the core before it evaluates an operator's request. The last poll may be seconds
    * old.
    */
-  lookForOrder(): Promise<void> {
-    return this.lookAndTell(() => this.look.lookForOrder());
+  inspectForRequest(): Promise<void> {
+    return this.enqueueInspection(() => this.inspector.inspectForRequest());
   }
 
   start(): void {
-    if (this.untouched) this.lookLater();
+    if (this.isUnmanaged) this.schedulePoll();
   }
 
   perform(op: OpId, action: PostgresAction): void {
-    const { behind, isAdopting, report } = this.options;
-    if (action.kind === "revoke" && (this.untouched || isAdopting())) {
+    const { adapter, isAdopting, report } = this.options;
+    if (action.kind === "revoke" && (this.isUnmanaged || isAdopting())) {
       this.takeOver().then(
-        () => behind.perform(op, action),
+        () => adapter.perform(op, action),
         (error: unknown) =>
-          report({ kind: "failed", op, reason: `could not take over PostgreSQL: ${explain(error)}`, data: "present" }),
+          report({
+            kind: "failed",
+            op,
+            reason: `could not take over PostgreSQL: ${errorMessage(error)}`,
+            data: "present",
+          }),
       );
       return;
     }
-    if (!this.untouched) return behind.perform(op, action);
+    if (!this.isUnmanaged) return adapter.perform(op, action);
     // The core sets the poll interval only once, so keep the action until the takeover.
     if (action.kind === "observe") this.observe = [op, action];
   }
 
   permitPromotion(op: OpId): void {
-    this.options.behind.permitPromotion(op);
+    this.options.adapter.permitPromotion(op);
   }
 
   emergencyFence(): void {
-    if (!this.untouched) this.options.behind.emergencyFence();
+    if (!this.isUnmanaged) this.options.adapter.emergencyFence();
   }
 
   /** Stops polling. */
   async close(): Promise<void> {
     this.stopped = true;
     if (this.timer !== null) clearTimeout(this.timer);
-    await this.look.close();
+    await this.inspector.close();
   }
 
   /**
@@ -102,45 +107,45 @@ export class AdoptedPostgres implements PostgresPort {
    */
   private async takeOver(): Promise<void> {
     const { options } = this;
-    if (!this.untouched && !(await runsForeign(options.start))) return;
-    if (!this.untouched)
+    if (!this.isUnmanaged && !(await isUnmanagedServerRunning(options.start))) return;
+    if (!this.isUnmanaged)
       throw new Error(
         "another process restarted the server after it was stopped. Hint: disable that process, then stop " +
           "PostgreSQL.",
       );
-    await this.look.close();
+    await this.inspector.close();
     await takeOver({ ...options, followers: options.followers() });
-    await options.takenOver();
-    this.untouched = false;
-    if (this.observe !== null) options.behind.perform(...this.observe);
+    await options.onTakenOver();
+    this.isUnmanaged = false;
+    if (this.observe !== null) options.adapter.perform(...this.observe);
   }
 
-  private lookLater(): void {
-    const inMs = this.options.isAdopting() ? LOOK_SOON_MS : LOOK_EVERY_MS;
-    this.timer = setTimeout(() => void this.lookNow(), inMs);
+  private schedulePoll(): void {
+    const delayMs = this.options.isAdopting() ? ADOPTING_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
+    this.timer = setTimeout(() => void this.poll(), delayMs);
     this.timer.unref();
   }
 
-  private async lookNow(): Promise<void> {
-    await this.lookAndTell(() => this.look.look(this.options.isAdopting()));
-    if (!this.stopped && this.untouched) this.lookLater();
+  private async poll(): Promise<void> {
+    await this.enqueueInspection(() => this.inspector.inspect(this.options.isAdopting()));
+    if (!this.stopped && this.isUnmanaged) this.schedulePoll();
   }
 
   /**
    * Serializes inspections, because they share a session and the latest result must be reported last. Never rejects.
    */
-  private lookAndTell(look: () => Promise<Unadopted>): Promise<void> {
-    this.looking = this.looking.then(() => this.tell(look));
-    return this.looking;
+  private enqueueInspection(inspect: () => Promise<UnmanagedPostgres>): Promise<void> {
+    this.pendingInspection = this.pendingInspection.then(() => this.inspectAndReport(inspect));
+    return this.pendingInspection;
   }
 
-  private async tell(look: () => Promise<Unadopted>): Promise<void> {
-    if (this.stopped || !this.untouched) return;
+  private async inspectAndReport(inspect: () => Promise<UnmanagedPostgres>): Promise<void> {
+    if (this.stopped || !this.isUnmanaged) return;
     try {
-      const unadopted = await look();
-      if (this.untouched) this.options.report({ kind: "unadopted_seen", unadopted });
+      const unadopted = await inspect();
+      if (this.isUnmanaged) this.options.report({ kind: "unadopted_seen", unadopted });
     } catch (error) {
-      this.options.warn(`could not inspect the unmanaged PostgreSQL server: ${explain(error)}`, error);
+      this.options.warn(`could not inspect the unmanaged PostgreSQL server: ${errorMessage(error)}`, error);
     }
   }
 }

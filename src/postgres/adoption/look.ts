@@ -8,35 +8,35 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { type Lsn, parseLsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
-import type { Objection, Unadopted, WalSample } from "../../core/messages/unadopted.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import type { AdoptionBlocker, UnmanagedPostgres, WalSample } from "../../core/messages/unadopted.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { type ControlData, readControlData } from "../data_directory/control_data.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { segmentName } from "../data_directory/segment_name.js";
 import { endOfRecordAt } from "../data_directory/wal_records.js";
-import { DATABASE_REFUSED, HOME_DATABASE } from "../session/entrance.js";
+import { DATABASE_REFUSED, MAIN_DATABASE } from "../session/entrance.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import { ADOPTION_FACTS, type AdoptionFactsRow } from "../sql/adoption.js";
-import { highestTimeline, objectionsOfFiles } from "./files_seen.js";
-import { tryFirstRecord } from "./first_record_trial.js";
-import { objectionsOfRunning } from "./running_seen.js";
+import { findFileBlockers, highestTimeline } from "./files_seen.js";
+import { validateFirstRecord } from "./first_record_trial.js";
+import { findServerBlockers } from "./running_seen.js";
 import type { AdoptionOptions } from "./session.js";
-import { openForeign } from "./session.js";
-import { compare, sampleOf } from "./wal_sample.js";
+import { openUnmanagedSession } from "./session.js";
+import { compareWalSample, takeWalSample } from "./wal_sample.js";
 
 /** Between full inspections, only the position is read. */
-const WHOLE_EVERY_MS = 5_000;
+const FULL_INSPECTION_INTERVAL_MS = 5_000;
 
 /** The flushed end of WAL, on a primary or a standby. */
 const WAL_END = `
   select (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
                else pg_current_wal_flush_lsn() end)::text as lsn`;
 
-export class UnadoptedLook {
+export class UnmanagedInspector {
   private session: Session | null = null;
-  private last: Unadopted | null = null;
-  private wholeMs = Number.NEGATIVE_INFINITY;
+  private last: UnmanagedPostgres | null = null;
+  private lastFullInspectionMs = Number.NEGATIVE_INFINITY;
   /** Whether the position is current. Compared with a stale position, every standby would appear to be ahead. */
   private isExact = false;
 
@@ -47,28 +47,33 @@ export class UnadoptedLook {
    * transaction, so it is done only after an operator has requested the adoption.
    * @throws if the directory is not a readable PostgreSQL data directory.
    */
-  async look(tries: boolean): Promise<Unadopted> {
+  async inspect(validate: boolean): Promise<UnmanagedPostgres> {
     const { dataDir } = this.options.start;
     // Take the samples before reading the position, so that no standby's sample can be ahead of it.
     const samples = this.options.samples();
     const running = (await findPostmaster(dataDir)) !== null;
-    const whole = performance.now() - this.wholeMs >= WHOLE_EVERY_MS || this.last?.running !== running;
-    const seen = whole || this.last === null ? await this.lookAtAll(running, tries) : await this.lookAgain(this.last);
-    if (whole) this.wholeMs = performance.now();
-    this.last = { ...seen, compared: seen.primary && this.isExact ? await this.compared(seen.position, samples) : [] };
+    const isFull =
+      performance.now() - this.lastFullInspectionMs >= FULL_INSPECTION_INTERVAL_MS || this.last?.running !== running;
+    const observed =
+      isFull || this.last === null ? await this.inspectAll(running, validate) : await this.refreshPosition(this.last);
+    if (isFull) this.lastFullInspectionMs = performance.now();
+    this.last = {
+      ...observed,
+      compared: observed.primary && this.isExact ? await this.compared(observed.position, samples) : [],
+    };
     return this.last;
   }
 
   /** Runs a full inspection for an operator's request. A failed inspection blocks the adoption. */
-  async lookForOrder(): Promise<Unadopted> {
-    this.wholeMs = Number.NEGATIVE_INFINITY;
+  async inspectForRequest(): Promise<UnmanagedPostgres> {
+    this.lastFullInspectionMs = Number.NEGATIVE_INFINITY;
     try {
-      return await this.look(true);
+      return await this.inspect(true);
     } catch (error) {
       if (this.last === null) throw error;
-      const reason = `could not inspect PostgreSQL: ${explain(error)}`;
-      const objection = { code: "no_look", reason, nextStep: "fix the error, then try again" };
-      return { ...this.last, objections: [...this.last.objections, objection] };
+      const reason = `could not inspect PostgreSQL: ${errorMessage(error)}`;
+      const blocker = { code: "no_look", reason, nextStep: "fix the error, then try again" };
+      return { ...this.last, objections: [...this.last.objections, blocker] };
     }
   }
 
@@ -78,7 +83,7 @@ export class UnadoptedLook {
     await session?.close().catch(() => undefined);
   }
 
-  private async lookAgain(last: Unadopted): Promise<Unadopted> {
+  private async refreshPosition(last: UnmanagedPostgres): Promise<UnmanagedPostgres> {
     if (!last.running) return last;
     this.isExact = false;
     if (this.session === null) return last;
@@ -89,66 +94,68 @@ export class UnadoptedLook {
     } catch {
       // The server stopped or terminated the session. Force a full inspection next time.
       await this.close();
-      this.wholeMs = Number.NEGATIVE_INFINITY;
+      this.lastFullInspectionMs = Number.NEGATIVE_INFINITY;
       return last;
     }
   }
 
-  private async lookAtAll(running: boolean, tries: boolean): Promise<Unadopted> {
+  private async inspectAll(running: boolean, validate: boolean): Promise<UnmanagedPostgres> {
     const { start } = this.options;
     const control = await readControlData(start.dataDir);
-    const seen = running ? await this.lookInside(control, tries) : await lookAtStopped(start.dataDir, control);
-    const { position, replayed } = seen;
-    this.isExact = seen.isExact;
+    const observed = running
+      ? await this.inspectRunning(control, validate)
+      : await inspectStopped(start.dataDir, control);
+    const { position, replayed } = observed;
+    this.isExact = observed.isExact;
     const wal = { dataDir: start.dataDir, segmentBytes: BigInt(control.walSegmentBytes) };
     return {
       systemIdentifier: String(control.systemIdentifier),
       running,
-      primary: seen.primary,
+      primary: observed.primary,
       position,
       compared: [],
       highestTimeline: await highestTimeline(start.dataDir),
-      sample: seen.primary ? null : await this.sample(wal, { ...position, lsn: replayed ?? position.lsn }),
-      objections: [...(await objectionsOfFiles(start, control)), ...seen.objections],
+      sample: observed.primary ? null : await this.sample(wal, { ...position, lsn: replayed ?? position.lsn }),
+      objections: [...(await findFileBlockers(start, control)), ...observed.objections],
     };
   }
 
   /** Reuses the previous sample while the WAL still ends in its last segment, which the primary also has. */
-  private async sample(wal: Parameters<typeof sampleOf>[0], end: Position): Promise<WalSample | null> {
+  private async sample(wal: Parameters<typeof takeWalSample>[0], end: Position): Promise<WalSample | null> {
     const before = this.last?.sample ?? null;
     const segmentOf = (lsn: bigint) => (lsn - 1n) / wal.segmentBytes;
     const isNear = before !== null && end.lsn >= before.to && segmentOf(end.lsn) === segmentOf(before.to);
-    return isNear && before.timeline === end.timeline ? before : sampleOf(wal, end);
+    return isNear && before.timeline === end.timeline ? before : takeWalSample(wal, end);
   }
 
   private async compared(
     position: Position,
     samples: ReturnType<AdoptionOptions["samples"]>,
-  ): Promise<Unadopted["compared"]> {
+  ): Promise<UnmanagedPostgres["compared"]> {
     const { start } = this.options;
     const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
     const before = this.last?.compared ?? [];
     const compared = samples.map(async ({ node, sample }) => {
       const known = before.find((c) => c.node === node && c.digest === sample.digest && c.result === "same");
       if (known !== undefined) return known;
-      const result = await compare({ dataDir: start.dataDir, segmentBytes }, position, sample);
+      const result = await compareWalSample({ dataDir: start.dataDir, segmentBytes }, position, sample);
       return { node, digest: sample.digest, result };
     });
     return Promise.all(compared);
   }
 
-  private async lookInside(control: ControlData, tries: boolean): Promise<Seen> {
+  private async inspectRunning(control: ControlData, validate: boolean): Promise<ServerState> {
     const { start } = this.options;
     const postmaster = await readPostmasterPid(start.dataDir);
     try {
       if (postmaster === null) throw new Error("the server is still starting");
-      this.session ??= await openForeign(this.options, postmaster);
+      this.session ??= await openUnmanagedSession(this.options, postmaster);
       const facts = await oneRow<AdoptionFactsRow>(this.session, ADOPTION_FACTS, [start.hba.replicationUser]);
-      const timeline = facts.received_timeline === null ? ownTimeline(control) : BigInt(facts.received_timeline);
-      const objections = await objectionsOfRunning(this.options, this.session, facts, postmaster);
+      const timeline = facts.received_timeline === null ? controlTimeline(control) : BigInt(facts.received_timeline);
+      const objections = await findServerBlockers(this.options, this.session, facts, postmaster);
       // Rulesets of an earlier cluster would distort the validation, and are already reported as a blocker.
       const refused =
-        tries && !facts.in_recovery && !facts.has_rules ? await tryFirstRecord(this.options, postmaster) : null;
+        validate && !facts.in_recovery && !facts.has_rules ? await validateFirstRecord(this.options, postmaster) : null;
       const lsn = facts.lsn === null ? control.checkpointLsn : parseLsn(facts.lsn);
       const all = refused === null ? objections : [...objections, refused];
       const replayed = facts.replayed === null ? null : parseLsn(facts.replayed);
@@ -157,59 +164,59 @@ export class UnadoptedLook {
     } catch (error) {
       await this.close();
       return {
-        ...(await lookAtStopped(start.dataDir, control)),
+        ...(await inspectStopped(start.dataDir, control)),
         isExact: false,
-        objections: [noLogin(error, `allow OS user ${start.user.name} to log in as ${start.hba.superuser}`)],
+        objections: [loginBlocker(error, `allow OS user ${start.user.name} to log in as ${start.hba.superuser}`)],
       };
     }
   }
 }
 
 /** Describes why the sidecar cannot connect to a running server. */
-function noLogin(error: unknown, letIn: string): Objection {
+function loginBlocker(error: unknown, hint: string): AdoptionBlocker {
   const code = "no_login";
   const refused = error instanceof Error && hasCode(error.cause, ...DATABASE_REFUSED);
   if (refused)
     return {
       code,
       reason:
-        `could not connect to database ${HOME_DATABASE}, where the sidecars keep their tables: ` +
-        `${explain(error.cause)}`,
+        `could not connect to database ${MAIN_DATABASE}, where the sidecars keep their tables: ` +
+        `${errorMessage(error.cause)}`,
       nextStep:
-        `run "create database ${HOME_DATABASE}" or, if the database exists, "alter database ${HOME_DATABASE} ` +
+        `run "create database ${MAIN_DATABASE}" or, if the database exists, "alter database ${MAIN_DATABASE} ` +
         `allow_connections true"`,
     };
-  const nextStep = `${letIn} on the Unix socket (peer authentication), or set postgres.superuser.password_file`;
-  return { code, reason: `could not query PostgreSQL: ${explain(error)}`, nextStep };
+  const nextStep = `${hint} on the Unix socket (peer authentication), or set postgres.superuser.password_file`;
+  return { code, reason: `could not query PostgreSQL: ${errorMessage(error)}`, nextStep };
 }
 
-interface Seen {
+interface ServerState {
   readonly primary: boolean;
   readonly position: Position;
   /** A standby's replay LSN. Null if it is unknown or replay is deliberately delayed. */
   readonly replayed: Lsn | null;
   readonly isExact: boolean;
-  readonly objections: readonly Objection[];
+  readonly objections: readonly AdoptionBlocker[];
 }
 
-function ownTimeline({ checkpointTimeline, minRecoveryTimeline }: ControlData): bigint {
+function controlTimeline({ checkpointTimeline, minRecoveryTimeline }: ControlData): bigint {
   return checkpointTimeline > minRecoveryTimeline ? checkpointTimeline : minRecoveryTimeline;
 }
 
 /** Uses only pg_control, which is exact only after a clean shutdown. */
-async function lookAtStopped(dataDir: string, control: ControlData): Promise<Seen> {
+async function inspectStopped(dataDir: string, control: ControlData): Promise<ServerState> {
   const standby = existsSync(join(dataDir, "standby.signal")) || control.state === "shut down in recovery";
-  const timeline = ownTimeline(control);
-  const objections = notClean(control);
+  const timeline = controlTimeline(control);
+  const objections = uncleanShutdownBlockers(control);
   const common = { replayed: null, isExact: objections.length === 0, objections };
   if (standby) {
     const lsn = control.minRecoveryLsn > control.checkpointLsn ? control.minRecoveryLsn : control.checkpointLsn;
     return { ...common, primary: false, position: { timeline, lsn } };
   }
-  return { ...common, primary: true, position: { timeline, lsn: await endOfLog(dataDir, control) } };
+  return { ...common, primary: true, position: { timeline, lsn: await readWalEnd(dataDir, control) } };
 }
 
-function notClean({ state }: ControlData): readonly Objection[] {
+function uncleanShutdownBlockers({ state }: ControlData): readonly AdoptionBlocker[] {
   if (state === "shut down" || state === "shut down in recovery") return [];
   const reason = `the server was not shut down cleanly (state "${state}")`;
   return [
@@ -222,7 +229,7 @@ function notClean({ state }: ControlData): readonly Objection[] {
 }
 
 /** After a clean shutdown, the last record is the shutdown checkpoint. */
-async function endOfLog(dataDir: string, control: ControlData): Promise<bigint> {
+async function readWalEnd(dataDir: string, control: ControlData): Promise<bigint> {
   const { checkpointLsn, checkpointTimeline: timeline, walSegmentBytes } = control;
   const size = BigInt(walSegmentBytes);
   const number = checkpointLsn / size;

@@ -7,52 +7,56 @@ import { join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import type { ControlData } from "../data_directory/control_data.js";
-import { partsOf, settingValue } from "../trial/parts.js";
-import { lastCommandLine } from "./last_command_line.js";
-import { usualConfig } from "./usual_config.js";
+import { readConfigParts, settingValue } from "../trial/parts.js";
+import { readLastCommandLine } from "./last_command_line.js";
+import { findConfigLocation } from "./usual_config.js";
 
 /**
  * Returns the archive that the data was restored from, if `archiveCommand` would write to it. Returns null if the files
  * show no such restore.
  */
-export async function oldArchive(
+export async function findReusedArchive(
   dataDir: string,
   { checkpointTimeline }: Pick<ControlData, "checkpointTimeline">,
   archiveCommand: string | null,
 ): Promise<string | null> {
   // Every restore starts a new timeline.
   if (archiveCommand === null || checkpointTimeline === 1n) return null;
-  const commands = await fetchedBy(dataDir);
-  const shared = placesIn(archiveCommand).find((place) => commands.flatMap(placesIn).includes(place));
+  const commands = await readRestoreCommands(dataDir);
+  const shared = archiveLocationsIn(archiveCommand).find((location) =>
+    commands.flatMap(archiveLocationsIn).includes(location),
+  );
   if (shared === undefined) return null;
   // A primary that already archives on this timeline may continue to do so.
   const timeline = checkpointTimeline.toString(16).toUpperCase().padStart(8, "0");
-  return (await archived(dataDir)).some((name) => name.startsWith(timeline)) ? null : shared;
+  return (await listArchivedFiles(dataDir)).some((name) => name.startsWith(timeline)) ? null : shared;
 }
 
 /** Backup tools write `restore_command` into postgresql.auto.conf. */
-async function fetchedBy(dataDir: string): Promise<readonly string[]> {
-  const { folder } = await usualConfig(dataDir);
-  const own = (await partsOf(folder)).filter(({ name }) => name === "restore_command").map(settingValue);
+async function readRestoreCommands(dataDir: string): Promise<readonly string[]> {
+  const { folder: dir } = await findConfigLocation(dataDir);
+  const configured = (await readConfigParts(dir)).filter(({ name }) => name === "restore_command").map(settingValue);
   const altered = (await readAutoConf(dataDir)).restore_command;
-  const given = (await lastCommandLine(dataDir)).get("restore_command");
-  return [...own, altered, given].filter((command) => command !== undefined && command !== "") as string[];
+  const fromCommandLine = (await readLastCommandLine(dataDir)).get("restore_command");
+  return [...configured, altered, fromCommandLine].filter(
+    (command) => command !== undefined && command !== "",
+  ) as string[];
 }
 
 /**
  * Extracts what identifies an archive from a command: the directory of `%f`, and the stanza or server name used by
  * pgBackRest, Barman and similar tools. Returns nothing if the command contains neither.
  */
-export function placesIn(command: string): readonly string[] {
+export function archiveLocationsIn(command: string): readonly string[] {
   const words = command.split(/[\s;&|'"()]+/);
-  const folders = words.flatMap((word) => /^([^%]*\/)%f/.exec(word)?.[1] ?? []);
+  const dirs = words.flatMap((word) => /^([^%]*\/)%f/.exec(word)?.[1] ?? []);
   const names = words.filter(
     (word, i) => /^--stanza=/.test(word) || /^(--stanza|barman-(wal-)?cloud\S*)$/.test(words[i - 1] ?? ""),
   );
-  return [...folders, ...names.map((name) => name.replace(/^--stanza=/, ""))];
+  return [...dirs, ...names.map((name) => name.replace(/^--stanza=/, ""))];
 }
 
-async function archived(dataDir: string): Promise<readonly string[]> {
+async function listArchivedFiles(dataDir: string): Promise<readonly string[]> {
   return readdir(join(dataDir, "pg_wal", "archive_status")).then(
     (names) => names.filter((name) => name.endsWith(".done")),
     (error: unknown) => {

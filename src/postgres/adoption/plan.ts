@@ -1,17 +1,17 @@
 /** Reads from a PostgreSQL server what the Quorate configuration must preserve so that nothing changes for clients. */
 import pg from "pg";
-import { explain, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { refusalReason, refuseSetting } from "../managed_settings.js";
+import { checkSetting, rejectionReason } from "../managed_settings.js";
 import { isRaised } from "../server/settings.js";
 import { passwordFileOf } from "../session/conninfo.js";
-import { nameDatabase } from "../session/database_of_uri.js";
-import { DATABASE_REFUSED, SPARE_DATABASE } from "../session/entrance.js";
+import { setDatabaseFromUri } from "../session/database_of_uri.js";
+import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../session/entrance.js";
 import { foreignOptions } from "../session/startup_options.js";
 import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "../sql/adoption.js";
-import { lookAtFiles } from "./plan_stopped.js";
+import { readStoppedServerConfig } from "./plan_stopped.js";
 
-export interface CarryPlan {
+export interface AdoptionPlan {
   readonly version: string;
   /** The cluster name used by PostgreSQL or its manager. It may not be valid in a Quorate configuration. */
   readonly cluster: string;
@@ -30,49 +30,49 @@ export interface CarryPlan {
 
 const CONNECT_MS = 5_000;
 /** Parameters that appear elsewhere in the plan, or have no meaning once the sidecar starts PostgreSQL. */
-const SAID_ELSEWHERE: ReadonlySet<string> = new Set([
+const OMITTED_PARAMETERS: ReadonlySet<string> = new Set([
   ...["data_directory", "config_file", "hba_file", "external_pid_file", "port", "cluster_name"],
   "dynamic_shared_memory_type",
 ]);
-const LOG_PREFIX =
+const LOG_PREFIX_REASON =
   "the sidecar sets its own prefix in order to parse the server log; configure log analyzers for that prefix";
 
 /** While archive_mode is off, as after a restore, PostgreSQL shows archive_command as `(disabled)`. */
-const NO_ARCHIVE =
+const NO_ARCHIVE_REASON =
   "WAL archiving is off; to enable it, set archive_command in postgres.settings, using a separate archive";
 
 /** A superuser's sessions may default to a role with fewer privileges. */
-const AS_SUPERUSER = `
+const RESET_ROLE = `
   select pg_catalog.set_config('role', 'none', false) from pg_catalog.pg_roles where rolname = session_user and rolsuper`;
 
-const TOO_FEW = "too low for the followers and the sidecar; the default is sufficient";
+const TOO_LOW_REASON = "too low for the followers and the sidecar; the default is sufficient";
 
 /** @param target a data directory, a connection URI, or a connection string such as `host=db1 user=postgres`. */
-export async function planFor(target: string): Promise<CarryPlan> {
+export async function readAdoptionPlan(target: string): Promise<AdoptionPlan> {
   if (!isConnection(target) && (await findPostmaster(target)) === null) {
-    const { facts, rows, notes } = await lookAtFiles(target);
-    const plan = planOf(facts, rows);
+    const { facts, rows, notes } = await readStoppedServerConfig(target);
+    const plan = buildAdoptionPlan(facts, rows);
     return { ...plan, notes: [...notes, ...plan.notes] };
   }
   const passwordFile = isConnection(target) ? passwordFileOf(target) : null;
   // `pg` accepts a password file only through this variable.
   if (passwordFile !== null) process.env.PGPASSFILE = passwordFile;
-  const place = await placeOf(target);
-  let client = clientFor(place);
+  const config = await clientConfigFor(target);
+  let client = clientFor(config);
   try {
     await client.connect().catch(async (error: unknown) => {
       if (!hasCode(error, ...DATABASE_REFUSED)) throw error;
-      client = clientFor({ ...place, database: SPARE_DATABASE });
+      client = clientFor({ ...config, database: FALLBACK_DATABASE });
       await client.connect();
     });
-    await client.query(AS_SUPERUSER);
+    await client.query(RESET_ROLE);
     const [facts] = (await client.query<PlanFactsRow>(PLAN_FACTS)).rows;
     const { rows } = await client.query<PlanSettingRow>(PLAN_SETTINGS);
     if (facts === undefined) throw new Error("the query returned no row");
-    return { ...planOf(facts, rows), host: client.host.startsWith("/") ? null : client.host };
+    return { ...buildAdoptionPlan(facts, rows), host: client.host.startsWith("/") ? null : client.host };
   } catch (cause) {
     throw new Error(
-      `could not inspect ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${whyNot(cause)}`,
+      `could not inspect ${isConnection(target) ? `${client.host}:${client.port}` : target}: ${describeFailure(cause)}`,
       { cause },
     );
   } finally {
@@ -80,29 +80,29 @@ export async function planFor(target: string): Promise<CarryPlan> {
   }
 }
 
-function clientFor(place: pg.ClientConfig): pg.Client {
-  const client = new pg.Client({ options: foreignOptions(), ...place, connectionTimeoutMillis: CONNECT_MS });
-  if (place.connectionString !== undefined) nameDatabase(client, place.connectionString);
+function clientFor(config: pg.ClientConfig): pg.Client {
+  const client = new pg.Client({ options: foreignOptions(), ...config, connectionTimeoutMillis: CONNECT_MS });
+  if (config.connectionString !== undefined) setDatabaseFromUri(client, config.connectionString);
   // Connection errors also fail the query, which reports them.
   client.on("error", () => undefined);
   return client;
 }
 
-export function planOf(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): CarryPlan {
-  const left: CarryPlan["left"][number][] = [];
+export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): AdoptionPlan {
+  const left: AdoptionPlan["left"][number][] = [];
   const settings: Record<string, string> = {};
   const hasMaps = /^\s*[^\s#]/m.test(facts.ident);
   for (const { name, value } of rows) {
-    if (SAID_ELSEWHERE.has(name) || (name === "ident_file" && !hasMaps)) continue;
-    const refusal = refuseSetting(name.toLowerCase(), value, 0);
+    if (OMITTED_PARAMETERS.has(name) || (name === "ident_file" && !hasMaps)) continue;
+    const refusal = checkSetting(name.toLowerCase(), value, 0);
     const why =
       name === "log_line_prefix"
-        ? LOG_PREFIX
+        ? LOG_PREFIX_REASON
         : name === "archive_command" && value === "(disabled)"
-          ? NO_ARCHIVE
+          ? NO_ARCHIVE_REASON
           : isRaised(name, value)
-            ? TOO_FEW
-            : refusal && refusalReason(refusal);
+            ? TOO_LOW_REASON
+            : refusal && rejectionReason(refusal);
     if (why === undefined) settings[name.toLowerCase()] = value;
     else left.push({ name, value, why });
   }
@@ -146,26 +146,26 @@ function slotsNote(slots: readonly string[]): readonly string[] {
   ];
 }
 
-function whyNot(cause: unknown): string {
-  const said = explain(cause);
+function describeFailure(cause: unknown): string {
+  const message = errorMessage(cause);
   // The error of `pg` when the server requests a password and none is available.
-  if (/client password must be a string/.test(said))
+  if (/client password must be a string/.test(message))
     return (
       "the server requires a password. Hint: specify a password file (passfile=FILE, mode 600), or run this " +
       "command as the PostgreSQL OS user (sudo -u postgres) and specify the data directory."
     );
   if (hasCode(cause, "ECONNREFUSED", "ENOENT"))
-    return `${said}. Hint: check the host and port, and that PostgreSQL is running.`;
-  return `${said}. Hint: run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser.`;
+    return `${message}. Hint: check the host and port, and that PostgreSQL is running.`;
+  return `${message}. Hint: run this command as the PostgreSQL OS user (sudo -u postgres), or connect as a superuser.`;
 }
 
 export function isConnection(target: string): boolean {
   return /^(postgres(ql)?:\/\/|\w+=)/.test(target);
 }
 
-async function placeOf(target: string): Promise<pg.ClientConfig> {
+async function clientConfigFor(target: string): Promise<pg.ClientConfig> {
   if (/^postgres(ql)?:\/\//.test(target)) return { connectionString: target };
-  if (/^\w+=/.test(target)) return fromWords(target);
+  if (/^\w+=/.test(target)) return parseConnectionString(target);
   const running = await readPostmasterPid(target);
   if (running?.socketDir == null || running.port === null)
     throw new Error(`the server running in ${target} has no Unix socket. Hint: specify a connection string instead.`);
@@ -173,13 +173,15 @@ async function placeOf(target: string): Promise<pg.ClientConfig> {
 }
 
 /** https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNSTRING-KEYWORD-VALUE */
-function fromWords(target: string): pg.ClientConfig {
-  const words = new Map([...target.matchAll(/(\w+)=('[^']*'|\S*)/g)].map(([, key = "", value = ""]) => [key, value]));
-  const of = (key: string) => words.get(key)?.replace(/^'(.*)'$/, "$1");
-  const [host, user, password, port] = [of("host"), of("user"), of("password"), of("port")];
+function parseConnectionString(target: string): pg.ClientConfig {
+  const keywords = new Map(
+    [...target.matchAll(/(\w+)=('[^']*'|\S*)/g)].map(([, key = "", value = ""]) => [key, value]),
+  );
+  const get = (key: string) => keywords.get(key)?.replace(/^'(.*)'$/, "$1");
+  const [host, user, password, port] = [get("host"), get("user"), get("password"), get("port")];
   return {
     user: user ?? "postgres",
-    database: of("dbname") ?? "postgres",
+    database: get("dbname") ?? "postgres",
     ...(host === undefined ? {} : { host }),
     ...(port === undefined ? {} : { port: Number(port) }),
     ...(password === undefined ? {} : { password }),

@@ -1,108 +1,109 @@
 /** Finds adoption blockers by querying a running server. */
 
-import type { Objection } from "../../core/messages/unadopted.js";
+import type { AdoptionBlocker } from "../../core/messages/unadopted.js";
 import { UNLOGGED } from "../../core/messages/unadopted.js";
 import type { PostmasterPid } from "../data_directory/postmaster_pid.js";
-import { refuseSetting } from "../managed_settings.js";
+import { checkSetting } from "../managed_settings.js";
 import { loginPaths, usesPassword } from "../roles/login_check.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import type { AdoptionFactsRow } from "../sql/adoption.js";
-import { FILED_SETTINGS, OF_SESSIONS } from "../sql/adoption.js";
+import { FILE_SETTINGS_CTE, SESSION_SOURCES } from "../sql/adoption.js";
 import { DEFAULT_RULES, type QueryValue, readLogins } from "../sql/authentication.js";
 import { DATABASES, type DatabaseRow, UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/databases.js";
-import { mayHaveSome } from "../watch/unlogged_look.js";
-import { oldManager } from "./old_manager.js";
+import { mayHaveUnloggedTables } from "../watch/unlogged_look.js";
+import { findPreviousManager } from "./old_manager.js";
 import type { AdoptionOptions } from "./session.js";
-import { openForeign } from "./session.js";
-import { supervisorOf } from "./supervisor.js";
+import { openUnmanagedSession } from "./session.js";
+import { findSupervisor } from "./supervisor.js";
 
-const FOLLOWERS_ROLE = "quorate_replication";
+const DEFAULT_REPLICATION_ROLE = "quorate_replication";
 
 /**
  * The step that must precede stopping the manager. Without it, Patroni stops PostgreSQL on exit, and `repmgrd` promotes
  * a standby.
  */
-export function pauseOf(manager: string): string {
+export function pauseStepFor(manager: string): string {
   if (manager.startsWith("Patroni")) return "patronictl pause --wait; then ";
   return manager.startsWith("repmgr") ? "sudo -u postgres repmgr service pause; then " : "";
 }
 
-export async function objectionsOfRunning(
+export async function findServerBlockers(
   options: AdoptionOptions,
   session: Session,
   facts: AdoptionFactsRow,
   postmaster: PostmasterPid,
-): Promise<readonly Objection[]> {
+): Promise<readonly AdoptionBlocker[]> {
   const { start, replicationPassword } = options;
-  const found: Objection[] = [];
-  const against = (code: string, reason: string, nextStep: string) => found.push({ code, reason, nextStep });
+  const blockers: AdoptionBlocker[] = [];
+  const addBlocker = (code: string, reason: string, nextStep: string) => blockers.push({ code, reason, nextStep });
   if (facts.manager !== null)
-    against(
+    addBlocker(
       "old_manager",
       `${facts.manager} still manages the server and would restart it`,
-      `${pauseOf(facts.manager)}stop ${facts.manager} on every host; see docs/installation/other-ha-tools.md`,
+      `${pauseStepFor(facts.manager)}stop ${facts.manager} on every host; see docs/installation/other-ha-tools.md`,
     );
-  const supervisor = supervisorOf(postmaster.pid);
+  const supervisor = findSupervisor(postmaster.pid);
   if (supervisor !== null)
-    against(
+    addBlocker(
       "old_manager",
       `${supervisor.command} (PID ${supervisor.pid}) started the server and may restart it after it is stopped`,
       "stop that process permanently; if PostgreSQL stops with it, run pg_ctl start",
     );
-  const manager = await oldManager(postmaster.pid, facts.config_file);
-  if (manager !== null) against("old_manager", `${manager.name} would restart the server ${manager.when}`, manager.end);
-  const lost = await settingsLost(session, start.userSettings ?? {});
+  const manager = await findPreviousManager(postmaster.pid, facts.config_file);
+  if (manager !== null)
+    addBlocker("old_manager", `${manager.name} would restart the server ${manager.when}`, manager.disableHint);
+  const lost = await findLostSettings(session, start.userSettings ?? {});
   if (lost.length > 0)
-    against(
+    addBlocker(
       "settings",
       `parameters set in files outside the data directory would be lost: ${lost.join(", ")}`,
       "add them to postgres.settings; quorate adopt --plan generates the entries",
     );
   // The remaining checks concern only the primary, or data that is replicated from it.
-  if (facts.in_recovery) return found;
-  if (facts.backs_up) against("backup", "a backup of the server is in progress", "wait for the backup to finish");
+  if (facts.in_recovery) return blockers;
+  if (facts.backs_up) addBlocker("backup", "a backup of the server is in progress", "wait for the backup to finish");
   if (facts.has_rules)
-    against(
+    addBlocker(
       "has_rules",
       "the server contains schema quorate from an earlier cluster",
       'if that cluster no longer exists, run "drop schema quorate cascade", then try again',
     );
-  if (facts.has_role && replicationPassword === null && start.hba.replicationUser !== FOLLOWERS_ROLE)
-    against(
+  if (facts.has_role && replicationPassword === null && start.hba.replicationUser !== DEFAULT_REPLICATION_ROLE)
+    addBlocker(
       "role_taken",
       `role ${start.hba.replicationUser} already exists, and its password would be changed`,
       "store the role's password in postgres.replication.password_file, or configure a different replication role",
     );
   if (facts.archives !== "" && archiveCommandOf(start.userSettings) === null)
-    against(
+    addBlocker(
       "archiving",
       "the server archives WAL, and archiving would stop",
       "add the server's archive_command to postgres.settings",
     );
-  const logins = (start.hba.userLines ?? []).length === 0 ? await methodsLost(session) : [];
+  const logins = (start.hba.userLines ?? []).length === 0 ? await findLostAuthMethods(session) : [];
   if (logins.length > 0)
-    against(
+    addBlocker(
       "hba",
       `clients authenticate with ${logins.join(", ")}, which the default for postgres.hba does not accept`,
       "copy the lines of pg_hba.conf to postgres.hba; quorate adopt --plan generates the entries",
     );
-  const unlogged = await unloggedTables(options, session, postmaster);
+  const unlogged = await countUnloggedTables(options, session, postmaster);
   if (unlogged > 0)
-    against(
+    addBlocker(
       UNLOGGED,
       `${unlogged} unlogged ${unlogged === 1 ? "table" : "tables"} would be emptied when PostgreSQL starts as a ` +
         "standby",
       "save any unlogged data that you need, then try again with --empty-unlogged",
     );
-  return found;
+  return blockers;
 }
 
 /**
  * Returns the authentication methods that roles currently use over TCP and that the default hba rules do not accept.
  */
-async function methodsLost(session: Session): Promise<readonly string[]> {
+async function findLostAuthMethods(session: Session): Promise<readonly string[]> {
   const query: QueryValue = async (sql, values) =>
     Object.values((await session.query<Record<string, string>>(sql, values))[0] ?? {})[0] ?? null;
   const databases = (await session.query<DatabaseRow>(DATABASES)).map(({ name }) => name);
@@ -117,25 +118,28 @@ async function methodsLost(session: Session): Promise<readonly string[]> {
  * read. If this session overrides a parameter, the file's value and the default are applied briefly to normalize them,
  * so that `iso, mdy` equals `ISO, MDY`.
  */
-const SETTINGS_ELSEWHERE = `
-  with ${FILED_SETTINGS}
+const EXTERNAL_SETTINGS = `
+  with ${FILE_SETTINGS_CTE}
   select s.name from pg_settings s join filed f on f.name = lower(s.name)
    where not starts_with(f.sourcefile, current_setting('data_directory') || '/')
      and case when s.source = 'configuration file' then s.setting is distinct from s.boot_val
-              when s.source in ${OF_SESSIONS}
+              when s.source in ${SESSION_SOURCES}
               then set_config(s.name, f.setting, true) is distinct from set_config(s.name, s.boot_val, true)
               else false end
    order by s.name`;
 
 /** Returns the parameters that would be lost at the next start and that `postgres.settings` could preserve. */
-async function settingsLost(session: Session, carried: Readonly<Record<string, string>>): Promise<readonly string[]> {
-  const names = new Set(Object.keys(carried).map((name) => name.toLowerCase()));
-  const rows = await session.query<{ name: string }>(SETTINGS_ELSEWHERE);
-  return rows.map(({ name }) => name).filter((name) => !names.has(name.toLowerCase()) && mayBeCarried(name));
+async function findLostSettings(
+  session: Session,
+  configured: Readonly<Record<string, string>>,
+): Promise<readonly string[]> {
+  const names = new Set(Object.keys(configured).map((name) => name.toLowerCase()));
+  const rows = await session.query<{ name: string }>(EXTERNAL_SETTINGS);
+  return rows.map(({ name }) => name).filter((name) => !names.has(name.toLowerCase()) && isConfigurable(name));
 }
 
 /** Parameters that the sidecar sets itself, or that refer to files that it does not use. */
-const OF_THE_OLD_START = new Set([
+const IGNORED_PARAMETERS = new Set([
   "listen_addresses",
   "unix_socket_directories",
   "ident_file",
@@ -145,19 +149,23 @@ const OF_THE_OLD_START = new Set([
   "archive_command",
 ]);
 
-function mayBeCarried(name: string): boolean {
-  return !OF_THE_OLD_START.has(name) && refuseSetting(name.toLowerCase(), "on", 0) === undefined;
+function isConfigurable(name: string): boolean {
+  return !IGNORED_PARAMETERS.has(name) && checkSetting(name.toLowerCase(), "on", 0) === undefined;
 }
 
-async function unloggedTables(options: AdoptionOptions, session: Session, postmaster: PostmasterPid): Promise<number> {
+async function countUnloggedTables(
+  options: AdoptionOptions,
+  session: Session,
+  postmaster: PostmasterPid,
+): Promise<number> {
   let tables = 0;
   for (const { oid, name } of await session.query<DatabaseRow>(DATABASES)) {
-    if (!(await mayHaveSome(options.start.dataDir, oid))) continue;
-    const there = await openForeign(options, postmaster, name);
+    if (!(await mayHaveUnloggedTables(options.start.dataDir, oid))) continue;
+    const databaseSession = await openUnmanagedSession(options, postmaster, name);
     try {
-      tables += (await oneRow<UnloggedTablesRow>(there, UNLOGGED_TABLES)).tables;
+      tables += (await oneRow<UnloggedTablesRow>(databaseSession, UNLOGGED_TABLES)).tables;
     } finally {
-      await there.close();
+      await databaseSession.close();
     }
   }
   return tables;

@@ -11,13 +11,13 @@ export interface AdoptionOptions {
   /** The replication role's password, if configured. In that case the role may already exist. */
   readonly replicationPassword: string | null;
   /** The initial ruleset that this node would bootstrap with. */
-  readonly rules: () => Ruleset;
+  readonly initialRuleset: () => Ruleset;
   /** The WAL samples reported by the other nodes. */
   readonly samples: () => readonly { readonly node: NodeId; readonly sample: WalSample }[];
 }
 
 /** Opens a superuser session on an unmanaged server, through the socket listed in its postmaster.pid. */
-export function openForeign(
+export function openUnmanagedSession(
   { start, password }: Pick<AdoptionOptions, "start" | "password">,
   { port, socketDir }: PostmasterPid,
   database = "postgres",

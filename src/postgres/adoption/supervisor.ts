@@ -4,14 +4,14 @@
  * accepted.
  */
 import { readFileSync } from "node:fs";
-import { HAS_PROC, type Process, processOf } from "../../platform/proc_table.js";
+import { HAS_PROC, type Process, readProcess } from "../../platform/proc_table.js";
 
 /** Terminal multiplexers only run what a user types. systemd units are checked separately. */
-const LETS_IT_REST: ReadonlySet<string> = new Set(["systemd", "tmux: server", "screen"]);
+const NON_RESTARTING_PARENTS: ReadonlySet<string> = new Set(["systemd", "tmux: server", "screen"]);
 /** These exit with their child, so their own parent is checked instead. */
-const WAITS: ReadonlySet<string> = new Set(["sudo", "su", "runuser", "doas"]);
+const WRAPPER_COMMANDS: ReadonlySet<string> = new Set(["sudo", "su", "runuser", "doas"]);
 const SHELLS: ReadonlySet<string> = new Set(["sh", "bash", "dash", "zsh", "ksh", "fish"]);
-const WITHOUT_SCRIPT = /^(-[il]+|--login)$/;
+const INTERACTIVE_FLAG = /^(-[il]+|--login)$/;
 
 export interface Supervisor {
   readonly pid: number;
@@ -20,18 +20,19 @@ export interface Supervisor {
 }
 
 /** Returns null if none of the postmaster's ancestors would restart it. */
-export function supervisorOf(postmaster: number, looks = 3): Supervisor | null {
+export function findSupervisor(postmaster: number, attempts = 3): Supervisor | null {
   if (!HAS_PROC || wasStartedByPgCtl(postmaster)) return null;
-  let child = processOf(postmaster);
+  let child = readProcess(postmaster);
   // When PID 1 exits, the container stops, and the container runtime restarts both.
   if (postmaster === 1) return { pid: 1, command: "the container runtime" };
   for (let childPid = postmaster, pid = child?.parent ?? 0; pid !== 0; ) {
-    const parent = processOf(pid);
+    const parent = readProcess(pid);
     // The parent has just exited, or the host hides other users' processes (`hidepid`).
-    if (parent === null && looks > 1) return supervisorOf(postmaster, looks - 1);
+    if (parent === null && attempts > 1) return findSupervisor(postmaster, attempts - 1);
     if (parent === null) return pid === 1 ? null : { pid, command: "a process that is not visible to the sidecar" };
-    if (LETS_IT_REST.has(parent.name) || isPerson(parent) || wasInherited(childPid, child, parent)) return null;
-    if (!WAITS.has(parent.name)) return { pid, command: parent.args.join(" ").trim() || parent.name };
+    if (NON_RESTARTING_PARENTS.has(parent.name) || isInteractiveShell(parent) || wasReparented(childPid, child, parent))
+      return null;
+    if (!WRAPPER_COMMANDS.has(parent.name)) return { pid, command: parent.args.join(" ").trim() || parent.name };
     [childPid, child, pid] = [pid, parent, parent.parent];
   }
   // Started by `docker exec`: the parent is outside the container.
@@ -42,13 +43,13 @@ export function supervisorOf(postmaster: number, looks = 3): Supervisor | null {
  * A child stays in its creator's session unless it starts its own. A child in a different session than its parent was
  * therefore reparented after its creator exited, as with the helper process through which Patroni starts PostgreSQL.
  */
-function wasInherited(pid: number, child: Process | null, parent: Process): boolean {
+function wasReparented(pid: number, child: Process | null, parent: Process): boolean {
   return child !== null && child.session !== pid && child.session !== parent.session;
 }
 
 /** True for a shell that is not running a script. */
-function isPerson({ name, args }: Process): boolean {
-  return SHELLS.has(name) && args.slice(1).every((arg) => WITHOUT_SCRIPT.test(arg));
+function isInteractiveShell({ name, args }: Process): boolean {
+  return SHELLS.has(name) && args.slice(1).every((arg) => INTERACTIVE_FLAG.test(arg));
 }
 
 /**

@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { listByDataDir, signal, title } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -17,12 +17,12 @@ import { stopFast } from "../server/fence.js";
 import { wasStartedHere } from "../server/postmaster_record.js";
 import { oneRow } from "../session/runner.js";
 import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
-import { tryFirstRecord } from "./first_record_trial.js";
+import { validateFirstRecord } from "./first_record_trial.js";
 import type { AdoptionOptions } from "./session.js";
-import { openForeign } from "./session.js";
+import { openUnmanagedSession } from "./session.js";
 
 /** A backup of the original postgresql.auto.conf, which the sidecar modifies at each start. */
-export const AUTO_CONF_BEFORE = "postgresql.auto.conf.before-quorate";
+export const AUTO_CONF_BACKUP = "postgresql.auto.conf.before-quorate";
 
 /**
  * The shutdown checkpoint of a large server can take long. The shutdown continues past the deadline, and the next
@@ -30,7 +30,7 @@ export const AUTO_CONF_BEFORE = "postgresql.auto.conf.before-quorate";
  */
 const STOP_DEADLINE_MS = 300_000;
 /** How long a standby may delay the shutdown. */
-const STANDBYS_MS = 5_000;
+const STANDBY_TIMEOUT_MS = 5_000;
 
 export interface TakeOverOptions extends AdoptionOptions {
   /** Their slots are created while the primary is still running, so that it retains the WAL that they need. */
@@ -40,7 +40,7 @@ export interface TakeOverOptions extends AdoptionOptions {
 }
 
 /** Whether a server that was not started by this node's sidecar is running in the data directory. */
-export async function runsForeign(start: AdoptionOptions["start"]): Promise<boolean> {
+export async function isUnmanagedServerRunning(start: AdoptionOptions["start"]): Promise<boolean> {
   const postmaster = await findPostmaster(start.dataDir);
   return postmaster !== null && !(await wasStartedHere(start, postmaster));
 }
@@ -49,15 +49,15 @@ export async function runsForeign(start: AdoptionOptions["start"]): Promise<bool
 export async function takeOver(options: TakeOverOptions): Promise<void> {
   const { start, warn } = options;
   const { dataDir } = start;
-  await keepAutoConf(start);
-  if (await runsForeign(start)) {
-    await mustTakeFirstRecord(options);
+  await backUpAutoConf(start);
+  if (await isUnmanagedServerRunning(start)) {
+    await requireValidFirstRecord(options);
     await prepare(options).catch((error: unknown) =>
-      warn(`could not prepare the adopted PostgreSQL server for shutdown: ${explain(error)}`, error),
+      warn(`could not prepare the adopted PostgreSQL server for shutdown: ${errorMessage(error)}`, error),
     );
-    const fromMs = performance.now();
+    const startedMs = performance.now();
     await stop(dataDir);
-    options.timed("adoption: clean shutdown", performance.now() - fromMs);
+    options.timed("adoption: clean shutdown", performance.now() - startedMs);
   }
   const { state } = await readControlData(dataDir);
   if (state !== "shut down" && state !== "shut down in recovery")
@@ -71,37 +71,37 @@ export async function takeOver(options: TakeOverOptions): Promise<void> {
  * Validates again, because a user may have created a trigger since the request. A server that could not become leader
  * must not be stopped.
  */
-async function mustTakeFirstRecord(options: TakeOverOptions): Promise<void> {
+async function requireValidFirstRecord(options: TakeOverOptions): Promise<void> {
   const postmaster = await readPostmasterPid(options.start.dataDir);
   if (postmaster === null) throw new Error("the server is starting or stopping");
-  const session = await openForeign(options, postmaster);
+  const session = await openUnmanagedSession(options, postmaster);
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY).finally(() => session.close());
-  const refused = in_recovery ? null : await tryFirstRecord(options, postmaster);
-  if (refused !== null) throw new Error(`${refused.reason}. Hint: ${refused.nextStep}`);
+  const blocker = in_recovery ? null : await validateFirstRecord(options, postmaster);
+  if (blocker !== null) throw new Error(`${blocker.reason}. Hint: ${blocker.nextStep}`);
 }
 
 /** A clean shutdown waits until every standby has received all WAL. One hung standby must not block it. */
 async function stop(dataDir: string): Promise<void> {
   // If the error persists, the second attempt reports it.
-  await stopFast({ dataDir, deadlineMs: STANDBYS_MS }).catch(() => undefined);
+  await stopFast({ dataDir, deadlineMs: STANDBY_TIMEOUT_MS }).catch(() => undefined);
   for (const process of listByDataDir(dataDir))
     if (title(process.pid)?.includes("walsender") === true) signal(process, "SIGTERM");
   await stopFast({ dataDir, deadlineMs: STOP_DEADLINE_MS });
 }
 
 /** Backs up the file only once, since a later copy would contain the sidecar's changes. */
-async function keepAutoConf({ dataDir, user }: AdoptionOptions["start"]): Promise<void> {
-  const kept = join(dataDir, AUTO_CONF_BEFORE);
-  if (await exists(kept)) return;
+async function backUpAutoConf({ dataDir, user }: AdoptionOptions["start"]): Promise<void> {
+  const backupPath = join(dataDir, AUTO_CONF_BACKUP);
+  if (await exists(backupPath)) return;
   try {
-    await writeFileDurably({ path: kept, content: await readFile(join(dataDir, "postgresql.auto.conf")), user });
+    await writeFileDurably({ path: backupPath, content: await readFile(join(dataDir, "postgresql.auto.conf")), user });
   } catch (error) {
     if (!hasCode(error, "ENOENT")) throw error;
   }
 }
 
 /** A clean shutdown waits for every connected standby, even an unresponsive one. */
-const END_SILENT_SENDERS = `
+const TERMINATE_UNRESPONSIVE_WALSENDERS = `
   select pg_terminate_backend(pid) from pg_stat_replication
    where reply_time < clock_timestamp() - interval '5 seconds'`;
 
@@ -109,12 +109,12 @@ const END_SILENT_SENDERS = `
 async function prepare(options: TakeOverOptions): Promise<void> {
   const postmaster = await readPostmasterPid(options.start.dataDir);
   if (postmaster === null) return;
-  const session = await openForeign(options, postmaster);
+  const session = await openUnmanagedSession(options, postmaster);
   try {
     if ((await oneRow<InRecoveryRow>(session, IN_RECOVERY)).in_recovery) return;
     await ensureSlots(session, options.followers);
     await session.query("checkpoint");
-    await session.query(END_SILENT_SENDERS);
+    await session.query(TERMINATE_UNRESPONSIVE_WALSENDERS);
   } finally {
     await session.close();
   }

@@ -5,9 +5,9 @@
 import { readdir, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
-import { partsOf, settingValue } from "../trial/parts.js";
+import { readConfigParts, settingValue } from "../trial/parts.js";
 
-export interface UsualConfig {
+export interface ConfigLocation {
   /** The directory that contains `postgresql.conf`. */
   readonly folder: string;
   /** The version and cluster name for Debian's tools, such as `15 main`. Null if they do not manage this server. */
@@ -21,22 +21,23 @@ export function debianRoot(): string {
   return process.env.PG_CLUSTER_CONF_ROOT ?? DEBIAN;
 }
 
-export async function usualConfig(dataDir: string, root: string = debianRoot()): Promise<UsualConfig> {
-  const wanted = await realPath(dataDir);
-  for (const version of await namesIn(root))
-    for (const name of await namesIn(join(root, version))) {
-      const folder = join(root, version, name);
-      const said = await dataDirectoryOf(folder);
-      if (said !== null && (await realPath(said)) === wanted) return { folder, debian: `${version} ${name}` };
+export async function findConfigLocation(dataDir: string, root: string = debianRoot()): Promise<ConfigLocation> {
+  const realDataDir = await realPath(dataDir);
+  for (const version of await listDirectory(root))
+    for (const name of await listDirectory(join(root, version))) {
+      const dir = join(root, version, name);
+      const setting = await dataDirectoryOf(dir);
+      if (setting !== null && (await realPath(setting)) === realDataDir)
+        return { folder: dir, debian: `${version} ${name}` };
     }
   return { folder: dataDir, debian: null };
 }
 
 /** Derives the location from the `config_file` of the last start. */
-export function configBeside(configFile: string): UsualConfig {
-  const folder = dirname(configFile);
-  const isDebian = dirname(dirname(folder)) === debianRoot();
-  return { folder, debian: isDebian ? `${basename(dirname(folder))} ${basename(folder)}` : null };
+export function configLocationOf(configFile: string): ConfigLocation {
+  const dir = dirname(configFile);
+  const isDebian = dirname(dirname(dir)) === debianRoot();
+  return { folder: dir, debian: isDebian ? `${basename(dirname(dir))} ${basename(dir)}` : null };
 }
 
 /** The last assignment takes precedence. */
@@ -53,17 +54,17 @@ async function realPath(path: string): Promise<string> {
  * Follows includes, because Patroni moves Debian's settings to `postgresql.base.conf`. Returns null if the file is
  * missing or unreadable.
  */
-async function dataDirectoryOf(folder: string): Promise<string | null> {
-  const parts = await partsOf(folder).catch((error: unknown) => {
+async function dataDirectoryOf(dir: string): Promise<string | null> {
+  const parts = await readConfigParts(dir).catch((error: unknown) => {
     if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
     throw error;
   });
-  const said = parts.find(({ name }) => name === "data_directory");
-  return said === undefined ? null : settingValue(said);
+  const setting = parts.find(({ name }) => name === "data_directory");
+  return setting === undefined ? null : settingValue(setting);
 }
 
-async function namesIn(folder: string): Promise<string[]> {
-  return readdir(folder).catch((error: unknown) => {
+async function listDirectory(dir: string): Promise<string[]> {
+  return readdir(dir).catch((error: unknown) => {
     if (hasCode(error, "ENOENT", "ENOTDIR", "EACCES")) return [];
     throw error;
   });

@@ -7,7 +7,7 @@ import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
-import type { Compared, WalSample } from "../../core/messages/unadopted.js";
+import type { SampleComparison, WalSample } from "../../core/messages/unadopted.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { segmentName } from "../data_directory/segment_name.js";
@@ -20,14 +20,14 @@ interface Wal {
   readonly segmentBytes: bigint;
 }
 
-interface Part {
+interface WalRange {
   readonly timeline: Term;
   readonly from: Lsn;
   readonly to: Lsn;
 }
 
 /** Returns digests of the WAL that precedes this position, or null if even the last segment is missing. */
-export async function sampleOf(wal: Wal, { timeline, lsn: to }: Position): Promise<WalSample | null> {
+export async function takeWalSample(wal: Wal, { timeline, lsn: to }: Position): Promise<WalSample | null> {
   const { segmentBytes } = wal;
   const first = to > SAMPLE_BYTES ? to - SAMPLE_BYTES : 0n;
   let from = to;
@@ -38,8 +38,8 @@ export async function sampleOf(wal: Wal, { timeline, lsn: to }: Position): Promi
   const part = { timeline, from: from < first ? first : from, to };
   const whole = createHash("sha256");
   const parts: string[] = [];
-  for (const each of bySegment(wal, part)) {
-    const bytes = await bytesOf(wal, each);
+  for (const range of splitBySegment(wal, part)) {
+    const bytes = await readRange(wal, range);
     if (bytes === null) return null;
     whole.update(bytes);
     parts.push(digestOf(createHash("sha256").update(bytes)));
@@ -52,28 +52,32 @@ export async function sampleOf(wal: Wal, { timeline, lsn: to }: Position): Promi
  * independently, so only segments that both have are compared. These include the sample's last segment unless the other
  * node is far behind.
  */
-export async function compare(wal: Wal, end: Position, sample: WalSample): Promise<Compared["result"]> {
+export async function compareWalSample(
+  wal: Wal,
+  end: Position,
+  sample: WalSample,
+): Promise<SampleComparison["result"]> {
   if (sample.timeline !== end.timeline || sample.to > end.lsn) return "differs";
   const whole = createHash("sha256");
   let [common, missing] = [0, 0];
-  for (const [i, each] of bySegment(wal, sample).entries()) {
-    const bytes = await bytesOf(wal, each);
+  for (const [i, range] of splitBySegment(wal, sample).entries()) {
+    const bytes = await readRange(wal, range);
     if (bytes === null) {
       missing++;
       continue;
     }
     whole.update(bytes);
-    const theirs = sample.parts?.[i];
-    if (theirs === undefined) continue;
-    if (theirs !== digestOf(createHash("sha256").update(bytes))) return "differs";
+    const sampleDigest = sample.parts?.[i];
+    if (sampleDigest === undefined) continue;
+    if (sampleDigest !== digestOf(createHash("sha256").update(bytes))) return "differs";
     common++;
   }
   if (missing === 0) return digestOf(whole) === sample.digest ? "same" : "differs";
   return common > 0 ? "same" : "gone";
 }
 
-function bySegment({ segmentBytes }: Wal, { timeline, from, to }: Part): readonly Part[] {
-  const parts: Part[] = [];
+function splitBySegment({ segmentBytes }: Wal, { timeline, from, to }: WalRange): readonly WalRange[] {
+  const parts: WalRange[] = [];
   for (let at = from; at < to; ) {
     const end = (at / segmentBytes + 1n) * segmentBytes;
     parts.push({ timeline, from: at, to: end < to ? end : to });
@@ -87,7 +91,7 @@ function digestOf(hash: Hash): string {
 }
 
 /** Reads a range within one segment. Returns null if the segment is missing or was removed concurrently. */
-function bytesOf(wal: Wal, { timeline, from, to }: Part): Promise<Buffer | null> {
+function readRange(wal: Wal, { timeline, from, to }: WalRange): Promise<Buffer | null> {
   const segment = from / wal.segmentBytes;
   return read(pathOf(wal, timeline, segment), Number(from - segment * wal.segmentBytes), Number(to - from));
 }

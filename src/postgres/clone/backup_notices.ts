@@ -8,21 +8,21 @@ export interface BackupNotice {
   readonly routine?: string | undefined;
 }
 
-const SKIPS_LINKS = "sendDir";
+const SKIPPED_LINK_ROUTINE = "sendDir";
 const QUOTED_PATH = /["„“”«»‘’]([^"„“”«»‘’]*\/[^"„“”«»‘’]*)["„“”«»‘’]/;
-const FILES_SHOWN = 3;
+const MAX_FILES_LISTED = 3;
 
 /** Collects the warnings that the server sends during a base backup. */
 export class BackupNotices {
   readonly #corrupt = new Set<string>();
 
   /** @throws {CloneRefused} if the server skips required data, which it does not treat as an error. */
-  take({ message = "", routine = "" }: BackupNotice): void {
+  add({ message = "", routine = "" }: BackupNotice): void {
     const path = QUOTED_PATH.exec(message)?.[1];
     if (path === undefined) return;
     // All other warnings that contain a path are checksum failures. Their routine name varies between versions.
-    if (routine !== SKIPS_LINKS) this.#corrupt.add(normalize(path));
-    else if (isData(path))
+    if (routine !== SKIPPED_LINK_ROUTINE) this.#corrupt.add(normalize(path));
+    else if (isRequiredPath(path))
       throw new CloneRefused(
         `${normalize(path)} on the source is a symbolic link, which PostgreSQL omits from base backups. Hint: ` +
           "stop the source node, replace the link with the directory itself, and start the node again.",
@@ -32,13 +32,13 @@ export class BackupNotices {
   /** Lists the files with corrupt pages, for the error that the server raises at the end of the backup. */
   corruptFiles(): string {
     const files = [...this.#corrupt];
-    const more = files.length - FILES_SHOWN;
-    return `${files.slice(0, FILES_SHOWN).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+    const more = files.length - MAX_FILES_LISTED;
+    return `${files.slice(0, MAX_FILES_LISTED).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
   }
 }
 
 /** Whether PostgreSQL requires this path. Sockets, log files and configuration files may be missing. */
-export function isData(path: string): boolean {
+export function isRequiredPath(path: string): boolean {
   const top = normalize(path).split("/")[0] ?? "";
   if (top === "base" || top === "global") return true;
   return dirname(normalize(path)) === "." && /^pg_(?!log$|stat_tmp$)\w+$/.test(basename(path));

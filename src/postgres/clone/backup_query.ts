@@ -3,8 +3,8 @@ import { join } from "node:path";
 import type { Connection, Submittable } from "pg";
 import { parseLsn } from "../../core/log/lsn.js";
 import { tablespaceLink, WAL_LINK } from "../data_directory/outside_parts.js";
-import type { BackupEnds } from "./clone_marker.js";
-import type { ClonePlace } from "./clone_places.js";
+import type { BackupRange } from "./clone_marker.js";
+import type { CloneLocation } from "./clone_places.js";
 import { CloneWriter } from "./clone_writer.js";
 import { TarDamaged, TarReader } from "./tar.js";
 
@@ -51,7 +51,7 @@ const TABLESPACE_ARCHIVE = /^(\d+)\.tar$/;
 const KIB = 1024;
 
 /** The source's data directory or one of its tablespaces. */
-export interface Announced {
+export interface BackupTablespace {
   /** Null for the data directory. */
   readonly oid: string | null;
   readonly path: string;
@@ -63,7 +63,7 @@ export interface BackupQueryOptions {
   readonly command: string;
   readonly dir: string;
   /** Called before the first byte is written. Creates the clone's target directories, and throws if one is unusable. */
-  readonly onAnnounced: (announced: readonly Announced[]) => readonly ClonePlace[];
+  readonly onTablespaces: (announced: readonly BackupTablespace[]) => readonly CloneLocation[];
   readonly onBytes: (receivedBytes: number, totalBytes: number | null) => void;
 }
 
@@ -75,13 +75,13 @@ export interface BackupQueryOptions {
  */
 export class BackupQuery implements Submittable {
   readonly written = new Set<string>();
-  readonly ends: Promise<BackupEnds>;
+  readonly ends: Promise<BackupRange>;
   readonly #options: BackupQueryOptions;
   readonly #resultSets: (string | null)[][][] = [];
-  #settle!: { readonly done: (ends: BackupEnds) => void; readonly fail: (error: unknown) => void };
+  #settle!: { readonly done: (ends: BackupRange) => void; readonly fail: (error: unknown) => void };
   #connection: Connection | null = null;
   #archive: TarReader | null = null;
-  #places: readonly ClonePlace[] | null = null;
+  #places: readonly CloneLocation[] | null = null;
   #manifestFd: number | null = null;
   #receivedBytes = 0;
   #failed = false;
@@ -140,7 +140,7 @@ export class BackupQuery implements Submittable {
     const message = parseBackupMessage(bytes);
     switch (message.kind) {
       case "archive":
-        this.#places ??= this.#options.onAnnounced(this.#announced());
+        this.#places ??= this.#options.onTablespaces(this.#announced());
         this.#endArchive();
         this.#archive = new TarReader(this.#writerFor(message.name));
         return;
@@ -160,7 +160,7 @@ export class BackupQuery implements Submittable {
 
   #writerFor(archive: string): CloneWriter {
     const { written } = this;
-    const rootOf = (link: string) => this.#places?.find((place) => place.link === link)?.root ?? null;
+    const rootOf = (link: string) => this.#places?.find((location) => location.link === link)?.root ?? null;
     const oid = tablespaceOf(archive);
     if (oid === null) return new CloneWriter({ root: this.#options.dir, walRoot: rootOf(WAL_LINK), written });
     const root = rootOf(tablespaceLink(oid));
@@ -187,7 +187,7 @@ export class BackupQuery implements Submittable {
   }
 
   /** The server reports sizes in KiB, excluding the WAL that follows. */
-  #announced(): Announced[] {
+  #announced(): BackupTablespace[] {
     return (this.#resultSets[1] ?? []).map(([oid, path, size]) => ({
       oid: oid ?? null,
       path: path ?? "",
@@ -200,7 +200,7 @@ export class BackupQuery implements Submittable {
     return bytes === 0 ? null : bytes;
   }
 
-  #readEnds(): BackupEnds {
+  #readEnds(): BackupRange {
     const start = this.#resultSets[0]?.[0];
     const end = this.#resultSets.at(-1)?.[0];
     if (this.#resultSets.length < 3 || !start?.[0] || !start[1] || !end?.[0] || !end[1]) {

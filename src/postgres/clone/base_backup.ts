@@ -8,22 +8,22 @@ import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KEEP_FREE_BYTES } from "../../platform/disk_room.js";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
-import { giveTo, type OsUser } from "../../platform/os_user.js";
-import { programEnvironment } from "../../platform/program_environment.js";
+import { chownToUser, type OsUser } from "../../platform/os_user.js";
+import { childEnvironment } from "../../platform/program_environment.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
-import { otherLinks, outsideParts } from "../data_directory/outside_parts.js";
-import { MEND_NAMES } from "../session/place.js";
-import { isData } from "./backup_notices.js";
-import type { BackupProgress, BackupSource, FromChild, StartBackup } from "./base_backup_protocol.js";
+import { listExternalDirs, listOtherLinks } from "../data_directory/outside_parts.js";
+import { DNS_HINT } from "../session/place.js";
+import { isRequiredPath } from "./backup_notices.js";
+import type { BackupProgress, BackupSource, ChildMessage, StartBackup } from "./base_backup_protocol.js";
 import {
-  type BackupEnds,
-  type MarkOptions,
+  type BackupRange,
+  type CloneMarkerOptions,
   markComplete,
   markIncomplete,
   newTablespacesDir,
-  parseEnds,
+  parseBackupRange,
   readCloneMarker,
   removeCloneMarker,
 } from "./clone_marker.js";
@@ -70,22 +70,26 @@ const CONNECT_TIMEOUT_MS = 5_000;
 const KILL_AFTER_MS = 2_000;
 /** Each fsync occupies a libuv thread, of which there are four by default. */
 const CHILD_THREADS = "16";
-const HERE = fileURLToPath(import.meta.url);
+const MODULE_PATH = fileURLToPath(import.meta.url);
 const LABEL = "quorate";
 /** The prefix of the slots that limit concurrent clones. It must not match `quorate_`, the prefix of follower slots. */
-const TURN_PREFIX = "quorateclone_";
-const AT_ONCE = 2;
+const CLONE_SLOT_PREFIX = "quorateclone_";
+const DEFAULT_CONCURRENT_CLONES = 2;
 
 /**
  * Clones a running server into `dir`. The marker next to `dir` is set to `incomplete` before the first write and to
  * `complete` after the last sync, so the next sidecar can recognize what a crash left behind. Any other failure removes
  * all files.
  */
-export async function baseBackup(options: BaseBackupOptions): Promise<BackupEnds> {
+export async function baseBackup(options: BaseBackupOptions): Promise<BackupRange> {
   const cloneDir = resolve(options.dir);
   await removeLeftover(cloneDir);
-  const marked: MarkOptions = { cloneDir, tablespacesDir: newTablespacesDir(cloneDir), user: options.user };
-  let made = false;
+  const markerOptions: CloneMarkerOptions = {
+    cloneDir,
+    tablespacesDir: newTablespacesDir(cloneDir),
+    user: options.user,
+  };
+  let created = false;
   try {
     options.signal?.throwIfAborted();
     if (options.replaces !== undefined && (await isMountPoint(resolve(options.replaces))))
@@ -93,23 +97,23 @@ export async function baseBackup(options: BaseBackupOptions): Promise<BackupEnds
         `could not clone: ${options.replaces} is a mount point and cannot be replaced. Hint: mount the disk on ` +
           "the parent directory.",
       );
-    await markIncomplete(marked);
+    await markIncomplete(markerOptions);
     await mkdir(cloneDir, { mode: 0o700 });
-    made = true;
-    await mkdir(marked.tablespacesDir, { mode: 0o700 });
-    for (const path of [cloneDir, marked.tablespacesDir]) await giveTo(options.user, path);
-    const start = await startOf(options, marked);
-    const ends = await ((await mayFork()) ? runChild(options, start) : runHere(options, start));
-    if (options.replaces !== undefined) await keepLinks(options.replaces, cloneDir);
-    await removeIfEmpty(marked.tablespacesDir);
+    created = true;
+    await mkdir(markerOptions.tablespacesDir, { mode: 0o700 });
+    for (const path of [cloneDir, markerOptions.tablespacesDir]) await chownToUser(options.user, path);
+    const start = await buildStartMessage(options, markerOptions);
+    const ends = await ((await canFork()) ? runChild(options, start) : runInProcess(options, start));
+    if (options.replaces !== undefined) await copyLinks(options.replaces, cloneDir);
+    await removeIfEmpty(markerOptions.tablespacesDir);
     await syncDirectory(dirname(cloneDir));
-    await markComplete(marked, ends);
+    await markComplete(markerOptions, ends);
     return ends;
   } catch (cause) {
     // Do not remove a directory that another process created in the meantime.
-    await (made ? remove(cloneDir, marked.tablespacesDir) : removeCloneMarker(cloneDir));
+    await (created ? remove(cloneDir, markerOptions.tablespacesDir) : removeCloneMarker(cloneDir));
     if (cause instanceof CloneFailed) throw cause;
-    throw new CloneFailed(`could not clone into ${cloneDir}: ${explain(cause)}`, {
+    throw new CloneFailed(`could not clone into ${cloneDir}: ${errorMessage(cause)}`, {
       cause,
     });
   }
@@ -165,10 +169,13 @@ function backupCommand({ maxRateKbPerS }: BaseBackupOptions, hasLongPaths: boole
   return `BASE_BACKUP (LABEL '${LABEL}', PROGRESS true, CHECKPOINT 'fast', WAL true, WAIT false, TABLESPACE_MAP ${hasLongPaths}, MANIFEST 'yes'${rate})`;
 }
 
-async function startOf(options: BaseBackupOptions, { cloneDir, tablespacesDir }: MarkOptions): Promise<StartBackup> {
+async function buildStartMessage(
+  options: BaseBackupOptions,
+  { cloneDir, tablespacesDir }: CloneMarkerOptions,
+): Promise<StartBackup> {
   const { source, applicationName, user, major } = options;
   const replaces = options.replaces === undefined ? null : resolve(options.replaces);
-  const parts = replaces === null ? [] : await outsideParts(replaces);
+  const parts = replaces === null ? [] : await listExternalDirs(replaces);
   return {
     source,
     applicationName,
@@ -177,7 +184,10 @@ async function startOf(options: BaseBackupOptions, { cloneDir, tablespacesDir }:
     major,
     command: backupCommand(options, false),
     commandForLongPaths: backupCommand(options, true),
-    turns: Array.from({ length: options.atOnce ?? AT_ONCE }, (_, index) => `${TURN_PREFIX}${index + 1}`),
+    turns: Array.from(
+      { length: options.atOnce ?? DEFAULT_CONCURRENT_CLONES },
+      (_, index) => `${CLONE_SLOT_PREFIX}${index + 1}`,
+    ),
     keepFreeBytes: options.keepFreeBytes ?? KEEP_FREE_BYTES,
     identity: user.drop ? { uid: user.uid, gid: user.gid } : null,
   };
@@ -188,14 +198,14 @@ async function startOf(options: BaseBackupOptions, { cloneDir, tablespacesDir }:
  * the sidecar from a private directory such as /root/quorate: the modules are already loaded, but a child could not
  * read them.
  */
-async function runHere(options: BaseBackupOptions, start: StartBackup): Promise<BackupEnds> {
-  const hear = progressTeller(options);
-  const end = await copySource(start, hear, options.signal);
-  if (end.kind === "done" && options.signal?.aborted !== true) return parseEnds(end.ends);
-  throw failed(end, null, null, options);
+async function runInProcess(options: BaseBackupOptions, start: StartBackup): Promise<BackupRange> {
+  const handleMessage = createProgressHandler(options);
+  const end = await copySource(start, handleMessage, options.signal);
+  if (end.kind === "done" && options.signal?.aborted !== true) return parseBackupRange(end.ends);
+  throw toCloneFailed(end, null, null, options);
 }
 
-function runChild(options: BaseBackupOptions, start: StartBackup): Promise<BackupEnds> {
+function runChild(options: BaseBackupOptions, start: StartBackup): Promise<BackupRange> {
   const child = forkChild();
   const stop = () => stopChild(child);
   options.signal?.addEventListener("abort", stop, { once: true });
@@ -204,23 +214,23 @@ function runChild(options: BaseBackupOptions, start: StartBackup): Promise<Backu
 }
 
 /** The child's entry point is next to this file. In tests both are TypeScript, and the child needs a loader. */
-const EXTENSION = extname(HERE);
-const CHILD = join(dirname(HERE), `base_backup_child${EXTENSION}`);
+const EXTENSION = extname(MODULE_PATH);
+const CHILD = join(dirname(MODULE_PATH), `base_backup_child${EXTENSION}`);
 
 function forkChild(): ChildProcess {
   return fork(CHILD, [], {
-    cwd: dirname(HERE),
+    cwd: dirname(MODULE_PATH),
     execArgv: EXTENSION === ".ts" ? ["--import", "tsx"] : [],
-    env: { ...programEnvironment(process.env), UV_THREADPOOL_SIZE: CHILD_THREADS },
+    env: { ...childEnvironment(process.env), UV_THREADPOOL_SIZE: CHILD_THREADS },
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });
 }
 
 /** Whether this user can execute Node.js and read the child's modules, including its dependencies. */
-async function mayFork(): Promise<boolean> {
+async function canFork(): Promise<boolean> {
   try {
     await access(process.execPath, constants.X_OK);
-    for (const path of [CHILD, createRequire(HERE).resolve("pg")]) await access(path, constants.R_OK);
+    for (const path of [CHILD, createRequire(MODULE_PATH).resolve("pg")]) await access(path, constants.R_OK);
     return true;
   } catch {
     return false;
@@ -233,7 +243,7 @@ function stopChild(child: ChildProcess): void {
   child.once("exit", () => clearTimeout(kill));
 }
 
-function progressTeller({ onProgress }: BaseBackupOptions): (message: FromChild) => void {
+function createProgressHandler({ onProgress }: BaseBackupOptions): (message: ChildMessage) => void {
   let progress: BackupProgress = { receivedBytes: 0, totalBytes: null, phase: "copying" };
   return (message) => {
     if (message.kind === "progress") progress = message.progress;
@@ -244,33 +254,33 @@ function progressTeller({ onProgress }: BaseBackupOptions): (message: FromChild)
 }
 
 /** Settles only after the child has exited, so that nothing writes to the directory afterwards. */
-function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<BackupEnds> {
+function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<BackupRange> {
   return new Promise((done, fail) => {
-    let last: FromChild | null = null;
-    const hear = progressTeller(options);
+    let last: ChildMessage | null = null;
+    const handleMessage = createProgressHandler(options);
     child.on("message", (message) => {
-      last = message as FromChild;
-      hear(last);
+      last = message as ChildMessage;
+      handleMessage(last);
     });
     child.once("error", (cause) => fail(new CloneFailed("could not start the clone process", { cause })));
     child.once("close", (code, signal) => {
-      if (last?.kind === "done" && code === 0) done(parseEnds(last.ends));
-      else fail(failed(last, code, signal, options));
+      if (last?.kind === "done" && code === 0) done(parseBackupRange(last.ends));
+      else fail(toCloneFailed(last, code, signal, options));
     });
   });
 }
 
-function failed(...of: Parameters<typeof failure>): CloneFailed {
-  const [last, , , { signal }] = of;
+function toCloneFailed(...args: Parameters<typeof describeFailure>): CloneFailed {
+  const [last, , , { signal }] = args;
   const isFull = last?.kind === "failed" && last.code === "ENOSPC";
   const code = signal?.aborted ? "clone_cancelled" : isFull ? "disk_full" : undefined;
-  const error = new CloneFailed(failure(...of), {}, code);
+  const error = new CloneFailed(describeFailure(...args), {}, code);
   error.sourceIsCorrupt = last?.kind === "failed" && last.code === DATA_CORRUPTED;
   return error;
 }
 
-function failure(
-  last: FromChild | null,
+function describeFailure(
+  last: ChildMessage | null,
   code: number | null,
   signal: NodeJS.Signals | null,
   options: BaseBackupOptions,
@@ -297,7 +307,7 @@ function failure(
       "rejoin.max_rate."
     );
   if (last.reason.startsWith("getaddrinfo "))
-    return `could not clone from ${host}:${port}: could not resolve the host name (${last.reason}). Hint: ${MEND_NAMES}.`;
+    return `could not clone from ${host}:${port}: could not resolve the host name (${last.reason}). Hint: ${DNS_HINT}.`;
   return (
     `could not clone from ${host}:${port}: ${last.reason}. Hint: check that the source is running and accepts ` +
     `replication connections from ${options.source.user}, then try again.`
@@ -305,16 +315,17 @@ function failure(
 }
 
 /** Files that PostgreSQL or the sidecar replaces atomically, which would not preserve a link. */
-const NEVER_LINKS = /^(postgresql\.auto\.conf|PG_VERSION|backup_|tablespace_map|postmaster\.|.*\.signal$)/;
+const ATOMICALLY_REPLACED_FILES =
+  /^(postgresql\.auto\.conf|PG_VERSION|backup_|tablespace_map|postmaster\.|.*\.signal$)/;
 
 /**
  * Recreates in the clone the local data directory's symbolic links for logs, statistics and configuration files, which
  * point to disks and files on this host. Links for the data itself cannot be kept, because base backups do not follow
  * them.
  */
-async function keepLinks(from: string, cloneDir: string): Promise<void> {
-  for (const [name, target] of await otherLinks(from)) {
-    if (isData(name) || NEVER_LINKS.test(name)) continue;
+async function copyLinks(from: string, cloneDir: string): Promise<void> {
+  for (const [name, target] of await listOtherLinks(from)) {
+    if (isRequiredPath(name) || ATOMICALLY_REPLACED_FILES.test(name)) continue;
     const path = join(cloneDir, name);
     const temporary = `${path}.tmp`;
     await symlink(target, temporary);

@@ -3,10 +3,10 @@
  * Instructions arrive over the IPC pipe, so the password appears in neither the arguments nor the environment. The
  * child exits when the pipe closes, so a clone does not outlive its sidecar.
  */
-import { tellSignalAsJson } from "../../no_debugger.js";
-import type { FromChild, StartBackup } from "./base_backup_protocol.js";
+import { logSignalAsJson } from "../../no_debugger.js";
+import type { ChildMessage, StartBackup } from "./base_backup_protocol.js";
 
-tellSignalAsJson();
+logSignalAsJson();
 process.once("message", (message) => {
   void main(message as StartBackup);
 });
@@ -15,8 +15,8 @@ process.once("disconnect", () => process.exit(1));
 async function main(start: StartBackup): Promise<void> {
   const { copySource } = await import("./copy_source.js");
   becomeUser(start);
-  const end = await copySource(start, (message) => void tell(message));
-  await tell(end);
+  const end = await copySource(start, (message) => void send(message));
+  await send(end);
   process.exit(end.kind === "done" ? 0 : 1);
 }
 
@@ -31,7 +31,7 @@ function becomeUser({ identity }: StartBackup): void {
   process.setuid?.(identity.uid);
 }
 
-function tell(message: FromChild): Promise<void> {
+function send(message: ChildMessage): Promise<void> {
   return new Promise((done) => {
     if (process.send === undefined || !process.connected) done();
     else process.send(message, () => done());

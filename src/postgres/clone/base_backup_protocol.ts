@@ -1,6 +1,6 @@
-import type { Place } from "../session/place.js";
-import type { BackupEndsText } from "./clone_marker.js";
-import type { PlacesWanted } from "./clone_places.js";
+import type { ServerAddress } from "../session/place.js";
+import type { BackupRangeText } from "./clone_marker.js";
+import type { CloneLayout } from "./clone_places.js";
 
 /**
  * Messages between the sidecar and the child process that writes a clone. They are sent as JSON, which has no bigint.
@@ -9,7 +9,7 @@ export interface StartBackup {
   readonly source: BackupSource;
   readonly applicationName: string;
   readonly connectTimeoutMs: number;
-  readonly places: PlacesWanted;
+  readonly places: CloneLayout;
   /** The major version of this node's binaries. */
   readonly major: number;
   /** The BASE_BACKUP command. */
@@ -24,7 +24,7 @@ export interface StartBackup {
   readonly identity: { readonly uid: number; readonly gid: number } | null;
 }
 
-export interface BackupSource extends Place {
+export interface BackupSource extends ServerAddress {
   readonly user: string;
   readonly password: string | null;
 }
@@ -36,12 +36,12 @@ export interface BackupProgress {
   readonly phase: "waiting_for_turn" | "waiting_for_checkpoint" | "copying" | "syncing";
 }
 
-export type FromChild =
+export type ChildMessage =
   | { readonly kind: "progress"; readonly progress: BackupProgress }
   | { readonly kind: "waiting_for_turn" | "waiting_for_checkpoint" | "syncing" }
-  | CopyEnd;
+  | CopyResult;
 
 /** The final message. */
-export type CopyEnd =
-  | { readonly kind: "done"; readonly ends: BackupEndsText }
+export type CopyResult =
+  | { readonly kind: "done"; readonly ends: BackupRangeText }
   | { readonly kind: "failed"; readonly code: string | null; readonly reason: string };

@@ -1,11 +1,11 @@
 import type { OpId, PostgresReport } from "../../core/messages/postgres.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { holdsData } from "../data_directory/data_dir.js";
+import { hasData } from "../data_directory/data_dir.js";
 import type { Source } from "../session/sources.js";
 import { baseBackup, CloneFailed, discardClone } from "./base_backup.js";
-import { CopyPace } from "./copy_pace.js";
+import { ProgressTracker } from "./copy_pace.js";
 
 export interface CloneJobOptions {
   readonly dir: string;
@@ -17,7 +17,7 @@ export interface CloneJobOptions {
   readonly major: () => number;
   readonly limits: CloneLimits;
   /** Called when the source reports corrupt pages. */
-  readonly corrupt: (text: string) => void;
+  readonly onCorruptSource: (text: string) => void;
 }
 
 /** Limits on the load that clones put on their source. */
@@ -35,7 +35,7 @@ export class CloneJob {
   private readonly options: CloneJobOptions;
   private readonly abort = new AbortController();
   private running: Promise<void> | null = null;
-  private readonly pace = new CopyPace();
+  private readonly progressTracker = new ProgressTracker();
 
   constructor(options: CloneJobOptions) {
     this.options = options;
@@ -65,10 +65,10 @@ export class CloneJob {
   private async clone(source: () => Promise<Source>): Promise<void> {
     const { dir, op, user, report, limits, dataDir } = this.options;
     try {
-      const { place, credentials, replicationUser, name } = await source();
+      const { address, credentials, replicationUser, name } = await source();
       await discardClone(dir);
       const ends = await baseBackup({
-        source: { ...place, user: replicationUser, password: credentials.replicationPassword },
+        source: { ...address, user: replicationUser, password: credentials.replicationPassword },
         dir,
         user,
         major: this.options.major(),
@@ -79,8 +79,8 @@ export class CloneJob {
         signal: this.abort.signal,
         onProgress: ({ receivedBytes, totalBytes, phase }) => {
           const nowMs = performance.now();
-          const told = this.pace.tell({ phase, bytes: receivedBytes, totalBytes, nowMs });
-          if (told !== null) report({ kind: "clone_progress", op, ...told });
+          const update = this.progressTracker.update({ phase, bytes: receivedBytes, totalBytes, nowMs });
+          if (update !== null) report({ kind: "clone_progress", op, ...update });
         },
       });
       const { systemIdentifier } = await readControlData(dir);
@@ -93,12 +93,12 @@ export class CloneJob {
       });
     } catch (error) {
       if (this.abort.signal.aborted) return;
-      if (error instanceof CloneFailed && error.sourceIsCorrupt) this.options.corrupt(error.message);
-      const present = await holdsData(dataDir);
+      if (error instanceof CloneFailed && error.sourceIsCorrupt) this.options.onCorruptSource(error.message);
+      const present = await hasData(dataDir);
       report({
         kind: "failed",
         op,
-        reason: explain(error),
+        reason: errorMessage(error),
         data: present ? "present" : "absent",
         ...(error instanceof CloneFailed && error.sourceIsCorrupt ? { sourceIsCorrupt: true } : {}),
       });

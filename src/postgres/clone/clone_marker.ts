@@ -11,7 +11,7 @@ import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 
 /** The start and end positions of a base backup. The data is consistent once replay reaches the end. */
-export interface BackupEnds {
+export interface BackupRange {
   readonly startLsn: Lsn;
   readonly startTimeline: Term;
   readonly endLsn: Lsn;
@@ -22,7 +22,7 @@ export interface BackupEnds {
 export type CloneMarker =
   | { readonly kind: "none" }
   | { readonly kind: "incomplete"; readonly tablespacesDir: string }
-  | { readonly kind: "complete"; readonly tablespacesDir: string; readonly ends: BackupEnds }
+  | { readonly kind: "complete"; readonly tablespacesDir: string; readonly ends: BackupRange }
   | { readonly kind: "damaged"; readonly reason: string };
 
 const LSN_TEXT = z.string().transform((text, context) => {
@@ -38,7 +38,7 @@ const TIMELINE_TEXT = z
   .regex(/^\d{1,10}$/)
   .transform(BigInt);
 
-const ENDS = z.object({
+const BACKUP_RANGE = z.object({
   startLsn: LSN_TEXT,
   startTimeline: TIMELINE_TEXT,
   endLsn: LSN_TEXT,
@@ -48,13 +48,13 @@ const ENDS = z.object({
 const TABLESPACES_DIR = z.string().refine(isTablespacesDir, "not the tablespace directory of a clone");
 const MARKER = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("incomplete"), tablespacesDir: TABLESPACES_DIR }),
-  z.object({ kind: z.literal("complete"), tablespacesDir: TABLESPACES_DIR, ends: ENDS }),
+  z.object({ kind: z.literal("complete"), tablespacesDir: TABLESPACES_DIR, ends: BACKUP_RANGE }),
 ]);
 
-/** `BackupEnds` as strings, for the marker and for messages from the child process. */
-export type BackupEndsText = Readonly<Record<keyof BackupEnds, string>>;
+/** `BackupRange` as strings, for the marker and for messages from the child process. */
+export type BackupRangeText = Readonly<Record<keyof BackupRange, string>>;
 
-export function formatEnds(ends: BackupEnds): BackupEndsText {
+export function formatBackupRange(ends: BackupRange): BackupRangeText {
   return {
     startLsn: formatLsn(ends.startLsn),
     startTimeline: ends.startTimeline.toString(),
@@ -63,8 +63,8 @@ export function formatEnds(ends: BackupEnds): BackupEndsText {
   };
 }
 
-export function parseEnds(text: BackupEndsText): BackupEnds {
-  return ENDS.parse(text);
+export function parseBackupRange(text: BackupRangeText): BackupRange {
+  return BACKUP_RANGE.parse(text);
 }
 
 const TABLESPACES_SUFFIX = /\.tablespaces\.[0-9a-f]{12}$/;
@@ -96,28 +96,31 @@ export async function readCloneMarker(cloneDir: string): Promise<CloneMarker> {
   }
 }
 
-function damaged(path: string, why: string): CloneMarker {
+function damaged(path: string, detail: string): CloneMarker {
   return {
     kind: "damaged",
     reason:
-      `could not read clone marker ${path}: ${why}. Hint: inspect the clone directory next to it, then remove both ` +
+      `could not read clone marker ${path}: ${detail}. Hint: inspect the clone directory next to it, then remove both ` +
       "manually.",
   };
 }
 
-export interface MarkOptions {
+export interface CloneMarkerOptions {
   readonly cloneDir: string;
   readonly tablespacesDir: string;
   readonly user: OsUser;
 }
 
-export async function markIncomplete({ cloneDir, tablespacesDir, user }: MarkOptions): Promise<void> {
+export async function markIncomplete({ cloneDir, tablespacesDir, user }: CloneMarkerOptions): Promise<void> {
   await writeMarker(cloneDir, user, { kind: "incomplete", tablespacesDir });
 }
 
 /** The last step of a clone, after all files have been synced. */
-export async function markComplete({ cloneDir, tablespacesDir, user }: MarkOptions, ends: BackupEnds): Promise<void> {
-  await writeMarker(cloneDir, user, { kind: "complete", tablespacesDir, ends: formatEnds(ends) });
+export async function markComplete(
+  { cloneDir, tablespacesDir, user }: CloneMarkerOptions,
+  ends: BackupRange,
+): Promise<void> {
+  await writeMarker(cloneDir, user, { kind: "complete", tablespacesDir, ends: formatBackupRange(ends) });
 }
 
 export async function removeCloneMarker(cloneDir: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { NoRoom } from "../../platform/disk_room.js";
+import { DiskSpaceError } from "../../platform/disk_room.js";
 import { hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
 import { TarDamaged, type TarSink } from "./tar.js";
@@ -9,7 +9,7 @@ import { TarDamaged, type TarSink } from "./tar.js";
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
 /** The kernel merges concurrent syncs. Done sequentially, a thousand files take seconds. */
-const SYNCS_AT_ONCE = 16;
+const SYNC_CONCURRENCY = 16;
 /**
  * PostgreSQL creates the links listed in this file. The sidecar has already created them, so the file is left empty.
  */
@@ -61,7 +61,7 @@ export class CloneWriter implements TarSink {
     try {
       for (let at = 0; at < chunk.length; ) at += writeSync(fd, chunk, at);
     } catch (cause) {
-      if (hasCode(cause, "ENOSPC")) throw new NoRoom(dirname(path), "the disk is full");
+      if (hasCode(cause, "ENOSPC")) throw new DiskSpaceError(dirname(path), "the disk is full");
       throw cause;
     }
   }
@@ -91,5 +91,5 @@ export async function syncAll(paths: ReadonlySet<string>): Promise<void> {
       }
     }
   };
-  await Promise.all(Array.from({ length: SYNCS_AT_ONCE }, worker));
+  await Promise.all(Array.from({ length: SYNC_CONCURRENCY }, worker));
 }

@@ -2,40 +2,41 @@ import type { CopyPhase, CopyProgress } from "../../core/messages/postgres_facts
 
 /** The window over which the rate is measured. It must be long, because a throttled source sends in bursts. */
 const WINDOW_MS = 10_000;
-const TELL_EVERY_MS = 1_000;
+const REPORT_INTERVAL_MS = 1_000;
 
-interface Copied {
+interface ProgressSample {
   readonly phase: CopyPhase;
   readonly bytes: number;
   readonly totalBytes: number | null;
   readonly nowMs: number;
 }
 
-export interface Told {
+export interface ProgressUpdate {
   readonly percent: number;
   readonly progress: CopyProgress;
 }
 
 /** Tracks the transfer rate and remaining time of a clone or rewind, and limits how often progress is reported. */
-export class CopyPace {
+export class ProgressTracker {
   private samples: { readonly ms: number; readonly bytes: number }[] = [];
-  private toldMs = Number.NEGATIVE_INFINITY;
-  private told: { readonly percent: number; readonly phase: CopyPhase } | null = null;
+  private lastReportMs = Number.NEGATIVE_INFINITY;
+  private lastReport: { readonly percent: number; readonly phase: CopyPhase } | null = null;
 
   /** Returns null if no report is due. */
-  tell({ phase, bytes, totalBytes, nowMs }: Copied): Told | null {
+  update({ phase, bytes, totalBytes, nowMs }: ProgressSample): ProgressUpdate | null {
     const percent = phase === "syncing" || phase === "replaying" ? 99 : percentOf(bytes, totalBytes);
-    const isDue = nowMs - this.toldMs >= TELL_EVERY_MS;
-    if (!isDue && this.told?.percent === percent && this.told.phase === phase) return null;
-    this.toldMs = nowMs;
-    this.told = { percent, phase };
-    const bytesPerS = phase === "copying" ? this.paceAt(nowMs, bytes) : null;
-    const left = totalBytes === null ? null : Math.max(0, totalBytes - bytes);
-    const leftMs = left === null || bytesPerS === null || bytesPerS === 0 ? null : (left / bytesPerS) * 1000;
+    const isDue = nowMs - this.lastReportMs >= REPORT_INTERVAL_MS;
+    if (!isDue && this.lastReport?.percent === percent && this.lastReport.phase === phase) return null;
+    this.lastReportMs = nowMs;
+    this.lastReport = { percent, phase };
+    const bytesPerS = phase === "copying" ? this.rateAt(nowMs, bytes) : null;
+    const remainingBytes = totalBytes === null ? null : Math.max(0, totalBytes - bytes);
+    const leftMs =
+      remainingBytes === null || bytesPerS === null || bytesPerS === 0 ? null : (remainingBytes / bytesPerS) * 1000;
     return { percent, progress: { phase, bytes, totalBytes, bytesPerS, leftMs } };
   }
 
-  private paceAt(nowMs: number, bytes: number): number | null {
+  private rateAt(nowMs: number, bytes: number): number | null {
     this.samples.push({ ms: nowMs, bytes });
     while (this.samples.length > 2 && nowMs - (this.samples[1]?.ms ?? nowMs) >= WINDOW_MS) this.samples.shift();
     const [first] = this.samples;

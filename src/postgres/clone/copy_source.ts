@@ -1,21 +1,21 @@
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { checkRoom } from "../../platform/disk_room.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import { checkDiskSpace } from "../../platform/disk_room.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { WAL_LINK } from "../data_directory/outside_parts.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
-import { reach } from "../session/reach.js";
+import { connectRemote } from "../session/reach.js";
 import { BackupNotices } from "./backup_notices.js";
-import { type Announced, BackupQuery } from "./backup_query.js";
-import type { CopyEnd, FromChild, StartBackup } from "./base_backup_protocol.js";
-import { type BackupEnds, formatEnds } from "./clone_marker.js";
-import { type ClonePlace, makePlaces } from "./clone_places.js";
+import { BackupQuery, type BackupTablespace } from "./backup_query.js";
+import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protocol.js";
+import { type BackupRange, formatBackupRange } from "./clone_marker.js";
+import { type CloneLocation, createCloneLocations } from "./clone_places.js";
 import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
 
-const PROGRESS_EVERY_MS = 100;
+const PROGRESS_INTERVAL_MS = 100;
 /** The SQLSTATE of a base backup in which the server found corrupt pages. It is raised after all data has been sent. */
 export const DATA_CORRUPTED = "XX001";
 
@@ -29,57 +29,57 @@ const LONG_PATHS = "long_paths";
 /** Copies the source to disk and syncs it. Never rejects: failures are returned in the result. */
 export async function copySource(
   start: StartBackup,
-  tell: (message: FromChild) => void,
+  send: (message: ChildMessage) => void,
   signal?: AbortSignal,
-): Promise<CopyEnd> {
-  const end = await copyOnce(start, tell, signal);
-  if (end.kind !== "failed" || end.code !== LONG_PATHS) return end;
-  return copyOnce({ ...start, command: start.commandForLongPaths }, tell, signal);
+): Promise<CopyResult> {
+  const result = await copyOnce(start, send, signal);
+  if (result.kind !== "failed" || result.code !== LONG_PATHS) return result;
+  return copyOnce({ ...start, command: start.commandForLongPaths }, send, signal);
 }
 
 async function copyOnce(
   start: StartBackup,
-  tell: (message: FromChild) => void,
+  send: (message: ChildMessage) => void,
   signal?: AbortSignal,
-): Promise<CopyEnd> {
+): Promise<CopyResult> {
   const { source, applicationName, connectTimeoutMs } = start;
   const login = { ...source, applicationName, connectTimeoutMs, options: backupOptions() };
   let client: Client | null = null;
   const stop = () => void client?.end().catch(() => undefined);
   signal?.addEventListener("abort", stop, { once: true });
   try {
-    ({ client } = await reach(source, (target) => replicationClient({ ...login, ...target })));
+    ({ client } = await connectRemote(source, (target) => replicationClient({ ...login, ...target })));
     signal?.throwIfAborted();
-    return { kind: "done", ends: formatEnds(await copy(client, start, tell)) };
+    return { kind: "done", ends: formatBackupRange(await copy(client, start, send)) };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? String(error.code) : null;
-    return { kind: "failed", code, reason: explain(error) };
+    return { kind: "failed", code, reason: errorMessage(error) };
   } finally {
     signal?.removeEventListener("abort", stop);
     stop();
   }
 }
 
-async function copy(client: Client, start: StartBackup, tell: (message: FromChild) => void): Promise<BackupEnds> {
+async function copy(client: Client, start: StartBackup, send: (message: ChildMessage) => void): Promise<BackupRange> {
   await checkVersion(client, start.major);
-  await takeTurn(client, start.turns, () => tell({ kind: "waiting_for_turn" }));
-  tell({ kind: "waiting_for_checkpoint" });
-  let toldAtMs = 0;
+  await acquireCloneSlot(client, start.turns, () => send({ kind: "waiting_for_turn" }));
+  send({ kind: "waiting_for_checkpoint" });
+  let lastReportMs = 0;
   const backup = new BackupQuery({
     command: start.command,
     dir: start.places.cloneDir,
-    onAnnounced: (announced) => placesFor(start, announced),
+    onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces),
     onBytes: (receivedBytes, totalBytes) => {
       const nowMs = performance.now();
-      if (nowMs - toldAtMs < PROGRESS_EVERY_MS) return;
-      toldAtMs = nowMs;
-      tell({ kind: "progress", progress: { receivedBytes, totalBytes, phase: "copying" } });
+      if (nowMs - lastReportMs < PROGRESS_INTERVAL_MS) return;
+      lastReportMs = nowMs;
+      send({ kind: "progress", progress: { receivedBytes, totalBytes, phase: "copying" } });
     },
   });
   const notices = new BackupNotices();
   client.on("notice", (notice) => {
     try {
-      notices.take(notice);
+      notices.add(notice);
     } catch (error) {
       backup.handleError(error);
     }
@@ -90,7 +90,7 @@ async function copy(client: Client, start: StartBackup, tell: (message: FromChil
     throw Object.assign(new Error(notices.corruptFiles(), { cause }), { code: DATA_CORRUPTED });
   });
   await client.end();
-  tell({ kind: "syncing" });
+  send({ kind: "syncing" });
   await syncAll(backup.written);
   return ends;
 }
@@ -107,31 +107,35 @@ async function checkVersion(client: Client, major: number): Promise<void> {
 }
 
 /** Creates the clone's target directories and checks the free space on each of their disks. */
-function placesFor(start: StartBackup, announced: readonly Announced[]): readonly ClonePlace[] {
+function prepareLocations(
+  start: StartBackup,
+  sourceTablespaces: readonly BackupTablespace[],
+): readonly CloneLocation[] {
   const { places, keepFreeBytes, command, commandForLongPaths } = start;
-  if (command !== commandForLongPaths && announced.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
+  if (command !== commandForLongPaths && sourceTablespaces.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
     throw Object.assign(new Error("a tablespace path is too long for a symbolic link in a tar archive"), {
       code: LONG_PATHS,
     });
-  const tablespaces = announced.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
-  const made = makePlaces(places, tablespaces);
-  const bytesOf = (link: string) => announced.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
-  const base = announced.find(({ oid }) => oid === null)?.bytes ?? 0;
-  checkRoom(
+  const tablespaces = sourceTablespaces.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
+  const locations = createCloneLocations(places, tablespaces);
+  const bytesOf = (link: string) =>
+    sourceTablespaces.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
+  const base = sourceTablespaces.find(({ oid }) => oid === null)?.bytes ?? 0;
+  checkDiskSpace(
     [
-      { folder: dirname(places.cloneDir), bytes: base },
+      { directory: dirname(places.cloneDir), bytes: base },
       // The amount of WAL is not known yet.
-      ...made.map(({ link, root }) => ({ folder: root, bytes: link === WAL_LINK ? 0 : bytesOf(link) })),
+      ...locations.map(({ link, root }) => ({ directory: root, bytes: link === WAL_LINK ? 0 : bytesOf(link) })),
     ],
     keepFreeBytes,
   );
-  return made;
+  return locations;
 }
 
 /** Raised if the slot exists, which means that another clone holds it. */
 const SQLSTATE_DUPLICATE_OBJECT = "42710";
 /** A clone takes at least seconds, and a retry reuses the connection, so it is cheap for the source. */
-const ASK_EVERY_MS = 500;
+const SLOT_RETRY_INTERVAL_MS = 500;
 
 /**
  * Acquires one of these temporary slots on the source, waiting until one is free. This limits the number of concurrent
@@ -142,15 +146,15 @@ const ASK_EVERY_MS = 500;
  * that WAL exceeds the slot limit, PostgreSQL terminates the connection and the clone fails early.
  * https://www.postgresql.org/docs/current/protocol-replication.html
  */
-async function takeTurn(client: Client, turns: readonly string[], waits: () => void): Promise<void> {
-  for (let told = false; ; told = true) {
-    for (const slot of turns) if (await take(client, slot)) return;
-    if (!told) waits();
-    await delay(ASK_EVERY_MS);
+async function acquireCloneSlot(client: Client, slots: readonly string[], onWaiting: () => void): Promise<void> {
+  for (let notified = false; ; notified = true) {
+    for (const slot of slots) if (await tryCreateSlot(client, slot)) return;
+    if (!notified) onWaiting();
+    await delay(SLOT_RETRY_INTERVAL_MS);
   }
 }
 
-async function take(client: Client, slot: string): Promise<boolean> {
+async function tryCreateSlot(client: Client, slot: string): Promise<boolean> {
   try {
     await client.query(`CREATE_REPLICATION_SLOT ${slot} TEMPORARY PHYSICAL RESERVE_WAL`);
     return true;

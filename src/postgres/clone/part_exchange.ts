@@ -10,14 +10,14 @@ import { mkdir, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
-import { giveTo, type OsUser } from "../../platform/os_user.js";
-import { holdsTablespace } from "../data_directory/missing_disks.js";
-import { type OutsidePart, outsideParts, WAL_LINK } from "../data_directory/outside_parts.js";
+import { chownToUser, type OsUser } from "../../platform/os_user.js";
+import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
+import { type ExternalDir, listExternalDirs, WAL_LINK } from "../data_directory/outside_parts.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
 const STAGED = "quorate_clone.";
 const INCOMING = "quorate_incoming";
-export const OLD_PART = "quorate_old";
+export const OLD_SUBDIR = "quorate_old";
 
 /** Each clone has its own staging subdirectory, named after the random suffix of its tablespace directory. */
 export function stagedName(tablespacesDir: string): string {
@@ -30,32 +30,32 @@ export function isStaged(name: string): boolean {
 
 /** Whether the entry belongs to PostgreSQL. A mount point also has other entries, such as lost+found. */
 function isContent(link: string, name: string): boolean {
-  if (link !== WAL_LINK) return holdsTablespace(name);
+  if (link !== WAL_LINK) return isTablespaceVersionDir(name);
   return name !== "lost+found" && !name.startsWith("quorate_");
 }
 
 /** Returns the external directories in which a complete clone has staged contents. */
-export async function stagedParts(cloneDir: string, tablespacesDir: string): Promise<OutsidePart[]> {
+export async function listStagedDirs(cloneDir: string, tablespacesDir: string): Promise<ExternalDir[]> {
   const name = stagedName(tablespacesDir);
-  const found: OutsidePart[] = [];
-  for (const part of await outsideParts(cloneDir)) {
-    if ((await namesIn(part.path)).includes(name)) found.push(part);
+  const found: ExternalDir[] = [];
+  for (const part of await listExternalDirs(cloneDir)) {
+    if ((await listDirectory(part.path)).includes(name)) found.push(part);
   }
   return found;
 }
 
 /** Removes everything that a clone has written outside its own directory. */
 export async function discardStaged(cloneDir: string, tablespacesDir: string): Promise<void> {
-  for (const { path } of await stagedParts(cloneDir, tablespacesDir))
+  for (const { path } of await listStagedDirs(cloneDir, tablespacesDir))
     await rm(join(path, stagedName(tablespacesDir)), { recursive: true, force: true });
 }
 
-export interface Exchange {
+export interface ExchangeOptions {
   /** The current location of the data directory that is being replaced. */
   readonly oldDir: string;
   /** The name of the subdirectory that receives the old contents. */
   readonly oldPart: string;
-  readonly part: OutsidePart;
+  readonly part: ExternalDir;
   /** The name of the subdirectory with the new contents. */
   readonly staged: string;
   readonly user: OsUser;
@@ -65,15 +65,15 @@ export interface Exchange {
  * @throws if the directory contains anything other than the data being replaced: the old contents from an earlier
  * exchange, which may be the only copy, or a tablespace that another node created after the clone began.
  */
-export async function refuseStrangers(dataDir: string, { link, path }: OutsidePart, oldPart: string): Promise<void> {
-  const names = await namesIn(path);
+export async function checkNoForeignData(dataDir: string, { link, path }: ExternalDir, oldPart: string): Promise<void> {
+  const names = await listDirectory(path);
   if (names.includes(oldPart))
     throw new CodedError(
       "old_data_exists",
       `${join(path, oldPart)} already exists and may be the only copy of its data. Hint: move it away or delete ` +
         "it.",
     );
-  const linked = (await outsideParts(dataDir)).some((part) => part.link === link && part.path === path);
+  const linked = (await listExternalDirs(dataDir)).some((part) => part.link === link && part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
     throw new CodedError(
       "tablespace_in_use",
@@ -82,17 +82,17 @@ export async function refuseStrangers(dataDir: string, { link, path }: OutsidePa
 }
 
 /** Safe to repeat after a crash at any step: the existing subdirectories determine the next step. */
-export async function exchange(options: Exchange): Promise<void> {
+export async function exchangeContents(options: ExchangeOptions): Promise<void> {
   const { part, staged } = options;
   const { path } = part;
-  if ((await namesIn(path)).includes(staged)) {
+  if ((await listDirectory(path)).includes(staged)) {
     await moveAside(options);
     await rename(join(path, staged), join(path, INCOMING));
     await syncDirectory(path);
   }
-  if (!(await namesIn(path)).includes(INCOMING)) return;
+  if (!(await listDirectory(path)).includes(INCOMING)) return;
   const incoming = join(path, INCOMING);
-  await moveAll(await namesIn(incoming), incoming, path);
+  await moveAll(await listDirectory(incoming), incoming, path);
   await rmdir(incoming);
   await syncDirectory(path);
 }
@@ -101,13 +101,13 @@ export async function exchange(options: Exchange): Promise<void> {
  * Moves the old contents away and repoints the old data directory's link to them. Otherwise that directory, if started
  * manually, would write into the new contents.
  */
-async function moveAside({ oldDir, oldPart, part: { link, path }, user }: Exchange): Promise<void> {
+async function moveAside({ oldDir, oldPart, part: { link, path }, user }: ExchangeOptions): Promise<void> {
   const old = join(path, oldPart);
-  const linked = (await outsideParts(oldDir)).find((part) => part.link === link)?.path;
+  const linked = (await listExternalDirs(oldDir)).find((part) => part.link === link)?.path;
   if (linked !== path && linked !== old) return;
   if (linked === path) await replaceLink(join(oldDir, link), old);
   await makeDirectory(old, user);
-  const contents = (await namesIn(path)).filter((name) => isContent(link, name));
+  const contents = (await listDirectory(path)).filter((name) => isContent(link, name));
   await moveAll(contents, path, old);
 }
 
@@ -120,10 +120,10 @@ async function replaceLink(link: string, target: string): Promise<void> {
 }
 
 /** Deletes the external directories of replaced data, except those that another data directory may use. */
-export async function discardOldParts(oldDir: string): Promise<void> {
-  for (const { path } of await outsideParts(oldDir)) {
+export async function discardOldExternalDirs(oldDir: string): Promise<void> {
+  for (const { path } of await listExternalDirs(oldDir)) {
     const parent = dirname(path);
-    if (basename(path) !== OLD_PART && !isTablespacesDir(parent)) continue;
+    if (basename(path) !== OLD_SUBDIR && !isTablespacesDir(parent)) continue;
     await rm(path, { recursive: true, force: true });
     // An earlier clone kept all its tablespaces in one directory next to the data.
     if (isTablespacesDir(parent)) await removeIfEmpty(parent);
@@ -148,13 +148,13 @@ async function moveAll(names: readonly string[], from: string, to: string): Prom
 async function makeDirectory(path: string, user: OsUser): Promise<void> {
   try {
     await mkdir(path, { mode: 0o700 });
-    await giveTo(user, path);
+    await chownToUser(user, path);
   } catch (error) {
     if (!hasCode(error, "EEXIST")) throw error;
   }
 }
 
-async function namesIn(directory: string): Promise<string[]> {
+async function listDirectory(directory: string): Promise<string[]> {
   try {
     return await readdir(directory);
   } catch (error) {

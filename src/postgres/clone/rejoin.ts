@@ -10,20 +10,27 @@ import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { shellWord } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_word.js";
 import { clearRewindMarker } from "../data_directory/data_dir.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
-import { discardOldParts, exchange, OLD_PART, refuseStrangers, stagedName, stagedParts } from "./part_exchange.js";
+import {
+  checkNoForeignData,
+  discardOldExternalDirs,
+  exchangeContents,
+  listStagedDirs,
+  OLD_SUBDIR,
+  stagedName,
+} from "./part_exchange.js";
 
 /** The three directories of a swap, which must be on one file system. */
-export interface SwapPlaces {
+export interface SwapPaths {
   readonly dataDir: string;
   /** A clone whose marker is `complete`. */
   readonly cloneDir: string;
   /** Receives the old data. Must not exist. */
   readonly oldDir: string;
   /**
-   * The subdirectory that receives the old contents of each tablespace and of a linked pg_wal. Defaults to `OLD_PART`.
+   * The subdirectory that receives the old contents of each tablespace and of a linked pg_wal. Defaults to `OLD_SUBDIR`.
    */
   readonly oldPart?: string;
 }
@@ -46,8 +53,8 @@ export class SwapRefused extends Error {
  *
  * The core has decided before the marker is written, so a swap with a marker is always completed, never undone.
  */
-export async function swap(places: SwapPlaces & { readonly user: OsUser }): Promise<void> {
-  const { dataDir, cloneDir, oldDir, oldPart = OLD_PART, user } = resolved(places);
+export async function swap(paths: SwapPaths & { readonly user: OsUser }): Promise<void> {
+  const { dataDir, cloneDir, oldDir, oldPart = OLD_SUBDIR, user } = resolvePaths(paths);
   if ((await readSwapMarker(dataDir)) !== null)
     throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
   const clone = await readCloneMarker(cloneDir);
@@ -57,10 +64,10 @@ export async function swap(places: SwapPlaces & { readonly user: OsUser }): Prom
         "must be cloned again.",
     );
   }
-  if (await exists(oldDir)) throw inTheWay({ dataDir, oldDir });
-  const hadData = await holdsAnything(dataDir);
-  const parts = await stagedParts(cloneDir, clone.tablespacesDir);
-  for (const part of parts) await refuseStrangers(dataDir, part, oldPart);
+  if (await exists(oldDir)) throw oldDirExistsError({ dataDir, oldDir });
+  const hadData = await isNonEmpty(dataDir);
+  const parts = await listStagedDirs(cloneDir, clone.tablespacesDir);
+  for (const part of parts) await checkNoForeignData(dataDir, part, oldPart);
   const intent: Intent = { cloneDir, oldDir, oldPart, hadData, parts, staged: stagedName(clone.tablespacesDir) };
   await writeFileDurably({ path: swapMarkerPath(dataDir), content: `${JSON.stringify(intent)}\n`, user });
   await finishSwap(dataDir, user);
@@ -70,14 +77,17 @@ export async function swap(places: SwapPlaces & { readonly user: OsUser }): Prom
  * Fails before a clone starts if an operator has moved the data to `oldDir`. The swap would refuse that only after
  * everything has been copied.
  */
-export async function refuseOnlyCopy({ dataDir, oldDir }: Pick<SwapPlaces, "dataDir" | "oldDir">): Promise<void> {
-  if ((await exists(oldDir)) && !(await holdsAnything(dataDir))) throw inTheWay({ dataDir, oldDir });
+export async function checkOldDirNotOnlyCopy({
+  dataDir,
+  oldDir,
+}: Pick<SwapPaths, "dataDir" | "oldDir">): Promise<void> {
+  if ((await exists(oldDir)) && !(await isNonEmpty(dataDir))) throw oldDirExistsError({ dataDir, oldDir });
 }
 
-function inTheWay({ dataDir, oldDir }: Pick<SwapPlaces, "dataDir" | "oldDir">): SwapRefused {
+function oldDirExistsError({ dataDir, oldDir }: Pick<SwapPaths, "dataDir" | "oldDir">): SwapRefused {
   return new SwapRefused(
     `${oldDir} may be the only copy of its data, and the clone needs this path. Hint: run mv ` +
-      `${shellWord(oldDir)} ${shellWord(`${dataDir}.kept`)}`,
+      `${shellQuote(oldDir)} ${shellQuote(`${dataDir}.kept`)}`,
   );
 }
 
@@ -88,10 +98,10 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   if (intent === null) return "nothing_to_do";
   const { cloneDir, oldDir, oldPart, hadData, parts, staged } = intent;
   if (await exists(cloneDir)) {
-    if (hadData && !(await exists(oldDir))) await moveSynced(data, oldDir);
-    for (const part of parts) await exchange({ oldDir, oldPart, part, staged, user });
+    if (hadData && !(await exists(oldDir))) await renameDurably(data, oldDir);
+    for (const part of parts) await exchangeContents({ oldDir, oldPart, part, staged, user });
     // The rename replaces an empty directory and fails on a nonempty one.
-    await moveSynced(cloneDir, data);
+    await renameDurably(cloneDir, data);
   }
   if (!(await exists(data)) || (hadData && !(await exists(oldDir)))) {
     throw new SwapRefused(
@@ -108,16 +118,16 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
 }
 
 /** Deletes the data that a clone replaced. Refuses if a swap is pending or `oldDir` may be the only copy. */
-export async function discardOld(places: Pick<SwapPlaces, "dataDir" | "oldDir">): Promise<void> {
-  const dataDir = resolve(places.dataDir);
-  const oldDir = resolve(places.oldDir);
+export async function discardOld(paths: Pick<SwapPaths, "dataDir" | "oldDir">): Promise<void> {
+  const dataDir = resolve(paths.dataDir);
+  const oldDir = resolve(paths.oldDir);
   if ((await readSwapMarker(dataDir)) !== null)
     throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
   if (dataDir === oldDir || dataDir.startsWith(`${oldDir}/`))
     throw new SwapRefused(`not removing ${oldDir}: it is or contains the data directory`);
-  if (!(await holdsAnything(dataDir)))
+  if (!(await isNonEmpty(dataDir)))
     throw new SwapRefused(`not removing ${oldDir}: it may be the only copy of the data, because ${dataDir} is empty`);
-  await discardOldParts(oldDir);
+  await discardOldExternalDirs(oldDir);
   await rm(oldDir, { recursive: true, force: true });
   await syncDirectory(dirname(oldDir));
 }
@@ -130,7 +140,7 @@ const INTENT = z.object({
   // Older markers lack these fields. Their clones kept all tablespaces next to the data directory.
   parts: z.array(PART).default([]),
   staged: z.string().default(""),
-  oldPart: z.string().min(1).default(OLD_PART),
+  oldPart: z.string().min(1).default(OLD_SUBDIR),
 });
 type Intent = z.infer<typeof INTENT>;
 
@@ -153,7 +163,7 @@ async function readSwapMarker(dataDir: string): Promise<Intent | null> {
   }
 }
 
-async function moveSynced(from: string, to: string): Promise<void> {
+async function renameDurably(from: string, to: string): Promise<void> {
   try {
     await rename(from, to);
   } catch (cause) {
@@ -178,7 +188,7 @@ async function moveSynced(from: string, to: string): Promise<void> {
  * Also false for a missing directory. Before the first clone, the data directory is missing or was created empty by an
  * operator.
  */
-async function holdsAnything(path: string): Promise<boolean> {
+async function isNonEmpty(path: string): Promise<boolean> {
   try {
     return (await readdir(path)).length > 0;
   } catch (error) {
@@ -187,11 +197,11 @@ async function holdsAnything(path: string): Promise<boolean> {
   }
 }
 
-function resolved<T extends SwapPlaces>(places: T): T {
+function resolvePaths<T extends SwapPaths>(paths: T): T {
   return {
-    ...places,
-    dataDir: resolve(places.dataDir),
-    cloneDir: resolve(places.cloneDir),
-    oldDir: resolve(places.oldDir),
+    ...paths,
+    dataDir: resolve(paths.dataDir),
+    cloneDir: resolve(paths.cloneDir),
+    oldDir: resolve(paths.oldDir),
   };
 }

@@ -3,7 +3,7 @@ import { access, lstat, readdir, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Position } from "../../core/log/position.js";
 import type { RejoinOptions } from "../../core/messages/postgres_facts.js";
-import { KEEP_FREE_BYTES, obstacleTo } from "../../platform/disk_room.js";
+import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_room.js";
 import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SafeStartOptions } from "../server/start_options.js";
@@ -12,21 +12,21 @@ import type { SafeStartOptions } from "../server/start_options.js";
  * Subdirectories of pg_wal that prevent a rewind: those of a mounted file system, and those left by a swap with a
  * clone.
  */
-const IN_WAY_OF_REWIND = /^(lost\+found|quorate_.*)$/;
+const BLOCKS_REWIND = /^(lost\+found|quorate_.*)$/;
 
 /** Data grows slowly, and the size only needs to distinguish large from small. */
-const LOOK_AGAIN_MS = 60_000;
-/** The data is measured again when free space changes by `enoughBytes` divided by this. */
-const CHANGE_PART = 32;
+const CHECK_INTERVAL_MS = 60_000;
+/** The data is measured again when free space changes by `limitBytes` divided by this. */
+const CHANGE_DIVISOR = 32;
 /**
  * Free space can miss growth: other processes may free as much as the data gains, and the file system may compress it.
  */
-const COUNT_AGAIN_MS = 3_600_000;
+const MAX_MEASUREMENT_AGE_MS = 3_600_000;
 /**
  * Measuring stats every file, which takes a core ten seconds for 200,000 files. The pause after it is this many times
  * its duration.
  */
-const RESTS = 200;
+const PAUSE_FACTOR = 200;
 
 /**
  * Determines whether this node could be rewound or cloned if it had diverged. An election waits for the result, so slow
@@ -34,38 +34,38 @@ const RESTS = 200;
  */
 export class RejoinCheck {
   private bytes: number | null = null;
-  private lookedMs = Number.NEGATIVE_INFINITY;
-  private countedMs = Number.NEGATIVE_INFINITY;
+  private checkedMs = Number.NEGATIVE_INFINITY;
+  private measuredMs = Number.NEGATIVE_INFINITY;
   /** The free disk space at the last measurement. */
   private freeBytes = 0;
 
   /** @param enoughBytes measuring stops at this size, because the core does not distinguish larger ones. */
   constructor(
     private readonly start: Pick<SafeStartOptions, "binaries" | "dataDir">,
-    private readonly enoughBytes: number,
+    private readonly limitBytes: number,
   ) {}
 
   /**
    * Measures the data in the background, at most once a minute. That takes one system call per file, so it is skipped
    * if the free disk space, which takes a single call, has hardly changed.
    */
-  async count(): Promise<void> {
+  async measure(): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - this.lookedMs < LOOK_AGAIN_MS) return;
-    this.lookedMs = nowMs;
+    if (nowMs - this.checkedMs < CHECK_INTERVAL_MS) return;
+    this.checkedMs = nowMs;
     const freeBytes = await freeBytesAt(this.start.dataDir);
-    const changed = Math.abs(freeBytes - this.freeBytes) > this.enoughBytes / CHANGE_PART;
-    if (this.bytes !== null && !changed && nowMs - this.countedMs < COUNT_AGAIN_MS) return;
-    this.countedMs = nowMs;
+    const changed = Math.abs(freeBytes - this.freeBytes) > this.limitBytes / CHANGE_DIVISOR;
+    if (this.bytes !== null && !changed && nowMs - this.measuredMs < MAX_MEASUREMENT_AGE_MS) return;
+    this.measuredMs = nowMs;
     this.freeBytes = freeBytes;
-    this.bytes = await bytesBelow(this.start.dataDir, this.enoughBytes);
-    this.lookedMs = nowMs + Math.max(0, (performance.now() - nowMs) * RESTS - LOOK_AGAIN_MS);
+    this.bytes = await directorySize(this.start.dataDir, this.limitBytes);
+    this.checkedMs = nowMs + Math.max(0, (performance.now() - nowMs) * PAUSE_FACTOR - CHECK_INTERVAL_MS);
   }
 
   /** Returns the rejoin options of a node that has stopped replication at this position. */
-  async at(position: Position): Promise<RejoinOptions> {
+  async optionsAt(position: Position): Promise<RejoinOptions> {
     // An error here must not prevent the node from responding to recruitment.
-    const noRewind = await this.obstacle(position).catch(
+    const noRewind = await this.rewindBlocker(position).catch(
       (error: unknown) => `could not inspect the data directory: ${error}`,
     );
     return { bytes: this.bytes, noRewind, noClone: this.noClone() };
@@ -75,25 +75,25 @@ export class RejoinCheck {
   private noClone(): string | null {
     if (this.bytes === null) return null;
     try {
-      return obstacleTo(dirname(this.start.dataDir), this.bytes, KEEP_FREE_BYTES);
+      return describeSpaceShortage(dirname(this.start.dataDir), this.bytes, KEEP_FREE_BYTES);
     } catch {
       // The disk may have space even though the query failed. The clone checks again.
       return null;
     }
   }
 
-  private async obstacle({ timeline }: Position): Promise<string | null> {
+  private async rewindBlocker({ timeline }: Position): Promise<string | null> {
     const { binaries, dataDir } = this.start;
-    const program = join(binaries.binDir, "pg_rewind");
-    const installed = await access(program, constants.X_OK).then(
+    const binary = join(binaries.binDir, "pg_rewind");
+    const installed = await access(binary, constants.X_OK).then(
       () => true,
       () => false,
     );
     if (!installed) return `pg_rewind is not installed in ${binaries.binDir}`;
     // pg_rewind would recreate the source's tablespace links, and two nodes on one host would then share a directory.
     if ((await readdir(join(dataDir, "pg_tblspc"))).length > 0) return "the data directory has tablespaces";
-    const strange = (await readdir(join(dataDir, "pg_wal"))).find((name) => IN_WAY_OF_REWIND.test(name));
-    if (strange !== undefined) return `pg_rewind would have to read and remove pg_wal/${strange}`;
+    const blockingEntry = (await readdir(join(dataDir, "pg_wal"))).find((name) => BLOCKS_REWIND.test(name));
+    if (blockingEntry !== undefined) return `pg_rewind would have to read and remove pg_wal/${blockingEntry}`;
     const { checkpointTimeline } = await readControlData(dataDir);
     if (checkpointTimeline < timeline)
       return `the last checkpoint is on timeline ${checkpointTimeline}, but the WAL ends on timeline ${timeline}`;
@@ -105,15 +105,15 @@ export class RejoinCheck {
  * Returns the total size of the files in a directory tree, stopping at about `enough`. Ignores links and concurrently
  * removed files.
  */
-export async function bytesBelow(directory: string, enough: number): Promise<number> {
+export async function directorySize(directory: string, limitBytes: number): Promise<number> {
   let total = 0;
-  const folders = [directory];
-  for (let folder = folders.pop(); folder !== undefined && total < enough; folder = folders.pop()) {
-    for (const entry of await readdir(folder, { withFileTypes: true }).catch(gone([]))) {
-      const path = join(folder, entry.name);
-      if (entry.isDirectory()) folders.push(path);
-      else if (entry.isFile()) total += (await lstat(path).catch(gone({ size: 0 }))).size;
-      if (total >= enough) break;
+  const dirs = [directory];
+  for (let dir = dirs.pop(); dir !== undefined && total < limitBytes; dir = dirs.pop()) {
+    for (const entry of await readdir(dir, { withFileTypes: true }).catch(ifMissing([]))) {
+      const path = join(dir, entry.name);
+      if (entry.isDirectory()) dirs.push(path);
+      else if (entry.isFile()) total += (await lstat(path).catch(ifMissing({ size: 0 }))).size;
+      if (total >= limitBytes) break;
     }
   }
   return total;
@@ -121,13 +121,13 @@ export async function bytesBelow(directory: string, enough: number): Promise<num
 
 /** Returns zero if the directory does not exist. */
 async function freeBytesAt(directory: string): Promise<number> {
-  const { bfree, bsize } = await statfs(directory).catch(gone({ bfree: 0, bsize: 0 }));
+  const { bfree, bsize } = await statfs(directory).catch(ifMissing({ bfree: 0, bsize: 0 }));
   return bfree * bsize;
 }
 
-function gone<T>(instead: T): (error: unknown) => T {
+function ifMissing<T>(fallback: T): (error: unknown) => T {
   return (error) => {
-    if (hasCode(error, "ENOENT")) return instead;
+    if (hasCode(error, "ENOENT")) return fallback;
     throw error;
   };
 }

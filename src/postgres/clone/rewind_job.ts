@@ -14,11 +14,11 @@ import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Term } from "../../core/log/position.js";
-import { nothingCopied } from "../../core/messages/postgres_facts.js";
+import { initialCopyProgress } from "../../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { spawnIdentity } from "../../platform/os_user.js";
-import { programEnvironment } from "../../platform/program_environment.js";
+import { childEnvironment } from "../../platform/program_environment.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { clearRewindMarker, markRewindBegun } from "../data_directory/data_dir.js";
 import { slotName } from "../replication/slots.js";
@@ -26,15 +26,15 @@ import { localTransaction } from "../rulesets/ruleset_table.js";
 import { fence } from "../server/fence.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { walsenderOptions } from "../server/timeouts.js";
-import { conninfo, NOTICED_WHEN_GONE } from "../session/conninfo.js";
-import { libpqTarget, type Place } from "../session/place.js";
-import { reach } from "../session/reach.js";
+import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
+import { libpqTarget, type ServerAddress } from "../session/place.js";
+import { connectRemote } from "../session/reach.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { ScramClient, scramOnly } from "../session/scram_client.js";
 import type { Source } from "../session/sources.js";
 import { roleOptions } from "../session/startup_options.js";
 import { grantExecute } from "../sql/roles.js";
-import { CopyPace, type Told } from "./copy_pace.js";
+import { ProgressTracker, type ProgressUpdate } from "./copy_pace.js";
 import { guardKeptWal } from "./damaged_data.js";
 
 export interface RewindOptions {
@@ -46,27 +46,27 @@ export interface RewindOptions {
   readonly startReceiving: (settings: Readonly<Record<string, string>>) => Promise<unknown>;
   /** Aborts the rewind. The directory then has no valid position, and only a clone can replace it. */
   readonly signal: AbortSignal;
-  readonly onProgress: (told: Told) => void;
+  readonly onProgress: (update: ProgressUpdate) => void;
   /** Receives each line of pg_rewind's output. */
-  readonly said: (line: string) => void;
+  readonly logLine: (line: string) => void;
 }
 
 const CONNECT_TIMEOUT_S = 5;
 /**
- * While PostgreSQL waits for WAL, the source is checked at this interval. The rewind fails after `LOOKS_MISSED_MAX`
+ * While PostgreSQL waits for WAL, the source is checked at this interval. The rewind fails after `MAX_FAILED_SOURCE_CHECKS`
  * consecutive failures.
  */
-const LOOK_MS = 1_000;
-const LOOKS_MISSED_MAX = 5;
+const SOURCE_CHECK_INTERVAL_MS = 1_000;
+const MAX_FAILED_SOURCE_CHECKS = 5;
 /**
  * Only a guard against hangs, not a limit on the work. Loss of the source host is detected by the connection itself.
  */
-const PROGRAM_DEADLINE_MS = 6 * 3_600_000;
+const PG_REWIND_TIMEOUT_MS = 6 * 3_600_000;
 /** The number of pg_rewind output lines to include in an error message. */
-const LINES_SHOWN = 4;
+const ERROR_OUTPUT_LINES = 4;
 /** The output of --progress, in kB: https://www.postgresql.org/docs/current/app-pgrewind.html */
 const PROGRESS = /^\s*(\d+)\/(\d+) kB \(\d{1,3}%\) copied/;
-const NOTHING_DONE = /no rewind required/;
+const NO_REWIND_REQUIRED = /no rewind required/;
 
 /**
  * @throws if the rewind fails. If the marker has been written by then, the directory no longer has a valid position.
@@ -77,17 +77,17 @@ export async function rewind(options: RewindOptions): Promise<void> {
   if (state !== "shut down" && state !== "shut down in recovery")
     throw new Error(`could not rewind: PostgreSQL was not shut down cleanly (state ${JSON.stringify(state)})`);
   // This node has no tablespaces, so any on the source are new. pg_rewind would write to their paths on the source.
-  const seen = await checkSource(options.source, term);
-  if (seen.has_tablespaces)
+  const sourceState = await checkSource(options.source, term);
+  if (sourceState.has_tablespaces)
     throw new Error("could not rewind: a tablespace was created on the source after this node diverged");
   // Make pg_rewind and the walreceiver use the address that just worked.
-  const source = { ...options.source, place: seen.place };
+  const source = { ...options.source, address: sourceState.place };
   await guardKeptWal(start.dataDir, async () => {
-    await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.place.host} under term ${term}`);
-    await runProgram({ ...options, source });
+    await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.address.host} under term ${term}`);
+    await runPgRewind({ ...options, source });
   });
-  options.onProgress({ percent: 99, progress: nothingCopied("replaying") });
-  await untilConsistent({ ...options, source });
+  options.onProgress({ percent: 99, progress: initialCopyProgress("replaying") });
+  await recoverUntilConsistent({ ...options, source });
   await clearRewindMarker(start.dataDir);
 }
 
@@ -106,7 +106,7 @@ const REWIND_GRANTED =
  * Runs on the leader. The replication role can already stream all data, so file access for pg_rewind exposes nothing
  * more.
  */
-export async function letRewindFrom(session: SqlRunner, replicationUser: string): Promise<void> {
+export async function grantRewindPrivileges(session: SqlRunner, replicationUser: string): Promise<void> {
   const { granted } = await oneRow<{ granted: boolean }>(session, REWIND_GRANTED, [replicationUser, REWIND_FUNCTIONS]);
   if (granted) return;
   await localTransaction(session, async () => {
@@ -127,11 +127,11 @@ const SOURCE_CHECKPOINT = `
  * does nothing.
  */
 async function checkSource(
-  { place, credentials, replicationUser, name }: Source,
+  { address, credentials, replicationUser, name }: Source,
   term: Term,
-): Promise<SourceCheckpointRow & { readonly place: Place }> {
-  const { client, place: reached } = await reach(
-    place,
+): Promise<SourceCheckpointRow & { readonly place: ServerAddress }> {
+  const { client, address: reached } = await connectRemote(
+    address,
     (target) =>
       new ScramClient({
         ...target,
@@ -159,82 +159,82 @@ async function checkSource(
 }
 
 /** Without `--no-ensure-shutdown`, pg_rewind may start a single-user server, which writes WAL. */
-async function runProgram({ source, start, signal, onProgress, said }: RewindOptions): Promise<void> {
-  const { place, credentials, replicationUser, name } = source;
-  const program = join(start.binaries.binDir, "pg_rewind");
+async function runPgRewind({ source, start, signal, onProgress, logLine }: RewindOptions): Promise<void> {
+  const { address, credentials, replicationUser, name } = source;
+  const binary = join(start.binaries.binDir, "pg_rewind");
   const server = conninfo({
-    ...libpqTarget(place),
+    ...libpqTarget(address),
     user: replicationUser,
     dbname: "postgres",
     application_name: name,
     connect_timeout: String(CONNECT_TIMEOUT_S),
-    ...NOTICED_WHEN_GONE,
+    ...TCP_KEEPALIVES,
     ...scramOnly(start.binaries.major),
   });
   const args = ["--target-pgdata", start.dataDir, "--source-server", server, "--no-ensure-shutdown", "--progress"];
   // pg_rewind has no rate limit option.
-  const [first, ...rest] = await withLowDiskPriority(program, args);
+  const [first, ...rest] = await withLowDiskPriority(binary, args);
   const child = spawn(first, rest, {
     ...spawnIdentity(start.user),
     cwd: "/",
-    env: { ...programEnvironment(process.env), PGPASSWORD: credentials.replicationPassword },
+    env: { ...childEnvironment(process.env), PGPASSWORD: credentials.replicationPassword },
     stdio: ["ignore", "pipe", "pipe"],
     signal,
-    timeout: PROGRAM_DEADLINE_MS,
+    timeout: PG_REWIND_TIMEOUT_MS,
     killSignal: "SIGKILL" as const,
   });
-  lowerPriority(child.pid, said);
+  lowerPriority(child.pid, logLine);
   const lines: string[] = [];
-  const pace = new CopyPace();
-  const hear = (line: string) => {
+  const tracker = new ProgressTracker();
+  const handleLine = (line: string) => {
     const [, done, total] = PROGRESS.exec(line) ?? [];
     if (done !== undefined) {
       const [bytes, totalBytes] = [Number(done) * 1024, Number(total) * 1024];
-      const told = pace.tell({ phase: "copying", bytes, totalBytes, nowMs: performance.now() });
-      if (told !== null) onProgress(told);
+      const update = tracker.update({ phase: "copying", bytes, totalBytes, nowMs: performance.now() });
+      if (update !== null) onProgress(update);
       return;
     }
     if (line.trim() === "") return;
     lines.push(line);
-    said(line);
+    logLine(line);
   };
-  for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on("line", hear);
+  for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on("line", handleLine);
   // Null if the process succeeded.
-  const ended = await new Promise<string | null>((done, fail) => {
-    child.once("error", (cause) => fail(new Error(`could not run ${program}`, { cause })));
+  const exitReason = await new Promise<string | null>((done, fail) => {
+    child.once("error", (cause) => fail(new Error(`could not run ${binary}`, { cause })));
     child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
   });
-  const shown = lines.slice(-LINES_SHOWN).join(" | ");
-  if (ended !== null) throw new Error(`pg_rewind failed with ${ended}: ${shown}`);
+  const output = lines.slice(-ERROR_OUTPUT_LINES).join(" | ");
+  if (exitReason !== null) throw new Error(`pg_rewind failed with ${exitReason}: ${output}`);
   // This node has diverged, so a rewind is required even if pg_rewind reports otherwise.
-  if (lines.some((line) => NOTHING_DONE.test(line)))
-    throw new Error(`pg_rewind made no changes although this node has diverged: ${shown}`);
+  if (lines.some((line) => NO_REWIND_REQUIRED.test(line)))
+    throw new Error(`pg_rewind made no changes although this node has diverged: ${output}`);
 }
 
 /**
  * Runs PostgreSQL until it is consistent. Fences it if the source is lost, since the start would otherwise wait until
  * its deadline.
  */
-async function untilConsistent({ self, term, source, start, startReceiving }: RewindOptions): Promise<void> {
-  const { place, credentials, replicationUser, name } = source;
-  const over = new AbortController();
-  const watching = watchSource(source, term, over.signal, () => fence({ dataDir: start.dataDir }));
+async function recoverUntilConsistent({ self, term, source, start, startReceiving }: RewindOptions): Promise<void> {
+  const { address, credentials, replicationUser, name } = source;
+  const finished = new AbortController();
+  const watching = watchSource(source, term, finished.signal, () => fence({ dataDir: start.dataDir }));
   try {
     await startReceiving({
       primary_conninfo: conninfo({
-        ...libpqTarget(place),
+        ...libpqTarget(address),
         user: replicationUser,
         application_name: name,
         password: credentials.replicationPassword,
         options: walsenderOptions(start.userSettings),
         connect_timeout: String(CONNECT_TIMEOUT_S),
-        ...NOTICED_WHEN_GONE,
+        ...TCP_KEEPALIVES,
         ...scramOnly(start.binaries.major),
       }),
       primary_slot_name: slotName(self),
     });
   } finally {
-    over.abort();
+    finished.abort();
     await watching;
   }
 }
@@ -242,19 +242,19 @@ async function untilConsistent({ self, term, source, start, startReceiving }: Re
 async function watchSource(
   source: Source,
   term: Term,
-  over: AbortSignal,
-  giveUp: () => Promise<unknown>,
+  finished: AbortSignal,
+  onSourceLost: () => Promise<unknown>,
 ): Promise<void> {
-  for (let missed = 0; !over.aborted; ) {
-    await delay(LOOK_MS, undefined, { signal: over }).catch(() => undefined);
-    if (over.aborted) return;
-    const leads = await checkSource(source, term).then(
+  for (let failures = 0; !finished.aborted; ) {
+    await delay(SOURCE_CHECK_INTERVAL_MS, undefined, { signal: finished }).catch(() => undefined);
+    if (finished.aborted) return;
+    const isLeader = await checkSource(source, term).then(
       () => true,
       () => false,
     );
-    missed = leads ? 0 : missed + 1;
-    if (missed < LOOKS_MISSED_MAX || over.aborted) continue;
-    await giveUp();
+    failures = isLeader ? 0 : failures + 1;
+    if (failures < MAX_FAILED_SOURCE_CHECKS || finished.aborted) continue;
+    await onSourceLost();
     return;
   }
 }
@@ -265,21 +265,21 @@ const NICENESS = 10;
 const IONICE = ["-t", "-c", "2", "-n", "7"];
 
 /** Prefixes a command with `ionice`, if that is installed. */
-async function withLowDiskPriority(program: string, args: readonly string[]): Promise<[string, ...string[]]> {
-  for (const folder of (process.env.PATH ?? "").split(delimiter)) {
-    const ionice = join(folder, "ionice");
-    if (folder !== "" && (await isExecutable(ionice))) return [ionice, ...IONICE, program, ...args];
+async function withLowDiskPriority(binary: string, args: readonly string[]): Promise<[string, ...string[]]> {
+  for (const dir of (process.env.PATH ?? "").split(delimiter)) {
+    const ionice = join(dir, "ionice");
+    if (dir !== "" && (await isExecutable(ionice))) return [ionice, ...IONICE, binary, ...args];
   }
-  return [program, ...args];
+  return [binary, ...args];
 }
 
 /** Lowers the CPU priority of a running process, and logs a failure to do so. */
-function lowerPriority(pid: number | undefined, said: (line: string) => void): void {
+function lowerPriority(pid: number | undefined, logLine: (line: string) => void): void {
   if (pid === undefined) return;
   try {
     setPriority(pid, NICENESS);
   } catch (error) {
-    said(`could not lower the priority of pg_rewind: ${explain(error)}`);
+    logLine(`could not lower the priority of pg_rewind: ${errorMessage(error)}`);
   }
 }
 

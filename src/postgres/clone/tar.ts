@@ -18,7 +18,7 @@ export class TarDamaged extends Error {
 
 const BLOCK_BYTES = 512;
 const NAME_BYTES = 100;
-const CHECKSUM_AT = 148;
+const CHECKSUM_OFFSET = 148;
 const CHECKSUM_BYTES = 8;
 const TYPE_FILE = "0";
 const TYPE_FILE_OLD = "\0";
@@ -86,11 +86,11 @@ export class TarReader {
 
   #startEntry(header: Buffer): void {
     verifyChecksum(header);
-    const name = safeName(text(header, 0, NAME_BYTES));
-    const sizeBytes = number(header, 124, 12);
+    const name = safeName(readString(header, 0, NAME_BYTES));
+    const sizeBytes = readNumber(header, 124, 12);
     const type = String.fromCharCode(header[156] ?? 0);
     if (type === TYPE_DIRECTORY) this.#sink.directory(name);
-    else if (type === TYPE_LINK) this.#sink.link(name, text(header, 157, NAME_BYTES));
+    else if (type === TYPE_LINK) this.#sink.link(name, readString(header, 157, NAME_BYTES));
     else if (type === TYPE_FILE || type === TYPE_FILE_OLD) this.#startFile(name, sizeBytes);
     else throw new TarDamaged(`tar entry ${name} has unexpected type ${JSON.stringify(type)}`);
   }
@@ -112,28 +112,29 @@ function safeName(raw: string): string {
   return parts.join("/");
 }
 
-function text(header: Buffer, at: number, bytes: number): string {
-  const field = header.subarray(at, at + bytes);
+function readString(header: Buffer, offset: number, bytes: number): string {
+  const field = header.subarray(offset, offset + bytes);
   const end = field.indexOf(0);
   return field.toString("utf8", 0, end < 0 ? bytes : end);
 }
 
 /** Parses octal digits. A value too large for them is stored as big-endian binary, indicated by the top bit. */
-function number(header: Buffer, at: number, bytes: number): number {
-  if (((header[at] ?? 0) & 0x80) !== 0) {
-    const value = header.readBigUInt64BE(at + bytes - 8);
+function readNumber(header: Buffer, offset: number, bytes: number): number {
+  if (((header[offset] ?? 0) & 0x80) !== 0) {
+    const value = header.readBigUInt64BE(offset + bytes - 8);
     if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new TarDamaged(`tar entry is too large: ${value} bytes`);
     return Number(value);
   }
-  const digits = text(header, at, bytes).trim();
+  const digits = readString(header, offset, bytes).trim();
   if (!/^[0-7]+$/.test(digits)) throw new TarDamaged(`tar header contains invalid number ${JSON.stringify(digits)}`);
   return Number.parseInt(digits, 8);
 }
 
 function verifyChecksum(header: Buffer): void {
   let sum = CHECKSUM_BYTES * SPACE;
-  for (let at = 0; at < BLOCK_BYTES; at++) {
-    if (at < CHECKSUM_AT || at >= CHECKSUM_AT + CHECKSUM_BYTES) sum += header[at] ?? 0;
+  for (let offset = 0; offset < BLOCK_BYTES; offset++) {
+    if (offset < CHECKSUM_OFFSET || offset >= CHECKSUM_OFFSET + CHECKSUM_BYTES) sum += header[offset] ?? 0;
   }
-  if (number(header, CHECKSUM_AT, CHECKSUM_BYTES) !== sum) throw new TarDamaged("tar header has an incorrect checksum");
+  if (readNumber(header, CHECKSUM_OFFSET, CHECKSUM_BYTES) !== sum)
+    throw new TarDamaged("tar header has an incorrect checksum");
 }

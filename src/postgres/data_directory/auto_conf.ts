@@ -10,15 +10,15 @@ export type AutoConfChanges = Readonly<Record<string, string | null>>;
 const FILE = "postgresql.auto.conf";
 const ASSIGNMENT = /^\s*([A-Za-z_][A-Za-z0-9_.]*)\s*(?:=\s*|\s)(.*)$/;
 /** The parameters that the sidecar manages in this file. All others come from ALTER SYSTEM or manual edits. */
-export const OURS: ReadonlySet<string> = new Set([
+export const MANAGED_AUTO_CONF_PARAMETERS: ReadonlySet<string> = new Set([
   ...["primary_conninfo", "primary_slot_name", "synchronous_standby_names", "archive_command"],
   ...["wal_receiver_timeout", "wal_retrieve_retry_interval", "synchronized_standby_slots"],
 ]);
 /** The prefix that comments out a line that PostgreSQL rejects. ALTER SYSTEM drops all comments. */
-const REFUSED = "# refused by Postgres: ";
+const REJECTED_PREFIX = "# refused by Postgres: ";
 
 /** The latest change to each file. Changes are serialized, so that one cannot overwrite another with stale contents. */
-const changing = new Map<string, Promise<unknown>>();
+const pendingChanges = new Map<string, Promise<unknown>>();
 
 /**
  * Rewrites postgresql.auto.conf (temporary file, fsync, rename), preserving other parameters. The sidecar uses this
@@ -29,68 +29,68 @@ export async function writeAutoConf(dataDir: string, changes: AutoConfChanges, u
   await rewrite(dataDir, user, (text) => applyChanges(text, changes));
 }
 
-/** Returns the lines that the sidecar does not manage, including those that `setRefusedLines` has commented out. */
-export async function readForeignLines(dataDir: string): Promise<readonly string[]> {
-  return (await readText(join(dataDir, FILE))).split("\n").flatMap((line) => foreign(line) ?? []);
+/** Returns the lines that the sidecar does not manage, including those that `setRejectedLines` has commented out. */
+export async function readUserLines(dataDir: string): Promise<readonly string[]> {
+  return (await readText(join(dataDir, FILE))).split("\n").flatMap((line) => userLine(line) ?? []);
 }
 
 /**
  * Comments out exactly these lines, and restores any others that were commented out earlier. Returns whether the file
  * changed.
  */
-export function setRefusedLines(dataDir: string, refused: readonly string[], user: OsUser): Promise<boolean> {
-  return rewrite(dataDir, user, (text) => markRefused(text, new Set(refused)));
+export function setRejectedLines(dataDir: string, rejected: readonly string[], user: OsUser): Promise<boolean> {
+  return rewrite(dataDir, user, (text) => commentOutRejected(text, new Set(rejected)));
 }
 
-export function markRefused(text: string, refused: ReadonlySet<string>): string {
+export function commentOutRejected(text: string, rejected: ReadonlySet<string>): string {
   const marked = text.split("\n").map((line) => {
-    const said = foreign(line);
-    return said === null ? line : refused.has(said) ? `${REFUSED}${said}` : said;
+    const original = userLine(line);
+    return original === null ? line : rejected.has(original) ? `${REJECTED_PREFIX}${original}` : original;
   });
   return marked.join("\n");
 }
 
-function asSaid(line: string): string {
-  return line.startsWith(REFUSED) ? line.slice(REFUSED.length) : line;
+function uncomment(line: string): string {
+  return line.startsWith(REJECTED_PREFIX) ? line.slice(REJECTED_PREFIX.length) : line;
 }
 
-function foreign(line: string): string | null {
-  const said = asSaid(line);
-  if (/^\s*(#|$)/.test(said)) return null;
-  return OURS.has(ASSIGNMENT.exec(said)?.[1]?.toLowerCase() ?? "") ? null : said;
+function userLine(line: string): string | null {
+  const original = uncomment(line);
+  if (/^\s*(#|$)/.test(original)) return null;
+  return MANAGED_AUTO_CONF_PARAMETERS.has(ASSIGNMENT.exec(original)?.[1]?.toLowerCase() ?? "") ? null : original;
 }
 
 async function rewrite(dataDir: string, user: OsUser, edit: (text: string) => string): Promise<boolean> {
   const path = join(dataDir, FILE);
   const change = async () => {
-    const before = await presentText(path);
+    const before = await readCached(path);
     const after = edit(before);
     if (after !== before) await writeFileDurably({ path, content: after, user, sync: "file" });
     return after !== before;
   };
-  const changed = (changing.get(path) ?? Promise.resolve(false)).then(change, change);
+  const changed = (pendingChanges.get(path) ?? Promise.resolve(false)).then(change, change);
   // Cache the text for the next change. If it is unreadable, that change reports the error.
-  const ready = () => presentText(path).catch(() => "");
-  changing.set(path, changed.then(ready, ready));
+  const warmCache = () => readCached(path).catch(() => "");
+  pendingChanges.set(path, changed.then(warmCache, warmCache));
   return changed;
 }
 
 /** The last contents read from each file, with a fingerprint that detects later changes. */
-const texts = new Map<string, { readonly mark: string; readonly text: string }>();
+const textCache = new Map<string, { readonly fingerprint: string; readonly text: string }>();
 
 /** A failover waits for each change to the file, and a stat is faster than a read. */
-async function presentText(path: string): Promise<string> {
+async function readCached(path: string): Promise<string> {
   // Take the fingerprint first, so that a concurrent change is detected next time.
-  const mark = await markOf(path);
-  const known = texts.get(path);
-  if (mark !== null && known?.mark === mark) return known.text;
+  const fingerprint = await fingerprintOf(path);
+  const cached = textCache.get(path);
+  if (fingerprint !== null && cached?.fingerprint === fingerprint) return cached.text;
   const text = await readText(path);
-  if (mark !== null) texts.set(path, { mark, text });
+  if (fingerprint !== null) textCache.set(path, { fingerprint, text });
   return text;
 }
 
 /** Returns null if the file does not exist. */
-async function markOf(path: string): Promise<string | null> {
+async function fingerprintOf(path: string): Promise<string | null> {
   try {
     const { ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true });
     return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
@@ -115,7 +115,9 @@ async function readText(path: string): Promise<string> {
 /** Removes all lines of the changed parameters and appends their new values. */
 export function applyChanges(text: string, changes: AutoConfChanges): string {
   const changed = new Map(Object.entries(changes).map(([name, value]) => [name.toLowerCase(), value]));
-  const kept = text.split("\n").filter((line) => !changed.has(ASSIGNMENT.exec(asSaid(line))?.[1]?.toLowerCase() ?? ""));
+  const kept = text
+    .split("\n")
+    .filter((line) => !changed.has(ASSIGNMENT.exec(uncomment(line))?.[1]?.toLowerCase() ?? ""));
   while (kept.at(-1) === "") kept.pop();
   for (const [name, value] of changed) {
     if (value !== null) kept.push(`${name} = ${quote(name, value)}`);

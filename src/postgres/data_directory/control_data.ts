@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import { CodedError, explain } from "../../platform/errors.js";
+import { CodedError, errorMessage } from "../../platform/errors.js";
 import { crc32c } from "./crc32c.js";
 
 const STATES = [
@@ -76,7 +76,7 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
     try {
       return parseControlData(bytes);
     } catch (cause) {
-      if (attempt === READ_ATTEMPTS) throw new Error(`${path}: ${explain(cause)}`, { cause });
+      if (attempt === READ_ATTEMPTS) throw new Error(`${path}: ${errorMessage(cause)}`, { cause });
       await delay(RETRY_PAUSE_MS);
     }
   }
@@ -85,15 +85,15 @@ export async function readControlData(dataDir: string): Promise<ControlData> {
 /** @throws if the checksum or the version is wrong. */
 export function parseControlData(bytes: Buffer): ControlData {
   const version = bytes.length >= 12 ? bytes.readUInt32LE(OFFSET.controlVersion) : 0;
-  const crcAt = CRC_OFFSET[version];
-  if (crcAt === undefined || bytes.length < crcAt + 4) {
+  const crcOffset = CRC_OFFSET[version];
+  if (crcOffset === undefined || bytes.length < crcOffset + 4) {
     throw new CodedError(
       "unsupported_control_version",
       `unsupported pg_control version ${version} (supported: ${Object.keys(CRC_OFFSET).join(", ")}). Hint: use a ` +
         "data directory of PostgreSQL 15 to 18.",
     );
   }
-  if (crc32c(bytes.subarray(0, crcAt)) !== bytes.readUInt32LE(crcAt)) {
+  if (crc32c(bytes.subarray(0, crcOffset)) !== bytes.readUInt32LE(crcOffset)) {
     throw new CodedError(
       "control_checksum_mismatch",
       "incorrect checksum in pg_control: the data directory is damaged. Hint: clone the node again.",

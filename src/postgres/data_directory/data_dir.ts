@@ -6,7 +6,7 @@ import type { OsUser } from "../../platform/os_user.js";
 import { linkTarget, WAL_LINK } from "./outside_parts.js";
 
 /** Whether a directory is a PostgreSQL data directory. */
-export async function holdsData(dataDir: string): Promise<boolean> {
+export async function hasData(dataDir: string): Promise<boolean> {
   return access(join(dataDir, "PG_VERSION")).then(
     () => true,
     // No other error proves that the data is missing.
@@ -15,10 +15,10 @@ export async function holdsData(dataDir: string): Promise<boolean> {
 }
 
 /**
- * Like `holdsData`, for use before the first start.
+ * Like `hasData`, for use before the first start.
  * @throws if the directory contains files but is not a data directory.
  */
-export async function holdsDataOrNothing(dataDir: string): Promise<boolean> {
+export async function hasDataOrIsEmpty(dataDir: string): Promise<boolean> {
   const entries: string[] = await readdir(dataDir).catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return [];
     throw error;

@@ -13,7 +13,7 @@ export interface FirstSegmentOptions {
   readonly dataDir: string;
   readonly timeline: Term;
   /** The switch point, where this node's WAL ends. */
-  readonly begins: Lsn;
+  readonly switchPoint: Lsn;
   readonly user: OsUser;
 }
 
@@ -22,7 +22,7 @@ const TEMPORARY = "xlogtemp.quorate";
 /**
  * Free space is required for this many segments, because PostgreSQL would panic if it could not fill the sparse file.
  */
-const ROOM_FOR = 8;
+const MIN_FREE_SEGMENTS = 8;
 
 /**
  * Precreates the first segment of a new timeline as a sparse file. Otherwise the walreceiver writes and syncs a whole
@@ -35,11 +35,16 @@ const ROOM_FOR = 8;
  * (`normalize.ts`).
  * @returns whether the file was created.
  */
-export async function makeFirstSegment({ dataDir, timeline, begins, user }: FirstSegmentOptions): Promise<boolean> {
+export async function precreateFirstSegment({
+  dataDir,
+  timeline,
+  switchPoint,
+  user,
+}: FirstSegmentOptions): Promise<boolean> {
   const wal = join(dataDir, "pg_wal");
   const { walSegmentBytes } = await readControlData(dataDir);
   const { bavail, bsize } = await statfs(wal);
-  if (bavail * bsize < walSegmentBytes * ROOM_FOR) return false;
+  if (bavail * bsize < walSegmentBytes * MIN_FREE_SEGMENTS) return false;
   const size = BigInt(walSegmentBytes);
   const temporary = join(wal, TEMPORARY);
   await rm(temporary, { force: true });
@@ -48,7 +53,7 @@ export async function makeFirstSegment({ dataDir, timeline, begins, user }: Firs
     if (user.drop) await handle.chown(user.uid, user.gid);
     await handle.truncate(walSegmentBytes);
     await handle.sync();
-    await link(temporary, join(wal, segmentName({ timeline, number: begins / size }, size)));
+    await link(temporary, join(wal, segmentName({ timeline, number: switchPoint / size }, size)));
   } catch (error) {
     if (hasCode(error, "EEXIST")) return false;
     throw error;

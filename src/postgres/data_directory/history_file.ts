@@ -1,7 +1,7 @@
 /** Reads and writes timeline history files, which record where each timeline forked from its parent. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Ancestor, type History, historyFault } from "../../core/log/history.js";
+import { type Ancestor, type History, validateHistory } from "../../core/log/history.js";
 import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
 import { TERM_MAX, type Term } from "../../core/log/position.js";
 import { hasCode } from "../../platform/errors.js";
@@ -48,7 +48,7 @@ export function parseHistoryFile(timeline: Term, bytes: Uint8Array): HistoryFile
   // PostgreSQL ends every line with a newline. A truncated last line could contain a partial LSN.
   if (!text.endsWith("\n")) return refused(file, "the last line is truncated");
   const history: History = { timeline, ancestors };
-  const fault = historyFault(history);
+  const fault = validateHistory(history);
   return fault === undefined ? { kind: "history", history } : refused(file, fault);
 }
 
@@ -65,8 +65,8 @@ function parseParentLine(line: string): Ancestor | undefined {
   return { timeline, end: parseLsn(match[2]) };
 }
 
-function refused(file: string, why: string): HistoryFile {
-  return { kind: "refused", reason: `invalid timeline history file ${file}: ${why}. Hint: clone this node again.` };
+function refused(file: string, detail: string): HistoryFile {
+  return { kind: "refused", reason: `invalid timeline history file ${file}: ${detail}. Hint: clone this node again.` };
 }
 
 function quote(line: string): string {

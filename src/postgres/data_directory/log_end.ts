@@ -10,7 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "./control_data.js";
 import { historyAt, readHistory } from "./history_file.js";
 import { newestTimeline } from "./normalize.js";
-import { segmentName, segmentOf } from "./segment_name.js";
+import { parseSegmentName, segmentName } from "./segment_name.js";
 import { firstRecordOffset, PAGE_BYTES, pageHeader } from "./wal_records.js";
 import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "./wal_walk.js";
 
@@ -20,7 +20,7 @@ const PAGE_TIMELINE_OFFSET = 4;
 /** This many pages before the last one contain a complete record, unless records are very long. */
 const TAIL_PAGES = 32n;
 
-export interface LogEndOptions {
+export interface WalEndOptions {
   /** Return null unless the last segment is at least this many segments ahead of replay. */
   readonly segmentsAhead?: bigint;
   /**
@@ -36,10 +36,10 @@ export interface LogEndOptions {
  *
  * @param replayed a timeline that the node holds, and an LSN that it has replayed.
  */
-export async function endOfLog(
+export async function findWalEnd(
   dataDir: string,
   replayed: Position,
-  options: LogEndOptions = {},
+  options: WalEndOptions = {},
 ): Promise<Position | null> {
   const files = await WalFiles.of(dataDir, replayed);
   if (files === null) return null;
@@ -93,7 +93,9 @@ class WalFiles {
 
   async lastSegmentFrom(first: bigint): Promise<bigint> {
     const { segmentBytes } = this;
-    const numbers = (await readdir(this.directory)).map((name) => segmentOf(name, segmentBytes)?.number ?? first);
+    const numbers = (await readdir(this.directory)).map(
+      (name) => parseSegmentName(name, segmentBytes)?.number ?? first,
+    );
     const beyond = numbers.reduce((a, b) => (a > b ? a : b), first) + 1n;
     return (await this.lastWritten(first * segmentBytes, beyond * segmentBytes, segmentBytes)) / segmentBytes;
   }
@@ -132,7 +134,7 @@ class WalFiles {
       segmentBytes: Number(this.segmentBytes),
       checked: true,
       chained: true,
-      told: () => undefined,
+      onEvent: () => undefined,
     });
     const part = Buffer.allocUnsafeSlow(READ_BYTES);
     for (let at = from; at / this.segmentBytes <= lastSegment; ) {

@@ -6,12 +6,12 @@
 import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
-import { giveTo, type OsUser } from "../../platform/os_user.js";
-import { shellWord } from "../../platform/shell_word.js";
-import { type OutsidePart, outsideParts, WAL_LINK } from "./outside_parts.js";
+import { chownToUser, type OsUser } from "../../platform/os_user.js";
+import { shellQuote } from "../../platform/shell_word.js";
+import { type ExternalDir, listExternalDirs, WAL_LINK } from "./outside_parts.js";
 
 /** PostgreSQL stores a tablespace in a subdirectory named after its version. */
-export function holdsTablespace(name: string): boolean {
+export function isTablespaceVersionDir(name: string): boolean {
   return /^PG_\d+_\d+$/.test(name);
 }
 
@@ -21,21 +21,21 @@ export function holdsTablespace(name: string): boolean {
  *
  * @throws if an external directory is missing or not writable.
  */
-export async function refuseMissingDisks(dataDir: string): Promise<void> {
+export async function checkDisksMounted(dataDir: string): Promise<void> {
   // A clone may lack a tablespace that was dropped during the copy. Its first start removes the link.
   if ((await readdir(dataDir)).includes("backup_label")) return;
-  for (const part of await outsideParts(dataDir)) {
-    const obstacle = await obstacleOf(part);
-    if (obstacle !== null)
+  for (const part of await listExternalDirs(dataDir)) {
+    const problem = await checkExternalDir(part);
+    if (problem !== null)
       throw new CodedError(
         "disk_missing",
-        `could not start PostgreSQL: ${join(dataDir, part.link)} points to ${part.path}, but ${obstacle}`,
+        `could not start PostgreSQL: ${join(dataDir, part.link)} points to ${part.path}, but ${problem}`,
       );
   }
 }
 
 /** Returns null if the directory is present and writable. */
-export async function obstacleOf({ link, path }: OutsidePart): Promise<string | null> {
+export async function checkExternalDir({ link, path }: ExternalDir): Promise<string | null> {
   let names: readonly string[];
   try {
     names = await readdir(path);
@@ -49,8 +49,9 @@ export async function obstacleOf({ link, path }: OutsidePart): Promise<string | 
       "owner."
     );
   }
-  const isThere = link === WAL_LINK ? names.some((name) => /^[0-9A-F]{24}/.test(name)) : names.some(holdsTablespace);
-  return isThere
+  const hasContents =
+    link === WAL_LINK ? names.some((name) => /^[0-9A-F]{24}/.test(name)) : names.some(isTablespaceVersionDir);
+  return hasContents
     ? null
     : "that directory is empty. Hint: mount its disk, or remove the link if the tablespace was dropped.";
 }
@@ -60,7 +61,7 @@ const MISSING_DIRECTORY =
   /FATAL: +directory "(\/[^"\n]+)" does not exist\n[^\n]*HINT: +Create this directory for the tablespace/;
 /** The corresponding error if the directory belongs to another user. */
 const FOREIGN_DIRECTORY = /FATAL: +could not set permissions on directory "(\/[^"\n]+)"/;
-const STARTS = "starting PostgreSQL";
+const STARTUP_MESSAGE = "starting PostgreSQL";
 const TAIL_BYTES = 64 * 1024;
 
 /**
@@ -69,30 +70,30 @@ const TAIL_BYTES = 64 * 1024;
  *
  * @throws if the directory cannot be created, since PostgreSQL would exit again.
  */
-export async function makeMissingTablespace(logFile: string, user: OsUser): Promise<void> {
-  const lastWords = (await tailOf(logFile)).split(STARTS).at(-1) ?? "";
-  const foreign = FOREIGN_DIRECTORY.exec(lastWords)?.[1];
+export async function createMissingTablespaceDir(logFile: string, user: OsUser): Promise<void> {
+  const lastRunLog = (await readTail(logFile)).split(STARTUP_MESSAGE).at(-1) ?? "";
+  const foreign = FOREIGN_DIRECTORY.exec(lastRunLog)?.[1];
   if (foreign !== undefined && (await stat(foreign).catch(() => user)).uid !== user.uid)
     throw new Error(
       `could not start PostgreSQL: the leader created a tablespace in ${foreign}, which belongs to another user ` +
-        `on this node. Hint: run \`sudo chown ${user.name} ${shellWord(foreign)}\``,
+        `on this node. Hint: run \`sudo chown ${user.name} ${shellQuote(foreign)}\``,
     );
-  const path = MISSING_DIRECTORY.exec(lastWords)?.[1];
+  const path = MISSING_DIRECTORY.exec(lastRunLog)?.[1];
   if (path === undefined) return;
   try {
     await mkdir(path, { mode: 0o700 });
-    await giveTo(user, path);
+    await chownToUser(user, path);
   } catch (cause) {
     if (hasCode(cause, "EEXIST")) return;
     throw new Error(
       `could not start PostgreSQL: the leader created a tablespace in ${path}, which does not exist on this ` +
-        `node. Hint: mount its disk, or run \`sudo install -d -m 700 -o ${user.name} ${shellWord(path)}\``,
+        `node. Hint: mount its disk, or run \`sudo install -d -m 700 -o ${user.name} ${shellQuote(path)}\``,
       { cause },
     );
   }
 }
 
-async function tailOf(path: string): Promise<string> {
+async function readTail(path: string): Promise<string> {
   let file: FileHandle;
   try {
     file = await open(path, "r");

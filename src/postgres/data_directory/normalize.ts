@@ -100,10 +100,10 @@ async function readSlice(wal: WalDirectory, timeline: Term, lsn: Lsn): Promise<W
   const segment = lsn / size;
   const read = (number: bigint, bytes: number): Promise<Buffer | null> =>
     readStart(join(wal.walDir, segmentName({ timeline, number }, size)), Math.min(bytes, segmentBytes));
-  const wanted = Number(lsn - segment * size) + FIRST_RECORD_BYTES_MAX;
-  const head = await read(segment, wanted);
+  const neededBytes = Number(lsn - segment * size) + FIRST_RECORD_BYTES_MAX;
+  const head = await read(segment, neededBytes);
   if (head === null) return null;
-  const tail = wanted > segmentBytes ? await read(segment + 1n, wanted - segmentBytes) : null;
+  const tail = neededBytes > segmentBytes ? await read(segment + 1n, neededBytes - segmentBytes) : null;
   return { bytes: tail === null ? head : Buffer.concat([head, tail]), start: segment * size, segmentBytes };
 }
 
@@ -131,22 +131,22 @@ async function readStart(path: string, length: number): Promise<Buffer | null> {
 
 async function deleteAbove(walDir: string, timeline: Term): Promise<string[]> {
   const deleted: string[] = [];
-  for (const folder of ["", "archive_status"]) {
-    const directory = join(walDir, folder);
-    const doomed = (await readdir(directory)).filter((name) => isAbove(name, timeline));
-    for (const name of doomed) {
+  for (const dir of ["", "archive_status"]) {
+    const directory = join(walDir, dir);
+    const obsolete = (await readdir(directory)).filter((name) => isAbove(name, timeline));
+    for (const name of obsolete) {
       await unlink(join(directory, name));
-      deleted.push(join(folder, name));
+      deleted.push(join(dir, name));
     }
-    if (doomed.length > 0) await syncDirectory(directory);
+    if (obsolete.length > 0) await syncDirectory(directory);
   }
   return deleted;
 }
 
 function isAbove(name: string, timeline: Term): boolean {
-  const plain = name.replace(STATUS_SUFFIX, "");
-  const own = timelineOf(plain, HISTORY_NAME) ?? timelineOf(plain, SEGMENT_NAME);
-  return own !== null && own > timeline;
+  const baseName = name.replace(STATUS_SUFFIX, "");
+  const fileTimeline = timelineOf(baseName, HISTORY_NAME) ?? timelineOf(baseName, SEGMENT_NAME);
+  return fileTimeline !== null && fileTimeline > timeline;
 }
 
 function timelineOf(name: string, pattern: RegExp): Term | null {

@@ -15,22 +15,22 @@ export function directoryKey({ dev, ino }: Pick<Stats, "dev" | "ino">): string {
  * Returns the tablespace directories of all servers running on this host, except that of `dataDir`. Processes that this
  * user cannot inspect are skipped, since their tablespaces are inaccessible to it as well.
  */
-export function tablespacesOfOthers(dataDir: string | null): ReadonlySet<string> {
-  const own = dataDir === null ? null : keyAt(dataDir);
-  const homes = new Set<string>();
-  const found = new Set<string>();
-  for (const pid of namesIn(PROC)) {
+export function tablespacesOfOtherServers(dataDir: string | null): ReadonlySet<string> {
+  const ownKey = dataDir === null ? null : directoryKeyAt(dataDir);
+  const dataDirKeys = new Set<string>();
+  const tablespaces = new Set<string>();
+  for (const pid of listDirectory(PROC)) {
     if (!/^\d+$/.test(pid) || !isPostgres(pid)) continue;
-    const home = join(PROC, pid, "cwd");
-    const key = keyAt(home);
-    if (key === null || key === own || homes.has(key)) continue;
-    homes.add(key);
-    for (const oid of namesIn(join(home, "pg_tblspc"))) {
-      const tablespace = keyOfLink(join(PROC, pid, "root"), join(home, "pg_tblspc", oid));
-      if (tablespace !== null) found.add(tablespace);
+    const cwd = join(PROC, pid, "cwd");
+    const key = directoryKeyAt(cwd);
+    if (key === null || key === ownKey || dataDirKeys.has(key)) continue;
+    dataDirKeys.add(key);
+    for (const oid of listDirectory(join(cwd, "pg_tblspc"))) {
+      const tablespace = keyOfLink(join(PROC, pid, "root"), join(cwd, "pg_tblspc", oid));
+      if (tablespace !== null) tablespaces.add(tablespace);
     }
   }
-  return found;
+  return tablespaces;
 }
 
 function isPostgres(pid: string): boolean {
@@ -43,7 +43,7 @@ function isPostgres(pid: string): boolean {
 }
 
 /** Returns null if the directory does not exist or is inaccessible. */
-export function keyAt(path: string): string | null {
+export function directoryKeyAt(path: string): string | null {
   try {
     return directoryKey(statSync(path));
   } catch {
@@ -58,7 +58,7 @@ export function keyAt(path: string): string | null {
 function keyOfLink(root: string, link: string): string | null {
   try {
     const target = readlinkSync(link);
-    return isAbsolute(target) ? keyAt(root + resolveIn(root, target)) : keyAt(link);
+    return isAbsolute(target) ? directoryKeyAt(root + resolveInRoot(root, target)) : directoryKeyAt(link);
   } catch {
     return null;
   }
@@ -68,25 +68,25 @@ function keyOfLink(root: string, link: string): string | null {
  * Resolves an absolute path under another root. The kernel would resolve intermediate links against this process's
  * root.
  */
-export function resolveIn(root: string, path: string, linksLeft = LINKS_MAX): string {
+export function resolveInRoot(root: string, path: string, linksLeft = LINKS_MAX): string {
   const names = path.split("/");
-  let at = "";
+  let resolved = "";
   for (const [index, name] of names.entries()) {
     if (name === "" || name === ".") continue;
     if (name === "..") {
-      at = at === "" ? "" : dirname(at).replace(/\/$/, "");
+      resolved = resolved === "" ? "" : dirname(resolved).replace(/\/$/, "");
       continue;
     }
-    const target = targetOf(`${root}${at}/${name}`);
+    const target = targetOf(`${root}${resolved}/${name}`);
     if (target === null) {
-      at = `${at}/${name}`;
+      resolved = `${resolved}/${name}`;
       continue;
     }
     if (linksLeft === 0) throw new CodedError("too_many_links", `too many levels of symbolic links in ${path}`);
     const rest = names.slice(index + 1).join("/");
-    return resolveIn(root, `${isAbsolute(target) ? "" : at}/${target}/${rest}`, linksLeft - 1);
+    return resolveInRoot(root, `${isAbsolute(target) ? "" : resolved}/${target}/${rest}`, linksLeft - 1);
   }
-  return at;
+  return resolved;
 }
 
 /** Returns null if the path is not a symbolic link. */
@@ -99,7 +99,7 @@ function targetOf(path: string): string | null {
   }
 }
 
-function namesIn(directory: string): string[] {
+function listDirectory(directory: string): string[] {
   try {
     return readdirSync(directory);
   } catch {

@@ -9,7 +9,7 @@ export const WAL_LINK = "pg_wal";
 const TABLESPACE_LINKS = "pg_tblspc";
 
 /** A symbolic link in the data directory, and its target. */
-export interface OutsidePart {
+export interface ExternalDir {
   /** `pg_wal` or `pg_tblspc/OID`. */
   readonly link: string;
   /** An absolute path. */
@@ -21,16 +21,16 @@ export function tablespaceLink(oid: string): string {
 }
 
 /** Returns the linked WAL directory and the tablespaces. Empty if the data directory does not exist. */
-export async function outsideParts(dataDir: string): Promise<OutsidePart[]> {
-  const tablespaces = (await namesIn(join(dataDir, TABLESPACE_LINKS))).map(tablespaceLink);
-  const parts = await Promise.all([WAL_LINK, ...tablespaces].map((link) => partOf(dataDir, link)));
+export async function listExternalDirs(dataDir: string): Promise<ExternalDir[]> {
+  const tablespaces = (await listDirectory(join(dataDir, TABLESPACE_LINKS))).map(tablespaceLink);
+  const parts = await Promise.all([WAL_LINK, ...tablespaces].map((link) => externalDirAt(dataDir, link)));
   return parts.filter((part) => part !== null);
 }
 
 /**
  * Returns null if the entry is not a link. Since version 15, a tablespace can also be a directory inside `pg_tblspc`.
  */
-async function partOf(dataDir: string, link: string): Promise<OutsidePart | null> {
+async function externalDirAt(dataDir: string, link: string): Promise<ExternalDir | null> {
   const target = await linkTarget(join(dataDir, link));
   return target === null ? null : { link, path: resolve(dataDir, dirname(link), target) };
 }
@@ -39,13 +39,13 @@ async function partOf(dataDir: string, link: string): Promise<OutsidePart | null
  * Returns the data directory's other links, such as `log` or `postgresql.conf`, as a map from name to target. Base
  * backups omit them.
  */
-export async function otherLinks(dataDir: string): Promise<ReadonlyMap<string, string>> {
-  const found = new Map<string, string>();
-  for (const name of await namesIn(dataDir)) {
+export async function listOtherLinks(dataDir: string): Promise<ReadonlyMap<string, string>> {
+  const links = new Map<string, string>();
+  for (const name of await listDirectory(dataDir)) {
     const target = name === WAL_LINK ? null : await linkTarget(join(dataDir, name));
-    if (target !== null) found.set(name, target);
+    if (target !== null) links.set(name, target);
   }
-  return found;
+  return links;
 }
 
 /** Returns null if the path does not exist or is not a symbolic link. */
@@ -58,7 +58,7 @@ export async function linkTarget(path: string): Promise<string | null> {
   }
 }
 
-async function namesIn(directory: string): Promise<string[]> {
+async function listDirectory(directory: string): Promise<string[]> {
   try {
     return await readdir(directory);
   } catch (error) {

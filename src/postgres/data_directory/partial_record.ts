@@ -15,17 +15,17 @@ import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "./control_data.js";
-import { segmentName, segmentOf } from "./segment_name.js";
+import { parseSegmentName, segmentName } from "./segment_name.js";
 import { emptyPage, PAGE_BYTES, pageHeader, RECORD_HEADER_BYTES, recordBytesIn } from "./wal_records.js";
 
-export interface LogEnd {
+export interface WalEnd {
   readonly dataDir: string;
   /** The end of the last complete record. */
   readonly position: Position;
 }
 
 /** A partial record that extends to the end of its segment, so that its next page is in a later segment. */
-interface LongPart {
+interface PartialRecord {
   readonly timeline: Term;
   /** The page that PostgreSQL requests. */
   readonly missing: Lsn;
@@ -43,20 +43,20 @@ const PREVIOUS_RECORD_OFFSET = 8;
 const TEMPORARY = "xlogtemp.quorate_page";
 
 /** Whether there is a partial record that extends to the end of its segment. */
-export async function hasPartialRecord(end: LogEnd): Promise<boolean> {
-  return (await longParts(await walOf(end), end)).length > 0;
+export async function hasPartialRecord(end: WalEnd): Promise<boolean> {
+  return (await findPartialRecords(await walOf(end), end)).length > 0;
 }
 
 /**
  * Discards such a partial record. PostgreSQL must be stopped. If WAL follows it, the record may only appear partial
  * because of a damaged page. In that case nothing is changed, and a clone will replace the data.
  */
-export async function cutPartialRecord(end: LogEnd): Promise<void> {
+export async function truncatePartialRecord(end: WalEnd): Promise<void> {
   const wal = await walOf(end);
   const { lsn } = end.position;
   const first = lsn / wal.segmentBytes;
-  for (const { timeline, missing } of await longParts(wal, end)) {
-    if (await hasWalBehind(wal, timeline, missing)) continue;
+  for (const { timeline, missing } of await findPartialRecords(wal, end)) {
+    if (await hasWalAfter(wal, timeline, missing)) continue;
     for (let number = (missing - 1n) / wal.segmentBytes; number > first; number--) {
       const name = segmentName({ timeline, number }, wal.segmentBytes);
       for (const file of [name, `archive_status/${name}.ready`, `archive_status/${name}.done`])
@@ -73,7 +73,7 @@ export async function cutPartialRecord(end: LogEnd): Promise<void> {
  * record, where it finds the next timeline. The page is beyond the end of WAL, so it contains no records and is never
  * archived.
  */
-export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<void> {
+export async function abortPartialRecord(end: WalEnd, user: OsUser): Promise<void> {
   const wal = await walOf(end);
   const { timeline, lsn } = end.position;
   const missing = await missingPage(wal, timeline, lsn);
@@ -97,17 +97,17 @@ export async function abortPartialRecord(end: LogEnd, user: OsUser): Promise<voi
 }
 
 /** Checks the pages after the missing one, and the first page of each later segment. */
-async function hasWalBehind(wal: Wal, timeline: Term, missing: Lsn): Promise<boolean> {
-  const pageOf = pagesOf(wal, timeline);
-  const isThere = async (address: Lsn) => headerAt(wal, address, await pageOf(address)) !== null;
+async function hasWalAfter(wal: Wal, timeline: Term, missing: Lsn): Promise<boolean> {
+  const pageOf = createPageReader(wal, timeline);
+  const isValidPage = async (address: Lsn) => headerAt(wal, address, await pageOf(address)) !== null;
   const block = missing - (missing % BigInt(BLOCK_BYTES)) + BigInt(BLOCK_BYTES);
   for (let address = missing + BigInt(PAGE_BYTES); address < block; address += BigInt(PAGE_BYTES))
-    if (await isThere(address)) return true;
+    if (await isValidPage(address)) return true;
   for (const name of await readdir(wal.directory)) {
-    const segment = segmentOf(name, wal.segmentBytes);
+    const segment = parseSegmentName(name, wal.segmentBytes);
     if (segment === null || segment.timeline !== timeline) continue;
     const start = segment.number * wal.segmentBytes;
-    if (start > missing && (await isThere(start))) return true;
+    if (start > missing && (await isValidPage(start))) return true;
   }
   return false;
 }
@@ -117,17 +117,17 @@ function headerAt(wal: Wal, address: Lsn, page: Buffer | null) {
   return page === null ? null : pageHeader(page, 0, { magic: null, address, beginsSegment });
 }
 
-async function walOf({ dataDir }: LogEnd): Promise<Wal> {
+async function walOf({ dataDir }: WalEnd): Promise<Wal> {
   const { walSegmentBytes } = await readControlData(dataDir);
   return { directory: join(dataDir, "pg_wal"), segmentBytes: BigInt(walSegmentBytes) };
 }
 
 /** Searches the timeline of the last complete record, and those that may continue it. */
-async function longParts(wal: Wal, { position }: LogEnd): Promise<LongPart[]> {
+async function findPartialRecords(wal: Wal, { position }: WalEnd): Promise<PartialRecord[]> {
   const first = position.lsn / wal.segmentBytes;
-  const parts: LongPart[] = [];
+  const parts: PartialRecord[] = [];
   for (const name of await readdir(wal.directory)) {
-    const segment = segmentOf(name, wal.segmentBytes);
+    const segment = parseSegmentName(name, wal.segmentBytes);
     if (segment === null || segment.number !== first || segment.timeline < position.timeline) continue;
     const missing = await missingPage(wal, segment.timeline, position.lsn);
     if (missing !== null && missing / wal.segmentBytes > first) parts.push({ timeline: segment.timeline, missing });
@@ -140,26 +140,26 @@ async function longParts(wal: Wal, { position }: LogEnd): Promise<LongPart[]> {
  * PostgreSQL, it trusts the length in the record header and the remaining length in each page header.
  */
 async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | null> {
-  const pageOf = pagesOf(wal, timeline);
+  const pageOf = createPageReader(wal, timeline);
   let address = lsn - (lsn % BigInt(PAGE_BYTES));
-  let left: number | null = null;
+  let remaining: number | null = null;
   for (;;) {
     const bytes = await pageOf(address);
     const header = headerAt(wal, address, bytes);
-    if (bytes === null || header === null) return left === null ? null : address;
-    if (left === null) {
-      left = behindFirstPage(bytes, address === lsn ? header.headerBytes : Number(lsn - address), lsn);
-    } else if (!header.continues || header.remainingBytes !== left) return null;
-    else left -= PAGE_BYTES - header.headerBytes;
-    if (left <= 0) return null;
+    if (bytes === null || header === null) return remaining === null ? null : address;
+    if (remaining === null) {
+      remaining = bytesAfterFirstPage(bytes, address === lsn ? header.headerBytes : Number(lsn - address), lsn);
+    } else if (!header.continues || header.remainingBytes !== remaining) return null;
+    else remaining -= PAGE_BYTES - header.headerBytes;
+    if (remaining <= 0) return null;
     address += BigInt(PAGE_BYTES);
     // A record can be a gigabyte long, so skip whole segments. A segment is complete if the next one continues the
     // record.
     while (address % wal.segmentBytes === 0n) {
       const next = address + wal.segmentBytes;
       const after = headerAt(wal, next, await pageOf(next));
-      if (after?.continues !== true || after.remainingBytes !== left - recordBytesIn(wal.segmentBytes)) break;
-      [address, left] = [next, after.remainingBytes];
+      if (after?.continues !== true || after.remainingBytes !== remaining - recordBytesIn(wal.segmentBytes)) break;
+      [address, remaining] = [next, after.remainingBytes];
     }
   }
 }
@@ -168,20 +168,20 @@ async function missingPage(wal: Wal, timeline: Term, lsn: Lsn): Promise<Lsn | nu
  * Returns how many bytes of the record follow its first page. Not positive if it fits on that page or does not continue
  * this WAL.
  */
-function behindFirstPage(page: Buffer, at: number, lsn: Lsn): number {
+function bytesAfterFirstPage(page: Buffer, at: number, lsn: Lsn): number {
   const length = page.readUInt32LE(at);
-  const here = PAGE_BYTES - at;
+  const bytesOnPage = PAGE_BYTES - at;
   if (length < RECORD_HEADER_BYTES) return 0;
   // A recycled file may contain a stale record here, which its back link reveals.
-  const follows = here < RECORD_HEADER_BYTES || page.readBigUInt64LE(at + PREVIOUS_RECORD_OFFSET) < lsn;
-  return follows ? length - here : 0;
+  const follows = bytesOnPage < RECORD_HEADER_BYTES || page.readBigUInt64LE(at + PREVIOUS_RECORD_OFFSET) < lsn;
+  return follows ? length - bytesOnPage : 0;
 }
 
 /**
  * Returns a page reader for a timeline. Any order works, but ascending order is fastest. It yields null for a missing
  * segment.
  */
-function pagesOf(wal: Wal, timeline: Term): (address: Lsn) => Promise<Buffer | null> {
+function createPageReader(wal: Wal, timeline: Term): (address: Lsn) => Promise<Buffer | null> {
   let block: { readonly from: Lsn; readonly bytes: Buffer | null } | null = null;
   return async (address) => {
     const from = address - (address % BigInt(BLOCK_BYTES));

@@ -40,13 +40,13 @@ export async function writePlaceholders({ dataDir, held, term, user }: Placehold
   const source = join(wal, SOURCE);
   await rm(source, { force: true });
   await writeSource(source, user);
-  let made = 0;
+  let created = 0;
   for (let timeline = held + 1n; timeline < term; timeline++) {
-    if (await linkUnlessThere(source, join(wal, historyFileName(timeline)))) made++;
+    if (await linkIfMissing(source, join(wal, historyFileName(timeline)))) created++;
   }
   await rm(source);
   await syncDirectory(wal);
-  return made;
+  return created;
 }
 
 async function writeSource(path: string, user: OsUser): Promise<void> {
@@ -61,7 +61,7 @@ async function writeSource(path: string, user: OsUser): Promise<void> {
 }
 
 /** Uses hard links, because thousands of separate files would each need an fsync. */
-async function linkUnlessThere(source: string, target: string): Promise<boolean> {
+async function linkIfMissing(source: string, target: string): Promise<boolean> {
   try {
     await link(source, target);
     return true;

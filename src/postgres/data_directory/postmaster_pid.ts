@@ -34,14 +34,14 @@ export function parsePostmasterPid(text: string): PostmasterPid | null {
   if (!Number.isSafeInteger(pid) || pid === 0) return null;
   return {
     pid,
-    port: count(lines[3]),
+    port: parseInteger(lines[3]),
     socketDir: lines[4] || null,
-    shmId: count(lines[6]?.split(/\s+/)[1]),
+    shmId: parseInteger(lines[6]?.split(/\s+/)[1]),
     status: lines[7] || null,
   };
 }
 
-function count(text: string | undefined): number | null {
+function parseInteger(text: string | undefined): number | null {
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : null;
 }
 
@@ -50,8 +50,8 @@ function count(text: string | undefined): number | null {
  * process.
  */
 export async function findPostmaster(dataDir: string): Promise<ProcessId | null> {
-  const named = await readPostmasterPid(dataDir);
-  if (named === null) return null;
-  const found = listByDataDir(dataDir).find(({ pid }) => pid === named.pid);
+  const pidFile = await readPostmasterPid(dataDir);
+  if (pidFile === null) return null;
+  const found = listByDataDir(dataDir).find(({ pid }) => pid === pidFile.pid);
   return found === undefined ? null : { pid: found.pid, startTicks: found.startTicks };
 }

@@ -4,7 +4,7 @@ import type { Lsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
-import { type Segment, segmentName, segmentOf } from "./segment_name.js";
+import { parseSegmentName, type Segment, segmentName } from "./segment_name.js";
 
 export interface RecycledOptions {
   readonly dataDir: string;
@@ -27,19 +27,19 @@ export interface RecycledOptions {
 export async function renameRecycled({ dataDir, term, end, segmentBytes }: RecycledOptions): Promise<number> {
   const wal = join(dataDir, "pg_wal");
   const last = end / segmentBytes;
-  const beyond = (await readdir(wal))
-    .flatMap((name) => segmentOf(name, segmentBytes) ?? [])
+  const recycled = (await readdir(wal))
+    .flatMap((name) => parseSegmentName(name, segmentBytes) ?? [])
     .filter(({ timeline, number }) => timeline < term && number > last)
     .sort((a, b) => (a.number < b.number ? -1 : 1));
-  let taken = 0n;
-  for (const segment of beyond) {
+  let renamed = 0n;
+  for (const segment of recycled) {
     if (await awaitsArchiving(wal, segment, segmentBytes)) continue;
-    const next = { timeline: term, number: last + 1n + taken };
+    const next = { timeline: term, number: last + 1n + renamed };
     // A concurrent checkpoint may have removed the segment.
-    if (await renameIfThere(wal, segment, next, segmentBytes)) taken++;
+    if (await renameIfExists(wal, segment, next, segmentBytes)) renamed++;
   }
-  if (taken > 0n) await syncDirectory(wal);
-  return Number(taken);
+  if (renamed > 0n) await syncDirectory(wal);
+  return Number(renamed);
 }
 
 /** A segment that is waiting to be archived must keep its name. */
@@ -50,7 +50,7 @@ function awaitsArchiving(wal: string, segment: Segment, segmentBytes: bigint): P
   );
 }
 
-async function renameIfThere(wal: string, from: Segment, to: Segment, segmentBytes: bigint): Promise<boolean> {
+async function renameIfExists(wal: string, from: Segment, to: Segment, segmentBytes: bigint): Promise<boolean> {
   try {
     await rename(join(wal, segmentName(from, segmentBytes)), join(wal, segmentName(to, segmentBytes)));
     return true;

@@ -16,7 +16,7 @@ export function segmentName({ timeline, number }: Segment, segmentBytes: bigint)
 }
 
 /** Returns null if the name is not that of a complete segment. */
-export function segmentOf(name: string, segmentBytes: bigint): Segment | null {
+export function parseSegmentName(name: string, segmentBytes: bigint): Segment | null {
   const [, timeline = "", high = "", low = ""] = SEGMENT.exec(name) ?? [];
   if (timeline === "") return null;
   const perFile = 0x1_0000_0000n / segmentBytes;

@@ -9,7 +9,7 @@ import { formatLsn, type Lsn } from "../../core/log/lsn.js";
 import { exists } from "../../platform/exists.js";
 import { readControlData } from "./control_data.js";
 import { WAL_LINK } from "./outside_parts.js";
-import { segmentOf } from "./segment_name.js";
+import { parseSegmentName } from "./segment_name.js";
 import { endOfRecordAt, PAGE_BYTES, pageHeader } from "./wal_records.js";
 
 /** PostgreSQL failed to start, and the files show that it cannot succeed. */
@@ -86,7 +86,7 @@ async function walOf(dataDir: string) {
   const walDir = join(dataDir, WAL_LINK);
   const files = new Map<bigint, string[]>();
   for (const name of await readdir(walDir)) {
-    const number = segmentOf(name, size)?.number;
+    const number = parseSegmentName(name, size)?.number;
     if (number !== undefined) files.set(number, [...(files.get(number) ?? []), join(walDir, name)]);
   }
   /**

@@ -28,7 +28,7 @@ export interface WalSlice {
   readonly segmentBytes: number;
 }
 
-interface PageExpected {
+interface ExpectedPage {
   /** Null accepts the magic number of any version. */
   readonly magic: number | null;
   readonly address: Lsn;
@@ -86,7 +86,7 @@ function follows(slice: WalSlice, record: WalRecord, last: WalRecord | null): bo
  * Returns null if the expected page is not at this offset. A recycled file still contains the pages of its former
  * segment.
  */
-export function pageHeader(bytes: Buffer, offset: number, expected: PageExpected): Page | null {
+export function pageHeader(bytes: Buffer, offset: number, expected: ExpectedPage): Page | null {
   if (offset + PAGE_HEADER_LONG_BYTES > bytes.length) return null;
   const magic = bytes.readUInt16LE(offset);
   if (magic === 0 || (expected.magic !== null && magic !== expected.magic)) return null;
@@ -107,7 +107,7 @@ export function pageHeader(bytes: Buffer, offset: number, expected: PageExpected
  */
 export function emptyPage(
   segmentStart: Buffer,
-  at: Omit<PageExpected, "magic"> & { readonly timeline: bigint },
+  at: Omit<ExpectedPage, "magic"> & { readonly timeline: bigint },
 ): Buffer {
   const page = Buffer.alloc(PAGE_BYTES);
   segmentStart.copy(page, 0, 0, at.beginsSegment ? PAGE_HEADER_LONG_BYTES : PAGE_HEADER_BYTES);
@@ -173,11 +173,11 @@ function readRecord(slice: WalSlice, offset: number): WalRecord | null {
     from = pageAt + page.headerBytes;
   }
   const record = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
-  if (record.length !== length || !checksumHolds(record)) return null;
+  if (record.length !== length || !isChecksumValid(record)) return null;
   return { at, previous: record.readBigUInt64LE(8), end: endOf(slice, record, from) };
 }
 
-function checksumHolds(record: Buffer): boolean {
+function isChecksumValid(record: Buffer): boolean {
   const data = crc32c(record.subarray(RECORD_HEADER_BYTES));
   return crc32c(record.subarray(0, RECORD_CRC_OFFSET), data) === record.readUInt32LE(RECORD_CRC_OFFSET);
 }

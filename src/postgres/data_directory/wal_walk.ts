@@ -11,8 +11,8 @@ export const PAGE_HEADER_LONG_BYTES = 40;
 const PAGE_CONTINUES = 0x0001;
 /** Set if a primary crashed while writing a record and overwrote its continuation. */
 const PAGE_OVERWRITES = 0x0008;
-const PREVIOUS_AT = 8;
-const CRC_AT = 20;
+const PREVIOUS_RECORD_OFFSET = 8;
+const CRC_OFFSET = 20;
 const RMGR_XLOG = 0;
 const RMGR_XACT = 1;
 const RMGR_MESSAGE = 21;
@@ -28,7 +28,7 @@ const XACT_ABORT = 0x20;
 const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** A record that may affect the rulesets. */
-export type Told =
+export type WalEvent =
   | { readonly kind: "restore_point" | "message"; readonly xid: number; readonly end: Lsn; readonly body: Buffer }
   | { readonly kind: "commit" | "abort" | "timeline_begins"; readonly xid: number; readonly end: Lsn };
 
@@ -43,7 +43,7 @@ export interface WalkOptions {
    * back link matches the previous record, so the first record does not count on its own.
    */
   readonly chained?: boolean;
-  readonly told: (record: Told) => void;
+  readonly onEvent: (record: WalEvent) => void;
 }
 
 type Step = "page" | "skip" | "length" | "record" | "switch" | "broken";
@@ -61,7 +61,7 @@ export class WalWalk {
   private readonly head = Buffer.alloc(RECORD_HEADER_BYTES);
   private headBytes = 0;
   /** The remaining bytes to skip, or the remaining bytes of the record. */
-  private left = 0;
+  private remainingBytes = 0;
   /** True until the first page header shows whether parsing began in the middle of a record. */
   private isInside = false;
   private length = 0;
@@ -69,7 +69,7 @@ export class WalWalk {
   private isKept = false;
   private crc = 0;
   /** The length of the tail of a record that began before the start position. These bytes cannot be verified. */
-  unseenBytes = 0;
+  unverifiedBytes = 0;
   private endsAt: number | null = null;
   private startsAt = 0;
   private previous: Lsn | null = null;
@@ -91,18 +91,18 @@ export class WalWalk {
   /** Consumes the next bytes. @returns false once the input is no longer valid WAL. */
   push(bytes: Buffer): boolean {
     let from = 0;
-    while (from < bytes.length && this.step !== "broken") from += this.take(bytes, from);
+    while (from < bytes.length && this.step !== "broken") from += this.consume(bytes, from);
     return this.step !== "broken";
   }
 
-  private take(bytes: Buffer, from: number): number {
+  private consume(bytes: Buffer, from: number): number {
     const inPage = this.at % PAGE_BYTES;
     if (this.step !== "page" && this.step !== "switch" && inPage === 0) this.beginPage();
-    const there = bytes.length - from;
+    const available = bytes.length - from;
     switch (this.step) {
       case "page": {
         const whole = this.pageHeaderBytes();
-        const taken = Math.min(there, whole - this.pageHeadBytes);
+        const taken = Math.min(available, whole - this.pageHeadBytes);
         this.pageHeadBytes += copy(bytes, from, taken, this.pageHead, this.pageHeadBytes);
         this.at += taken;
         if (this.pageHeadBytes === whole) this.onPage();
@@ -110,27 +110,27 @@ export class WalWalk {
       }
       case "switch": {
         const { segmentBytes } = this.options;
-        const taken = Math.min(there, segmentBytes - (this.at % segmentBytes));
+        const taken = Math.min(available, segmentBytes - (this.at % segmentBytes));
         this.at += taken;
         if (this.at % segmentBytes === 0) this.step = "length";
         return taken;
       }
       case "skip": {
-        const taken = Math.min(there, this.left, PAGE_BYTES - inPage);
+        const taken = Math.min(available, this.remainingBytes, PAGE_BYTES - inPage);
         this.at += taken;
-        this.left -= taken;
-        if (this.left === 0) this.step = "length";
+        this.remainingBytes -= taken;
+        if (this.remainingBytes === 0) this.step = "length";
         return taken;
       }
       case "length": {
-        const taken = Math.min(there, 4 - this.headBytes);
+        const taken = Math.min(available, 4 - this.headBytes);
         this.headBytes += copy(bytes, from, taken, this.head, this.headBytes);
         this.at += taken;
         if (this.headBytes === 4) this.onLength();
         return taken;
       }
       default:
-        return this.takeRecord(bytes, from, Math.min(there, this.left, PAGE_BYTES - inPage));
+        return this.consumeRecord(bytes, from, Math.min(available, this.remainingBytes, PAGE_BYTES - inPage));
     }
   }
 
@@ -157,10 +157,13 @@ export class WalWalk {
     this.step = this.resume;
     const continues = (info & PAGE_CONTINUES) !== 0;
     if (this.isInside && continues) {
-      this.left = aligned(remaining);
-      this.unseenBytes = remaining;
+      this.remainingBytes = aligned(remaining);
+      this.unverifiedBytes = remaining;
       this.step = "skip";
-    } else if (this.step === "record" && (!continues || (info & PAGE_OVERWRITES) !== 0 || remaining !== this.left)) {
+    } else if (
+      this.step === "record" &&
+      (!continues || (info & PAGE_OVERWRITES) !== 0 || remaining !== this.remainingBytes)
+    ) {
       // The rest of this record was never written.
       this.step = "length";
       this.headBytes = 0;
@@ -173,38 +176,38 @@ export class WalWalk {
     const length = this.head.readUInt32LE(0);
     if (length < RECORD_HEADER_BYTES) {
       // Parsing may have begun inside a switch record, which is only a header. Zeros fill the rest of its segment.
-      const isSwitch = this.endsAt === null && this.unseenBytes > 0 && this.unseenBytes < RECORD_HEADER_BYTES;
+      const isSwitch = this.endsAt === null && this.unverifiedBytes > 0 && this.unverifiedBytes < RECORD_HEADER_BYTES;
       this.step = length === 0 && isSwitch && this.at < PAGE_BYTES ? "switch" : "broken";
       this.headBytes = 0;
       return;
     }
     this.length = length;
     this.startsAt = this.at - 4;
-    this.left = length - 4;
+    this.remainingBytes = length - 4;
     this.step = "record";
     this.crc = 0;
   }
 
-  private takeRecord(bytes: Buffer, from: number, taken: number): number {
-    const ofHead = Math.min(taken, RECORD_HEADER_BYTES - this.headBytes);
+  private consumeRecord(bytes: Buffer, from: number, taken: number): number {
+    const headerBytes = Math.min(taken, RECORD_HEADER_BYTES - this.headBytes);
     this.at += taken;
-    this.left -= taken;
-    if (ofHead > 0) {
-      this.headBytes += copy(bytes, from, ofHead, this.head, this.headBytes);
-      this.isKept = this.headBytes === RECORD_HEADER_BYTES && this.length <= KEPT_BYTES_MAX && this.isOfUse();
+    this.remainingBytes -= taken;
+    if (headerBytes > 0) {
+      this.headBytes += copy(bytes, from, headerBytes, this.head, this.headBytes);
+      this.isKept = this.headBytes === RECORD_HEADER_BYTES && this.length <= KEPT_BYTES_MAX && this.isRelevant();
       if (this.isKept) this.body = [];
     }
-    if (taken > ofHead && (this.options.checked || this.isKept)) {
-      const part = bytes.subarray(from + ofHead, from + taken);
+    if (taken > headerBytes && (this.options.checked || this.isKept)) {
+      const part = bytes.subarray(from + headerBytes, from + taken);
       if (this.options.checked) this.crc = crc32c(part, this.crc);
       // Copy, because the socket's buffer is reused.
       if (this.isKept) this.body.push(Buffer.from(part));
     }
-    if (this.left === 0) this.onRecord();
+    if (this.remainingBytes === 0) this.onRecord();
     return taken;
   }
 
-  private isOfUse(): boolean {
+  private isRelevant(): boolean {
     const rmgr = this.head.readUInt8(17);
     return (
       rmgr === RMGR_MESSAGE || (rmgr === RMGR_XLOG && (this.head.readUInt8(16) & INFO_MASK) === INFO_RESTORE_POINT)
@@ -214,7 +217,7 @@ export class WalWalk {
   private onRecord(): void {
     const { head } = this;
     this.headBytes = 0;
-    if (this.options.checked && crc32c(head.subarray(0, CRC_AT), this.crc) !== head.readUInt32LE(CRC_AT)) {
+    if (this.options.checked && crc32c(head.subarray(0, CRC_OFFSET), this.crc) !== head.readUInt32LE(CRC_OFFSET)) {
       this.step = "broken";
       return;
     }
@@ -227,33 +230,33 @@ export class WalWalk {
     const { segmentBytes } = this.options;
     const end = isSwitch ? Math.ceil(this.at / segmentBytes) * segmentBytes : aligned(this.at);
     this.endsAt = end;
-    this.left = end - this.at;
-    this.step = this.left === 0 ? "length" : isSwitch ? "switch" : "skip";
+    this.remainingBytes = end - this.at;
+    this.step = this.remainingBytes === 0 ? "length" : isSwitch ? "switch" : "skip";
     if (this.isKept || rmgr === RMGR_XACT || rmgr === RMGR_XLOG)
-      this.tell(head.readUInt32LE(4), info, rmgr, this.base + BigInt(end));
+      this.emitEvent(head.readUInt32LE(4), info, rmgr, this.base + BigInt(end));
   }
 
   private followsPrevious(): boolean {
     const { previous } = this;
-    if (previous !== null && this.head.readBigUInt64LE(PREVIOUS_AT) !== previous) return false;
+    if (previous !== null && this.head.readBigUInt64LE(PREVIOUS_RECORD_OFFSET) !== previous) return false;
     this.isChained = previous !== null;
     this.previous = this.base + BigInt(this.startsAt);
     return true;
   }
 
-  private tell(xid: number, info: number, rmgr: number, end: Lsn): void {
-    const { told } = this.options;
+  private emitEvent(xid: number, info: number, rmgr: number, end: Lsn): void {
+    const { onEvent } = this.options;
     if (this.isKept) {
       this.isKept = false;
       const body = mainData(Buffer.concat(this.body));
       this.body = [];
-      if (body !== null) told({ kind: rmgr === RMGR_MESSAGE ? "message" : "restore_point", xid, end, body });
+      if (body !== null) onEvent({ kind: rmgr === RMGR_MESSAGE ? "message" : "restore_point", xid, end, body });
     } else if (rmgr === RMGR_XACT) {
-      const what = info & XACT_MASK;
-      if (what === XACT_COMMIT) told({ kind: "commit", xid, end });
-      else if (what === XACT_ABORT) told({ kind: "abort", xid, end });
+      const operation = info & XACT_MASK;
+      if (operation === XACT_COMMIT) onEvent({ kind: "commit", xid, end });
+      else if (operation === XACT_ABORT) onEvent({ kind: "abort", xid, end });
     } else if ((info & INFO_MASK) === INFO_END_OF_RECOVERY || (info & INFO_MASK) === INFO_SHUTDOWN)
-      told({ kind: "timeline_begins", xid, end });
+      onEvent({ kind: "timeline_begins", xid, end });
   }
 }
 

@@ -23,7 +23,7 @@
  * was frozen itself, it first sees the latest renewal. New input also aborts fencing in progress, because the sidecar
  * always writes before it starts the next server.
  */
-const FUSE_SCRIPT = `
+const WATCHDOG_SCRIPT = `
 trap '' USR1
 data=$1 record_file=$2 until=$3 grace=$4 record=$5 postmaster=$6
 gone= part= now=0 slice=0
@@ -128,4 +128,4 @@ done
  * The bash arguments that precede the data directory, the record path, the first line and the postmaster. `-p` disables
  * BASH_ENV. `--norc` disables ~/.bashrc, which bash would read because it mistakes the Node.js pipe for a remote login.
  */
-export const FUSE_ARGUMENTS: readonly string[] = ["--norc", "-p", "-c", FUSE_SCRIPT, "quorate-fuse"];
+export const WATCHDOG_ARGUMENTS: readonly string[] = ["--norc", "-p", "-c", WATCHDOG_SCRIPT, "quorate-fuse"];

@@ -19,7 +19,7 @@ export function restartRecordPath(stateDir: string): string {
 }
 
 /** Formats the record as one line without spaces. */
-export function restartRecordText({ term, untilMs, settled }: RestartRecord, boot: string): string {
+export function formatRestartRecord({ term, untilMs, settled }: RestartRecord, boot: string): string {
   const number = [`${settled.term}`, settled.subterm];
   return JSON.stringify({ boot_id: boot, term: `${term}`, until_ms: Math.floor(untilMs), settled: number });
 }
@@ -27,9 +27,9 @@ export function restartRecordText({ term, untilMs, settled }: RestartRecord, boo
 /** @throws if the record cannot be written, in which case the next sidecar has no lease. */
 export async function writeRestartRecord(
   { stateDir, user }: Pick<SafeStartOptions, "stateDir" | "user">,
-  left: RestartRecord,
+  record: RestartRecord,
 ): Promise<void> {
-  const content = `${restartRecordText(left, await bootId())}\n`;
+  const content = `${formatRestartRecord(record, await bootId())}\n`;
   await writeFileDurably({ path: restartRecordPath(stateDir), content, user, sync: "none" });
 }
 
@@ -39,18 +39,21 @@ export async function writeRestartRecord(
  * @param awaited whether the watchdog may still write the record. It can detect the old sidecar's death slightly later
  * than the new sidecar does.
  */
-export async function takeRestartRecord(stateDir: string, awaited: () => boolean): Promise<RestartRecord | null> {
+export async function takeRestartRecord(
+  stateDir: string,
+  isWriterRunning: () => boolean,
+): Promise<RestartRecord | null> {
   const path = restartRecordPath(stateDir);
   for (;;) {
     // Check before reading, so that the record is not missed if the watchdog writes it and exits in between.
-    const comes = awaited();
+    const mayStillArrive = isWriterRunning();
     const text = await readOrNull(path);
     // A line without a newline is still being written.
     if (text?.endsWith("\n") === true) {
       await rm(path);
       return parse(text, await bootId());
     }
-    if (!comes) {
+    if (!mayStillArrive) {
       await rm(path, { force: true });
       return null;
     }
@@ -71,9 +74,9 @@ async function readOrNull(path: string): Promise<string | null> {
 function parse(text: string, boot: string): RestartRecord | null {
   const { boot_id, term, until_ms, settled } = fieldsOf(text);
   if (boot_id !== boot || typeof until_ms !== "number" || !Array.isArray(settled)) return null;
-  const [of, subterm]: readonly unknown[] = settled;
-  if (!isTerm(term) || !isTerm(of) || typeof subterm !== "number") return null;
-  return { term: BigInt(term), untilMs: until_ms, settled: { term: BigInt(of), subterm } };
+  const [settledTerm, subterm]: readonly unknown[] = settled;
+  if (!isTerm(term) || !isTerm(settledTerm) || typeof subterm !== "number") return null;
+  return { term: BigInt(term), untilMs: until_ms, settled: { term: BigInt(settledTerm), subterm } };
 }
 
 type Fields = Partial<Record<"boot_id" | "term" | "until_ms" | "settled", unknown>>;

@@ -1,6 +1,6 @@
 /** Removes the objects that the sidecars created from a promoted server, leaving user objects intact. */
 import { escapeIdentifier } from "pg";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { FEED_ROLE, FEED_ROLE_COMMENT } from "../roles/feed_role.js";
 import type { Instance } from "../server/instance.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
@@ -8,7 +8,7 @@ import { Session } from "../session/session.js";
 import { DATABASES, type DatabaseRow } from "../sql/databases.js";
 
 /** Only the default role is dropped. A role with a configured name may predate Quorate. */
-const FOLLOWERS_ROLE = "quorate_replication";
+const DEFAULT_REPLICATION_ROLE = "quorate_replication";
 const LOCK_TIMEOUT_MS = 5_000;
 
 type RolePresentRow = { name: string };
@@ -26,12 +26,12 @@ const REPLICATION_ROLES =
 const DROP_SCHEMA = "drop schema if exists quorate cascade";
 
 /** Preserves objects that an administrator created while logged in as one of these roles. */
-function handOverObjects(roles: readonly string[], to: string): string {
+function reassignOwned(roles: readonly string[], to: string): string {
   return `reassign owned by ${roles.map(escapeIdentifier).join(", ")} to ${escapeIdentifier(to)}`;
 }
 
-/** After `handOverObjects`, this drops only privileges. */
-function dropRights(roles: readonly string[]): string {
+/** After `reassignOwned`, this drops only privileges. */
+function dropOwned(roles: readonly string[]): string {
   return `drop owned by ${roles.map(escapeIdentifier).join(", ")}`;
 }
 
@@ -39,14 +39,14 @@ function dropRoles(roles: readonly string[]): string {
   return `drop role ${roles.map(escapeIdentifier).join(", ")}`;
 }
 
-export interface Cleaned {
+export interface CleanupResult {
   /** The remaining roles that standbys can use. */
   readonly roles: readonly string[];
-  readonly refused: readonly Refused[];
+  readonly refused: readonly FailedStatement[];
 }
 
 /** A statement that failed because of an event trigger, a lock or a database that does not allow connections. */
-export interface Refused {
+export interface FailedStatement {
   readonly database: string;
   readonly statement: string;
   readonly reason: string;
@@ -57,7 +57,7 @@ export interface Refused {
  * of aborting.
  * @throws if a session is lost, after which the cleanup can be repeated.
  */
-export async function cleanDatabase({ start, running }: Instance): Promise<Cleaned> {
+export async function cleanDatabase({ start, running }: Instance): Promise<CleanupResult> {
   const { superuser } = start.hba;
   // Commit locally, because there is no quorum to wait for. Connect as the superuser, because the sidecar's role cannot
   // drop itself.
@@ -71,40 +71,41 @@ export async function cleanDatabase({ start, running }: Instance): Promise<Clean
       synchronousCommit: "local",
       lockTimeoutMs: LOCK_TIMEOUT_MS,
     });
-  const refused: Refused[] = [];
-  const isDone = async (session: Session, statement: string) => {
+  const refused: FailedStatement[] = [];
+  const tryExecute = async (session: Session, statement: string) => {
     try {
       await session.query(statement);
       return true;
     } catch (error) {
       if (!(error instanceof Error && "severity" in error && error.severity === "ERROR")) throw error;
-      refused.push({ database: session.database, statement, reason: explain(error) });
+      refused.push({ database: session.database, statement, reason: errorMessage(error) });
       return false;
     }
   };
-  const home = await open("postgres");
+  const mainSession = await open("postgres");
   try {
-    await isDone(home, DROP_SCHEMA);
-    const ours = [[SIDECAR_ROLE, FOLLOWERS_ROLE], FEED_ROLE, FEED_ROLE_COMMENT];
-    const found = await home.query<RolePresentRow>(ROLES_PRESENT, ours);
-    const roles = found.map(({ name }) => name).filter((name) => name !== superuser);
+    await tryExecute(mainSession, DROP_SCHEMA);
+    const parameters = [[SIDECAR_ROLE, DEFAULT_REPLICATION_ROLE], FEED_ROLE, FEED_ROLE_COMMENT];
+    const existingRoles = await mainSession.query<RolePresentRow>(ROLES_PRESENT, parameters);
+    const roles = existingRoles.map(({ name }) => name).filter((name) => name !== superuser);
     if (roles.length > 0) {
-      for (const { name } of await home.query<DatabaseRow>(DATABASES)) {
-        const there = await open(name);
+      for (const { name } of await mainSession.query<DatabaseRow>(DATABASES)) {
+        const databaseSession = await open(name);
         try {
           // DROP OWNED would drop any objects that were not reassigned.
-          if (await isDone(there, handOverObjects(roles, superuser))) await isDone(there, dropRights(roles));
+          if (await tryExecute(databaseSession, reassignOwned(roles, superuser)))
+            await tryExecute(databaseSession, dropOwned(roles));
         } finally {
-          await there.close();
+          await databaseSession.close();
         }
       }
-      await isDone(home, dropRoles(roles));
+      await tryExecute(mainSession, dropRoles(roles));
     }
     // Shortens the shutdown that follows.
-    await home.query("checkpoint");
-    const standbys = await home.query<RolePresentRow>(REPLICATION_ROLES);
+    await mainSession.query("checkpoint");
+    const standbys = await mainSession.query<RolePresentRow>(REPLICATION_ROLES);
     return { roles: standbys.map(({ name }) => name), refused };
   } finally {
-    await home.close();
+    await mainSession.close();
   }
 }

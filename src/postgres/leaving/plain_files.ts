@@ -18,16 +18,16 @@ import {
 } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { syncDirectory, syncFile } from "../../platform/durable_files.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { type UsualConfig, usualConfig } from "../adoption/usual_config.js";
-import { OURS, readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
+import { type ConfigLocation, findConfigLocation } from "../adoption/usual_config.js";
+import { MANAGED_AUTO_CONF_PARAMETERS, readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import type { Binaries } from "../programs/binaries.js";
-import { shownSetting } from "../programs/shown_setting.js";
-import { partsOf } from "../trial/parts.js";
-import { hbaText, leftOver, withSettings } from "./plain_text.js";
+import { readSetting } from "../programs/shown_setting.js";
+import { readConfigParts } from "../trial/parts.js";
+import { hbaText, neutralizeStaleSettings, withSettings } from "./plain_text.js";
 
-export interface PlainFilesOptions {
+export interface StandaloneFilesOptions {
   readonly dataDir: string;
   readonly binaries: Binaries;
   readonly user: OsUser;
@@ -38,11 +38,11 @@ export interface PlainFilesOptions {
   /** The `primary_conninfo` for a standby. Null for a primary, or if the administrator will set it. */
   readonly conninfo: string | null;
   /** Files in Debian's layout that only root can write, opened before this process dropped its privileges. */
-  readonly ofRoot: ReadonlyMap<string, FileHandle>;
+  readonly rootOwnedFiles: ReadonlyMap<string, FileHandle>;
 }
 
-export interface PlainFiles {
-  readonly config: UsualConfig;
+export interface StandaloneFiles {
+  readonly config: ConfigLocation;
   /** The backups of the previous files. */
   readonly kept: readonly string[];
   /** Parameters in the old files that Quorate ignored and that now take effect again. */
@@ -53,21 +53,23 @@ export interface PlainFiles {
 
 const NEW_FILE_MODE = 0o600;
 
-export async function writePlainFiles(options: PlainFilesOptions): Promise<PlainFiles> {
+export async function writeStandaloneFiles(options: StandaloneFilesOptions): Promise<StandaloneFiles> {
   const { dataDir, binaries, user, hba, conninfo } = options;
-  const config = await usualConfig(dataDir);
-  const place = { binaries, user, folder: config.folder };
+  const config = await findConfigLocation(dataDir);
+  const configSource = { binaries, user, folder: config.folder };
   const kept: string[] = [];
   const write = async (path: string, edit: (text: string) => string) => {
-    const file = options.ofRoot.get(path) ?? (await openIfAlone(path));
-    const copy = await (file === null ? replaceFile(path, edit) : rewrite(file, join(dataDir, basename(path)), edit));
+    const file = options.rootOwnedFiles.get(path) ?? (await openIfNotReplaceable(path));
+    const copy = await (file === null
+      ? replaceFile(path, edit)
+      : editInPlace(file, join(dataDir, basename(path)), edit));
     if (copy !== null) kept.push(copy);
   };
-  const before = await partsOf(config.folder);
+  const before = await readConfigParts(config.folder);
   const names = before.flatMap(({ from, name }) => (from === "own" ? [name] : []));
-  const settings = { ...leftOver(names), ...options.settings };
+  const settings = { ...neutralizeStaleSettings(names), ...options.settings };
   // The old configuration may set hba_file. If it is invalid, the final check reports that.
-  const hbaFile = await shownSetting(place, "hba_file").catch(() => join(config.folder, "pg_hba.conf"));
+  const hbaFile = await readSetting(configSource, "hba_file").catch(() => join(config.folder, "pg_hba.conf"));
   await write(join(config.folder, "postgresql.conf"), (text) => withSettings(text, settings));
   await write(hbaFile, (text) => hbaText(text, hba));
   const startConf = join(config.folder, "start.conf");
@@ -75,22 +77,26 @@ export async function writePlainFiles(options: PlainFilesOptions): Promise<Plain
   if (config.debian !== null && existsSync(startConf))
     await write(startConf, (text) => text.replace(/^\s*disabled\b.*$/m, "auto"));
   const autoConf = join(dataDir, "postgresql.auto.conf");
-  kept.push(...(await keepCopy(autoConf)));
+  kept.push(...(await backUpFile(autoConf)));
   // This file overrides the others, and restore tools also write to it.
-  const restored = leftOver(Object.keys(await readAutoConf(dataDir)));
-  const gone = Object.fromEntries([...OURS, ...Object.keys({ ...settings, ...restored })].map((name) => [name, null]));
-  await writeAutoConf(dataDir, { ...gone, ...(conninfo === null ? {} : { primary_conninfo: conninfo }) }, user);
+  const restored = neutralizeStaleSettings(Object.keys(await readAutoConf(dataDir)));
+  const removals = Object.fromEntries(
+    [...MANAGED_AUTO_CONF_PARAMETERS, ...Object.keys({ ...settings, ...restored })].map((name) => [name, null]),
+  );
+  await writeAutoConf(dataDir, { ...removals, ...(conninfo === null ? {} : { primary_conninfo: conninfo }) }, user);
   const inData = config.debian === null;
   return {
     config,
     kept,
-    revived: inData ? [] : names.filter((name) => !Object.hasOwn(settings, name) && !OF_THE_LAYOUT.has(name)),
-    refused: await shownSetting(place, "data_directory").then(() => null, explain),
+    revived: inData
+      ? []
+      : names.filter((name) => !Object.hasOwn(settings, name) && !DEBIAN_LAYOUT_PARAMETERS.has(name)),
+    refused: await readSetting(configSource, "data_directory").then(() => null, errorMessage),
   };
 }
 
 /** Parameters written by Debian's tools that have no Quorate equivalent. */
-const OF_THE_LAYOUT: ReadonlySet<string> = new Set([
+const DEBIAN_LAYOUT_PARAMETERS: ReadonlySet<string> = new Set([
   ...["data_directory", "hba_file", "ident_file", "external_pid_file", "unix_socket_directories", "cluster_name"],
   ...[
     "log_line_prefix",
@@ -103,8 +109,8 @@ const OF_THE_LAYOUT: ReadonlySet<string> = new Set([
 ]);
 
 /** Preserves the file mode. Returns the path of the backup, or null if the file is new or unchanged. */
-async function replaceFile(named: string, edit: (text: string) => string): Promise<string | null> {
-  const path = await realpath(named).catch(() => named);
+async function replaceFile(requestedPath: string, edit: (text: string) => string): Promise<string | null> {
+  const path = await realpath(requestedPath).catch(() => requestedPath);
   const before = await readFile(path, "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return null;
     throw error;
@@ -112,17 +118,17 @@ async function replaceFile(named: string, edit: (text: string) => string): Promi
   const after = edit(before ?? "");
   if (after === before) return null;
   const { mode } = before === null ? { mode: NEW_FILE_MODE } : await stat(path);
-  const copies = await keepCopy(path);
-  const draft = `${path}.tmp`;
-  await rm(draft, { force: true });
-  const handle = await open(draft, "wx", mode & 0o777);
+  const copies = await backUpFile(path);
+  const temporary = `${path}.tmp`;
+  await rm(temporary, { force: true });
+  const handle = await open(temporary, "wx", mode & 0o777);
   try {
     await handle.writeFile(after);
     await handle.sync();
   } finally {
     await handle.close();
   }
-  await rename(draft, path);
+  await rename(temporary, path);
   await syncDirectory(dirname(path));
   return copies[0] ?? null;
 }
@@ -131,7 +137,7 @@ async function replaceFile(named: string, edit: (text: string) => string): Promi
  * Opens the file for editing in place if this user cannot write to its directory. Returns null if the file can be
  * replaced.
  */
-async function openIfAlone(path: string): Promise<FileHandle | null> {
+async function openIfNotReplaceable(path: string): Promise<FileHandle | null> {
   return access(dirname(path), constants.W_OK).then(
     () => null,
     () => open(path, "r+"),
@@ -139,12 +145,16 @@ async function openIfAlone(path: string): Promise<FileHandle | null> {
 }
 
 /** Edits the file in place. The backup is written to the data directory, as `copied` with a timestamp suffix. */
-async function rewrite(file: FileHandle, copied: string, edit: (text: string) => string): Promise<string | null> {
+async function editInPlace(
+  file: FileHandle,
+  backupBase: string,
+  edit: (text: string) => string,
+): Promise<string | null> {
   try {
     const before = await file.readFile("utf8");
     const after = edit(before);
     if (after === before) return null;
-    const copy = keptName(copied);
+    const copy = backupPath(backupBase);
     await writeFile(copy, before, { mode: NEW_FILE_MODE, flag: "wx", flush: true });
     await syncDirectory(dirname(copy));
     const { bytesWritten } = await file.write(after, 0);
@@ -156,12 +166,12 @@ async function rewrite(file: FileHandle, copied: string, edit: (text: string) =>
   }
 }
 
-function keptName(path: string): string {
+function backupPath(path: string): string {
   return `${path}.kept-${Date.now()}`;
 }
 
-async function keepCopy(path: string): Promise<readonly string[]> {
-  const copy = keptName(path);
+async function backUpFile(path: string): Promise<readonly string[]> {
+  const copy = backupPath(path);
   try {
     await copyFile(path, copy, constants.COPYFILE_EXCL);
     await syncFile(copy);

@@ -1,15 +1,15 @@
 /** Generates the contents of the configuration files for running PostgreSQL without Quorate. Performs no I/O. */
 
-const BEGINS = "# What was in force under Quorate, written by quorate leave. It is yours from now on.";
-const ENDS = "# End of what quorate leave wrote.";
+const BEGIN_MARKER = "# What was in force under Quorate, written by quorate leave. It is yours from now on.";
+const END_MARKER = "# End of what quorate leave wrote.";
 
 /** Appends the parameters, so that they override all other lines. Replaces the block added by an earlier call. */
 export function withSettings(text: string, settings: Readonly<Record<string, string>>): string {
-  const from = text.indexOf(BEGINS);
-  const to = text.indexOf(ENDS, from);
-  const before = from < 0 || to < 0 ? text : text.slice(0, from) + text.slice(to + ENDS.length);
+  const from = text.indexOf(BEGIN_MARKER);
+  const to = text.indexOf(END_MARKER, from);
+  const before = from < 0 || to < 0 ? text : text.slice(0, from) + text.slice(to + END_MARKER.length);
   const lines = Object.entries(settings).map(([name, value]) => `${name} = ${quoted(value)}`);
-  return [...(before.trim() === "" ? [] : [before.trimEnd(), ""]), BEGINS, ...lines, ENDS, ""].join("\n");
+  return [...(before.trim() === "" ? [] : [before.trimEnd(), ""]), BEGIN_MARKER, ...lines, END_MARKER, ""].join("\n");
 }
 
 function quoted(value: string): string {
@@ -31,7 +31,7 @@ export function hbaText(before: string, lines: readonly string[]): string {
 }
 
 /** Whether any of these lines allows replication connections. */
-export function letsStandbysIn(lines: readonly string[]): boolean {
+export function allowsReplication(lines: readonly string[]): boolean {
   return lines.some((line) => /^\s*host\w*\s+("?[\w,]*\b)?replication\b/.test(line));
 }
 
@@ -39,13 +39,13 @@ export function letsStandbysIn(lines: readonly string[]): boolean {
  * Parameters left over from a restore that would pause, delay or promote a standby:
  * docs/development/postgres.md#managed-parameters
  */
-const OF_A_RESTORE =
+const RESTORE_PARAMETER =
   /^(recovery_target(_lsn|_name|_time|_timeline|_xid)?|recovery_min_apply_delay|promote_trigger_file)$/;
 /** Parameters that would block commits or fetch another cluster's WAL. */
-const OF_THE_OLD_CLUSTER: ReadonlySet<string> = new Set(["primary_conninfo", "primary_slot_name", "restore_command"]);
+const UPSTREAM_PARAMETERS: ReadonlySet<string> = new Set(["primary_conninfo", "primary_slot_name", "restore_command"]);
 
 /** Neutral values for parameters that cannot be empty. */
-const NEUTRAL: ReadonlyMap<string, string> = new Map([
+const NEUTRAL_VALUES: ReadonlyMap<string, string> = new Map([
   ["recovery_min_apply_delay", "0"],
   ["recovery_target_timeline", "latest"],
 ]);
@@ -53,7 +53,7 @@ const NEUTRAL: ReadonlyMap<string, string> = new Map([
 /**
  * Returns neutral values for those parameters of an old configuration that must not take effect in a standalone server.
  */
-export function leftOver(names: readonly string[]): Readonly<Record<string, string>> {
-  const found = names.filter((name) => OF_A_RESTORE.test(name) || OF_THE_OLD_CLUSTER.has(name));
-  return Object.fromEntries(found.map((name) => [name, NEUTRAL.get(name) ?? ""]));
+export function neutralizeStaleSettings(names: readonly string[]): Readonly<Record<string, string>> {
+  const stale = names.filter((name) => RESTORE_PARAMETER.test(name) || UPSTREAM_PARAMETERS.has(name));
+  return Object.fromEntries(stale.map((name) => [name, NEUTRAL_VALUES.get(name) ?? ""]));
 }

@@ -6,31 +6,31 @@
 import type { Position } from "../../core/log/position.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { controlOf } from "../replication/connections.js";
+import { createPostgresControl } from "../replication/connections.js";
 import { promote } from "../replication/promote.js";
-import { keepSlots } from "../replication/slots.js";
-import { standStill } from "../replication/stand_still.js";
+import { maintainStandbySlots } from "../replication/slots.js";
+import { stopReplication } from "../replication/stand_still.js";
 import { listRulesets } from "../rulesets/ruleset_table.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import type { Instance } from "../server/instance.js";
-import { NAMES_NOBODY } from "../server/settings.js";
+import { NO_SYNC_STANDBY } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { AcceptedSettings, startAccepted } from "../trial/accepted_settings.js";
-import { type Cleaned, cleanDatabase } from "./clean_database.js";
+import { type CleanupResult, cleanDatabase } from "./clean_database.js";
 
-const STILL_WITHIN_MS = 60_000;
-const PROMOTED_WITHIN_MS = 60_000;
+const STOP_REPLICATION_TIMEOUT_MS = 60_000;
+const PROMOTE_TIMEOUT_MS = 60_000;
 
 /**
  * Parameters that the sidecar passes on the command line. With lower values, this server or its standbys may fail to
  * start.
  */
-const CARRIED = [
+const PRESERVED_PARAMETERS = [
   ...["max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions"],
   ...["max_locks_per_transaction", "max_replication_slots", "wal_level", "wal_keep_size"],
 ];
 
-export interface Stood {
+export interface FinalState {
   readonly instance: Instance;
   readonly position: Position;
   readonly records: readonly RulesetRecord[];
@@ -39,17 +39,26 @@ export interface Stood {
 }
 
 /** Selects the parameters in $1, with units. */
-const SETTINGS_SHOWN = "select name, current_setting(name) as value from pg_settings where name = any ($1)";
+const SELECT_SETTINGS = "select name, current_setting(name) as value from pg_settings where name = any ($1)";
 
 /** Leaves no server running on failure. */
-export async function startOnce(start: SafeStartOptions, warn: (text: string, cause: unknown) => void): Promise<Stood> {
-  const accepted = new AcceptedSettings(start, { warn, tell: () => undefined, mended: () => undefined });
+export async function startForUninstall(
+  start: SafeStartOptions,
+  warn: (text: string, cause: unknown) => void,
+): Promise<FinalState> {
+  const accepted = new AcceptedSettings(start, {
+    warn,
+    reportProblems: () => undefined,
+    onLinesChanged: () => undefined,
+  });
   const instance = await startAccepted(accepted, start, warn, new AbortController().signal);
   try {
-    const { position } = await standStill({ instance, deadlineMs: STILL_WITHIN_MS });
+    const { position } = await stopReplication({ instance, deadlineMs: STOP_REPLICATION_TIMEOUT_MS });
     const records = await listRulesets(instance.session);
-    const shown = await instance.session.query<{ name: string; value: string }>(SETTINGS_SHOWN, [CARRIED]);
-    const settings = plainSettings(instance.start, carriedOf(shown));
+    const current = await instance.session.query<{ name: string; value: string }>(SELECT_SETTINGS, [
+      PRESERVED_PARAMETERS,
+    ]);
+    const settings = standaloneSettings(instance.start, filterPreservedSettings(current));
     return { instance, position, records, settings };
   } catch (error) {
     await instance.fence();
@@ -61,22 +70,24 @@ export async function startOnce(start: SafeStartOptions, warn: (text: string, ca
  * Validates the values, because a superuser can make the server return anything and they may be written to files owned
  * by root.
  */
-export function carriedOf(shown: readonly { name: string; value: string }[]): Record<string, string> {
-  const carried = shown.filter(({ name, value }) => CARRIED.includes(name) && /^\w+$/.test(value));
-  return Object.fromEntries(carried.map(({ name, value }) => [name, value]));
+export function filterPreservedSettings(current: readonly { name: string; value: string }[]): Record<string, string> {
+  const preserved = current.filter(({ name, value }) => PRESERVED_PARAMETERS.includes(name) && /^\w+$/.test(value));
+  return Object.fromEntries(preserved.map(({ name, value }) => [name, value]));
 }
 
-function plainSettings(
+function standaloneSettings(
   { port, listenAddresses, userSettings = {} }: SafeStartOptions,
-  shown: Readonly<Record<string, string>>,
+  current: Readonly<Record<string, string>>,
 ): Record<string, string> {
   const command = archiveCommandOf(userSettings);
-  const own = Object.fromEntries(Object.entries(userSettings).map(([name, value]) => [name.toLowerCase(), value]));
+  const configured = Object.fromEntries(
+    Object.entries(userSettings).map(([name, value]) => [name.toLowerCase(), value]),
+  );
   return {
     port: String(port),
     listen_addresses: listenAddresses.join(","),
-    ...own,
-    ...shown,
+    ...configured,
+    ...current,
     // Required by pg_rewind if data checksums are off.
     wal_log_hints: "on",
     archive_mode: command === null ? "off" : "on",
@@ -87,30 +98,30 @@ function plainSettings(
 }
 
 /** PostgreSQL has been shut down cleanly when this is returned. */
-export interface Ended extends Cleaned {
+export interface FinalizeResult extends CleanupResult {
   readonly timeline: bigint;
 }
 
-export async function endAsPrimary({ instance, position }: Stood): Promise<Ended> {
+export async function finalizeAsPrimary({ instance, position }: FinalState): Promise<FinalizeResult> {
   const { session, observer, start, user } = instance;
   const term = position.timeline + 1n;
   try {
     const outcome = await promote({
       session,
       slotSession: observer,
-      control: controlOf(instance),
+      control: createPostgresControl(instance),
       dataDir: start.dataDir,
       user,
       term,
       position,
-      names: NAMES_NOBODY,
-      namesProven: false,
+      names: NO_SYNC_STANDBY,
+      namesConfirmed: false,
       followers: [],
       permitted: Promise.resolve(),
-      deadlineMs: PROMOTED_WITHIN_MS,
+      deadlineMs: PROMOTE_TIMEOUT_MS,
       keepPids: [session.backendPid, observer.backendPid],
       // Client access was never opened.
-      shutDoor: async () => undefined,
+      closeClientAccess: async () => undefined,
     });
     if (outcome.kind !== "promoted") throw new Error(outcome.reason);
     const cleaned = await cleanDatabase(instance);
@@ -122,9 +133,9 @@ export async function endAsPrimary({ instance, position }: Stood): Promise<Ended
   }
 }
 
-export async function endAsStandby({ instance, position }: Stood): Promise<Ended> {
+export async function finalizeAsStandby({ instance, position }: FinalState): Promise<FinalizeResult> {
   try {
-    await keepSlots(instance.session, []);
+    await maintainStandbySlots(instance.session, []);
     await instance.session.query("checkpoint");
     await stopCleanly(instance, "shut down in recovery");
     // The roles are replicated from the primary.
@@ -135,8 +146,8 @@ export async function endAsStandby({ instance, position }: Stood): Promise<Ended
   }
 }
 
-async function stopCleanly(instance: Instance, wanted: string): Promise<void> {
+async function stopCleanly(instance: Instance, expectedState: string): Promise<void> {
   await instance.stop();
   const { state } = await readControlData(instance.start.dataDir);
-  if (state !== wanted) throw new Error(`PostgreSQL did not shut down cleanly (state "${state}")`);
+  if (state !== expectedState) throw new Error(`PostgreSQL did not shut down cleanly (state "${state}")`);
 }

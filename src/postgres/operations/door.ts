@@ -1,87 +1,93 @@
 import { access, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { doorOf } from "../server/door_of.js";
-import { type DoorOptions, hbaContent, openDoor, type ShutOptions, shutDoor } from "../server/doors.js";
+import { clientAccessOptions } from "../server/door_of.js";
+import {
+  type ClientAccessOptions,
+  type CloseClientAccessOptions,
+  closeClientAccess,
+  hbaContent,
+  openClientAccess,
+} from "../server/doors.js";
 import type { Instance } from "../server/instance.js";
 import { socketFile } from "../session/socket_dir.js";
 import { AcceptedHba } from "../trial/accepted_hba.js";
-import type { Lifetime } from "./lifetime.js";
+import type { ServerLifecycle } from "./lifetime.js";
 
 const DEADLINE_MS = 5_000;
 
 /** Controls whether the running server accepts client connections, and under which hba lines. */
-export class Door {
-  private door: "open" | "shut" = "shut";
+export class ClientAccessManager {
+  private currentState: "open" | "shut" = "shut";
   private readonly hba: AcceptedHba;
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private readonly lifetime: Lifetime,
+    private readonly lifecycle: ServerLifecycle,
   ) {
-    lifetime.on("over", () => {
-      this.door = "shut";
+    lifecycle.on("over", () => {
+      this.currentState = "shut";
     });
     this.hba = new AcceptedHba({
       path: join(resolve(options.start.stateDir), "postgres", "accepted_hba.json"),
-      tell: (troubles) => options.troubles("hba", troubles),
+      reportProblems: (troubles) => options.reportProblems("hba", troubles),
       warn: options.warn,
     });
   }
 
   /** Becomes open before the first client can connect, and closed only once that has been verified. */
-  get now(): "open" | "shut" {
-    return this.door;
+  get state(): "open" | "shut" {
+    return this.currentState;
   }
 
   /** Sets the state of a server that the sidecar has reattached to. */
-  adopt(door: "open" | "shut"): void {
-    this.door = door;
+  adopt(currentState: "open" | "shut"): void {
+    this.currentState = currentState;
   }
 
   /** Returns the lines of `postgres.hba` that PostgreSQL accepts. */
   userLines(instance: Instance): Promise<readonly string[]> {
-    return this.hba.settle(instance, this.options.start.hba.userLines ?? []);
+    return this.hba.validate(instance, this.options.start.hba.userLines ?? []);
   }
 
   /** @param first runs after the state has become open, but before any client can connect. */
-  async open(instance: Instance, userLines: readonly string[], first: () => Promise<void>): Promise<void> {
+  async open(instance: Instance, userLines: readonly string[], beforeOpen: () => Promise<void>): Promise<void> {
     const common = this.optionsFor(instance);
-    this.door = "open";
-    await first();
-    await openDoor({ ...common, hba: { ...common.hba, userLines } });
+    this.currentState = "open";
+    await beforeOpen();
+    await openClientAccess({ ...common, hba: { ...common.hba, userLines } });
   }
 
-  async shut(walsenders: ShutOptions["walsenders"]): Promise<void> {
-    const instance = this.lifetime.present();
+  async close(walsenders: CloseClientAccessOptions["walsenders"]): Promise<void> {
+    const instance = this.lifecycle.requireInstance();
     const { session, observer } = instance;
-    await shutDoor({ ...this.optionsFor(instance), session, spare: [observer.backendPid], walsenders });
-    this.door = "shut";
+    await closeClientAccess({ ...this.optionsFor(instance), session, spare: [observer.backendPid], walsenders });
+    this.currentState = "shut";
   }
 
   /** Closes client access on a leader during a switchover. Its followers keep streaming. */
   async drain(deadlineMs: number): Promise<void> {
-    const instance = this.lifetime.present();
+    const instance = this.lifecycle.requireInstance();
     const { session, observer } = instance;
     await drain({ ...this.optionsFor(instance), deadlineMs, session, spare: [observer.backendPid] });
-    this.door = "shut";
+    this.currentState = "shut";
   }
 
   /**
    * After reattaching to a server that accepts clients, applies any changes that the operator has made to
    * `postgres.hba`.
    */
-  async renew(): Promise<void> {
-    const { instance } = this.lifetime;
-    if (instance === null || this.door === "shut") return;
+  async refreshHba(): Promise<void> {
+    const { instance } = this.lifecycle;
+    if (instance === null || this.currentState === "shut") return;
     const common = this.optionsFor(instance);
     const hba = { ...common.hba, userLines: await this.userLines(instance) };
-    if ((await readFile(common.hbaFile, "utf8")) !== hbaContent({ ...hba, door: "open" }))
-      await openDoor({ ...common, hba });
+    if ((await readFile(common.hbaFile, "utf8")) !== hbaContent({ ...hba, clientAccess: "open" }))
+      await openClientAccess({ ...common, hba });
   }
 
-  private optionsFor(instance: Instance): DoorOptions {
-    return { ...doorOf(instance, this.options.start), deadlineMs: DEADLINE_MS };
+  private optionsFor(instance: Instance): ClientAccessOptions {
+    return { ...clientAccessOptions(instance, this.options.start), deadlineMs: DEADLINE_MS };
   }
 }
 
@@ -97,12 +103,12 @@ const SYNC_WAITERS = "select pid from pg_stat_activity where wait_event_type = '
  * If a temporary file cleaner has removed the socket, no probe can verify that access is closed. This function then
  * rejects with access still open, so that the election starts immediately instead of at the deadline.
  */
-export async function drain(options: Omit<ShutOptions, "waitingForQuorum" | "walsenders">): Promise<void> {
+export async function drain(options: Omit<CloseClientAccessOptions, "waitingForQuorum" | "walsenders">): Promise<void> {
   const { host, port } = options.target;
   if (host.startsWith("/")) await access(socketFile(host, port));
   const waitingForQuorum = async () => {
     const rows = await options.session.query<{ pid: number }>(SYNC_WAITERS);
     return new Set(rows.map(({ pid }) => pid));
   };
-  await shutDoor({ ...options, waitingForQuorum, walsenders: "keep" });
+  await closeClientAccess({ ...options, waitingForQuorum, walsenders: "keep" });
 }

@@ -7,24 +7,24 @@
 import type { History } from "../../core/log/history.js";
 import { parseLsn } from "../../core/log/lsn.js";
 import type { Term } from "../../core/log/position.js";
-import type { FoundPostgres, FoundPrimary, FoundStandby } from "../../core/messages/postgres.js";
+import type { RunningPostgres, RunningPrimary, RunningStandby } from "../../core/messages/postgres.js";
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { readHistory } from "../data_directory/history_file.js";
-import { previousFuse } from "../fuse/fuse.js";
+import { watchPreviousWatchdog } from "../fuse/fuse.js";
 import { takeRestartRecord } from "../fuse/restart_record.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { controlOf } from "../replication/connections.js";
+import { createPostgresControl } from "../replication/connections.js";
 import { observeLeader, observeStandby } from "../replication/observe.js";
 import type { Identity } from "../replication/revoke.js";
 import { localTransaction, readRulesets } from "../rulesets/ruleset_table.js";
 import { archiveCommandOf } from "../server/archiving.js";
 import { Instance } from "../server/instance.js";
-import { findOurPostmaster } from "../server/postmaster_record.js";
-import { settingOf } from "../session/conninfo.js";
-import { hostIn } from "../session/place.js";
+import { findAdoptablePostmaster } from "../server/postmaster_record.js";
+import { conninfoValue } from "../session/conninfo.js";
+import { firstHost } from "../session/place.js";
 import { oneRow } from "../session/runner.js";
 import { FLUSH_LSN, type FlushLsnRow, IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 import { RULESET_LOCK } from "../sql/ruleset_schema.js";
@@ -33,7 +33,7 @@ import { sendersOf, standbyFlushLsn } from "../watch/observer.js";
 /** A server started by an earlier sidecar of this node. It is left untouched until the core has decided on it. */
 export interface FoundInstance {
   readonly instance: Instance;
-  readonly facts: FoundPostgres;
+  readonly facts: RunningPostgres;
 }
 
 type FindOptions = Pick<LocalPostgresOptions, "self" | "start" | "idAt" | "warn">;
@@ -41,63 +41,68 @@ type FindOptions = Pick<LocalPostgresOptions, "self" | "start" | "idAt" | "warn"
 /** A server that cannot be inspected within this time is fenced. */
 const DEADLINE_MS = 5_000;
 /** How much later than this sidecar the previous watchdog may detect the previous sidecar's death. */
-const FUSE_WRITES_MS = 300;
+const RESTART_RECORD_TIMEOUT_MS = 300;
 
 /**
  * Returns the server running in the data directory if it is this node's and could be inspected. Returns null if none is
  * running or it must be fenced.
  */
 export async function findRunning(options: FindOptions): Promise<FoundInstance | null> {
-  const found = await findInTime(options);
+  const found = await findWithTimeout(options);
   if (typeof found !== "string") return found;
   options.warn(`could not reattach to the running PostgreSQL server, so it will be restarted: ${found}`, found);
   return null;
 }
 
-async function findInTime(options: FindOptions): Promise<FoundInstance | string | null> {
-  const postmaster = await findOurPostmaster(options.start);
+async function findWithTimeout(options: FindOptions): Promise<FoundInstance | string | null> {
+  const postmaster = await findAdoptablePostmaster(options.start);
   if (postmaster === null || typeof postmaster === "string") return postmaster;
   const { start } = options;
-  let late = false;
-  const looked = Instance.attach({ start, superuser: start.hba.superuser, warn: options.warn }, postmaster).then(
+  let timedOut = false;
+  const inspection = Instance.attach({ start, superuser: start.hba.superuser, warn: options.warn }, postmaster).then(
     async (instance) => {
-      const found = await lookAt(instance, options).catch((error: unknown) => explain(error));
+      const found = await inspectInstance(instance, options).catch((error: unknown) => errorMessage(error));
       // After the deadline the server is being fenced, so close the sessions.
-      if (late || typeof found === "string") await instance.leave();
+      if (timedOut || typeof found === "string") await instance.detach();
       return found;
     },
   );
-  return withTimeout(looked.catch(explain), DEADLINE_MS, () => {
-    late = true;
+  return withTimeout(inspection.catch(errorMessage), DEADLINE_MS, () => {
+    timedOut = true;
     return `the server did not respond within ${DEADLINE_MS} ms`;
   });
 }
 
-async function lookAt(instance: Instance, options: FindOptions): Promise<FoundInstance | string> {
+async function inspectInstance(instance: Instance, options: FindOptions): Promise<FoundInstance | string> {
   const { session, running } = instance;
-  const door = await instance.entrance.probe();
+  const door = await instance.connector.probe();
   if (door.kind === "unknown")
     return `could not determine whether the server accepts client connections: ${door.reason}`;
-  const identity = await controlOf(instance).identify();
+  const identity = await createPostgresControl(instance).identify();
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
-  if (!in_recovery && door.kind === "open" && !(await archivesAsWanted(instance, options)))
+  if (!in_recovery && door.kind === "open" && !(await hasConfiguredArchiveCommand(instance, options)))
     return "the server is not archiving yet, or uses a different archive_command";
-  const left = await restartRecord(options, in_recovery);
-  const seen = in_recovery ? await standby(instance, options) : await primary(instance, identity, left);
-  if (typeof seen === "string") return seen;
-  const { timeline, rulesets, ...rest } = seen;
+  const left = await readRestartRecord(options, in_recovery);
+  const observed = in_recovery
+    ? await inspectStandby(instance, options)
+    : await inspectPrimary(instance, identity, left);
+  if (typeof observed === "string") return observed;
+  const { timeline, rulesets, ...rest } = observed;
   const history = await historyOf(options.start.dataDir, timeline);
   if (typeof history === "string") return history;
   const systemIdentifier = await instance.systemIdentifier();
-  const common = { postmasterPid: running.pid, systemIdentifier, door: door.kind, history, rulesets };
+  const common = { postmasterPid: running.pid, systemIdentifier, clientAccess: door.kind, history, rulesets };
   return { instance, facts: { ...common, ...rest } };
 }
 
 /** Returns the lease and ruleset that the previous sidecar recorded as leader. A standby needs no such record. */
-async function restartRecord({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
-  const burns = await previousFuse(start.stateDir);
-  const deadline = deadlineAfter(FUSE_WRITES_MS);
-  const left = await takeRestartRecord(start.stateDir, () => !isStandby && burns() && !deadline.hasPassed());
+async function readRestartRecord({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
+  const isWatchdogRunning = await watchPreviousWatchdog(start.stateDir);
+  const deadline = deadlineAfter(RESTART_RECORD_TIMEOUT_MS);
+  const left = await takeRestartRecord(
+    start.stateDir,
+    () => !isStandby && isWatchdogRunning() && !deadline.hasPassed(),
+  );
   return isStandby ? null : left;
 }
 
@@ -105,23 +110,23 @@ async function restartRecord({ start }: FindOptions, isStandby: boolean): Promis
 const ARCHIVE_COMMAND = `
 SELECT CASE current_setting('archive_mode') WHEN 'off' THEN '' ELSE current_setting('archive_command') END AS archive_command`;
 
-async function archivesAsWanted({ session }: Instance, { start }: FindOptions): Promise<boolean> {
+async function hasConfiguredArchiveCommand({ session }: Instance, { start }: FindOptions): Promise<boolean> {
   const { archive_command } = await oneRow<{ archive_command: string }>(session, ARCHIVE_COMMAND);
   return archive_command === (archiveCommandOf(start.userSettings) ?? "");
 }
 
-interface Seen {
+interface RoleState {
   readonly timeline: Term;
-  readonly flushLsn: FoundPostgres["flushLsn"];
+  readonly flushLsn: RunningPostgres["flushLsn"];
   readonly rulesets: readonly RulesetRecord[];
-  readonly as: FoundPrimary | FoundStandby;
+  readonly as: RunningPrimary | RunningStandby;
 }
 
-async function primary(
+async function inspectPrimary(
   instance: Instance,
   { timeline, names }: Identity,
   left: RestartRecord | null,
-): Promise<Seen | string> {
+): Promise<RoleState | string> {
   const { session } = instance;
   let rulesets: readonly RulesetRecord[] | string = [];
   // The previous sidecar may have been writing a ruleset record. Writers hold this lock, so once it is acquired, that
@@ -133,7 +138,12 @@ async function primary(
   if (typeof rulesets === "string") return rulesets;
   const flushLsn = parseLsn((await oneRow<FlushLsnRow>(session, FLUSH_LSN)).flush_lsn);
   const senders = sendersOf(await observeLeader(session));
-  return { timeline, flushLsn, rulesets, as: { kind: "primary", syncStandbyNames: names, senders, left } };
+  return {
+    timeline,
+    flushLsn,
+    rulesets,
+    as: { kind: "primary", syncStandbyNames: names, senders, restartRecord: left },
+  };
 }
 
 /** The walreceiver's connection string, without the password, and the currently configured one. */
@@ -141,21 +151,24 @@ const RECEIVER_CONNINFO = `
   select current_setting('primary_conninfo') as setting,
          (select conninfo from pg_stat_wal_receiver) as receiver`;
 
-async function standby(instance: Instance, { self, idAt }: FindOptions): Promise<Seen | string> {
+async function inspectStandby(instance: Instance, { self, idAt }: FindOptions): Promise<RoleState | string> {
   const { session } = instance;
   const { setting, receiver } = await oneRow<{ setting: string; receiver: string | null }>(session, RECEIVER_CONNINFO);
   const view = await observeStandby(session);
   const timeline = view.walreceiver?.receivedTimeline ?? null;
   if (receiver === null || view.walreceiver?.status !== "streaming" || timeline === null)
     return "the standby is not streaming from a leader";
-  const name = settingOf(receiver, "application_name");
+  const name = conninfoValue(receiver, "application_name");
   const [node, term] = name?.split("@") ?? [];
-  if (node !== self || !/^\d+$/.test(term ?? "") || settingOf(setting, "application_name") !== name)
-    return `the standby is streaming as ${name}, but primary_conninfo specifies ${settingOf(setting, "application_name")}`;
-  const place = { host: hostIn(settingOf(receiver, "host") ?? ""), port: Number(settingOf(receiver, "port")) };
-  const leader = idAt(place);
+  if (node !== self || !/^\d+$/.test(term ?? "") || conninfoValue(setting, "application_name") !== name)
+    return `the standby is streaming as ${name}, but primary_conninfo specifies ${conninfoValue(setting, "application_name")}`;
+  const address = {
+    host: firstHost(conninfoValue(receiver, "host") ?? ""),
+    port: Number(conninfoValue(receiver, "port")),
+  };
+  const leader = idAt(address);
   if (leader === null)
-    return `the standby is streaming from ${place.host}:${place.port}, which is not a configured node`;
+    return `the standby is streaming from ${address.host}:${address.port}, which is not a configured node`;
   const rulesets = await recordsOf(instance);
   if (typeof rulesets === "string") return rulesets;
   const as = { kind: "standby", leader, term: BigInt(term ?? 0) } as const;

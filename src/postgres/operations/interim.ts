@@ -5,11 +5,11 @@ import type { Position, Term } from "../../core/log/position.js";
 import type { Observation } from "../../core/messages/postgres.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/errors.js";
-import { endOfLog } from "../data_directory/log_end.js";
+import { errorMessage } from "../../platform/errors.js";
+import { findWalEnd } from "../data_directory/log_end.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { observeStandby, type StandbyView } from "../replication/observe.js";
-import { despiteReplay, WAIT_NOTHING_TO_READ } from "../replication/revoke.js";
+import { retryOnRecoveryConflict, WAIT_END_OF_WAL } from "../replication/revoke.js";
 import { slotName } from "../replication/slots.js";
 import type { Instance } from "../server/instance.js";
 import { InterimReceiver } from "../wal_stream/interim_receiver.js";
@@ -19,7 +19,7 @@ import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
  * Replay has caught up once it reaches what was flushed one check earlier. At the handover, commits wait for the
  * remainder.
  */
-const CHECK_MS = 250;
+const CHECK_INTERVAL_MS = 250;
 /** Postpones the handover so that it does not delay a new leader's first commits. */
 const CHECKS_BEFORE_HANDOVER = 4;
 /** Replay is stuck if it waits for WAL for two such periods although a complete record is available. */
@@ -35,8 +35,8 @@ export interface InterimStart {
 /** Either the walreceiver can take over, or PostgreSQL must be restarted. */
 export type InterimOutcome = { readonly kind: "caught_up" } | { readonly kind: "failed"; readonly reason: string };
 
-export class Interim {
-  private readonly ending = new AbortController();
+export class InterimStreaming {
+  private readonly stopping = new AbortController();
   private hasWarned = false;
 
   private constructor(
@@ -46,8 +46,8 @@ export class Interim {
     private readonly warn: LocalPostgresOptions["warn"],
   ) {}
 
-  static async start(options: LocalPostgresOptions, started: InterimStart): Promise<Interim> {
-    const { self: id, incarnation, start, credentials, placeOf, warn } = options;
+  static async start(options: LocalPostgresOptions, started: InterimStart): Promise<InterimStreaming> {
+    const { self: id, incarnation, start, credentials, addressOf, warn } = options;
     const { instance, leader, term, from } = started;
     const sink = await PgWalSink.open(start.dataDir, start.user, from, term);
     const receiver = new InterimReceiver({
@@ -57,11 +57,11 @@ export class Interim {
       systemIdentifier: await instance.systemIdentifier(),
       replicationUser: start.hba.replicationUser,
       password: () => credentials.current()?.replicationPassword ?? null,
-      placeOf,
+      addressOf,
       sink,
       warn,
     });
-    return new Interim(started, sink, receiver, warn);
+    return new InterimStreaming(started, sink, receiver, warn);
   }
 
   get flushedTo(): Lsn {
@@ -74,30 +74,30 @@ export class Interim {
   }
 
   /** Adds this receiver's state to an observation, since no PostgreSQL view shows it. */
-  shownIn(observation: Observation): Observation {
+  amendObservation(observation: Observation): Observation {
     const flushLsn = maxLsn(this.flushedTo, observation.replayLsn ?? this.flushedTo);
     return { ...observation, flushLsn, streaming: this.receiver.streaming, receiverBusy: this.sink.isWriting };
   }
 
   end(): Promise<void> {
-    this.ending.abort();
+    this.stopping.abort();
     return this.receiver.end();
   }
 
   /** Returns null if the receiver was stopped first. */
   async outcome(): Promise<InterimOutcome | null> {
-    const { signal } = this.ending;
+    const { signal } = this.stopping;
     const isStuck = this.stuckCheck();
     let flushedBefore = this.flushedTo;
     for (let checks = 1; ; checks++) {
-      await delay(CHECK_MS, undefined, { signal }).catch(() => undefined);
+      await delay(CHECK_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return null;
-      if (this.failure !== null) return { kind: "failed", reason: explain(this.failure) };
+      if (this.failure !== null) return { kind: "failed", reason: errorMessage(this.failure) };
       const { replayLsn = null, startupWait } = (await this.replayState()) ?? {};
       if (replayLsn === null) continue;
       if (checks >= CHECKS_BEFORE_HANDOVER && replayLsn >= flushedBefore && this.isOnLeadersTimeline(replayLsn))
         return { kind: "caught_up" };
-      if (await isStuck(replayLsn, startupWait === WAIT_NOTHING_TO_READ))
+      if (await isStuck(replayLsn, startupWait === WAIT_END_OF_WAL))
         return { kind: "failed", reason: `WAL replay is stuck at ${formatLsn(replayLsn)}` };
       flushedBefore = this.flushedTo;
     }
@@ -109,9 +109,9 @@ export class Interim {
    */
   private async replayState(): Promise<StandbyView | null> {
     try {
-      return await despiteReplay(() => observeStandby(this.started.instance.observer));
+      return await retryOnRecoveryConflict(() => observeStandby(this.started.instance.observer));
     } catch (error) {
-      if (!this.hasWarned && !this.ending.signal.aborted) this.warn("could not read the replay position", error);
+      if (!this.hasWarned && !this.stopping.signal.aborted) this.warn("could not read the replay position", error);
       this.hasWarned = true;
       return null;
     }
@@ -125,14 +125,14 @@ export class Interim {
 
   private stuckCheck(): (replayLsn: Lsn, waitsForWal: boolean) => Promise<boolean> {
     const { instance, from } = this.started;
-    let seen = { lsn: -1n, sinceMs: 0, hasMore: false };
+    let lastProgress = { lsn: -1n, sinceMs: 0, hasMore: false };
     return async (lsn, waitsForWal) => {
-      if (lsn !== seen.lsn) seen = { lsn, sinceMs: performance.now(), hasMore: false };
-      if (!waitsForWal || performance.now() - seen.sinceMs < STUCK_MS) return false;
-      if (seen.hasMore) return true;
+      if (lsn !== lastProgress.lsn) lastProgress = { lsn, sinceMs: performance.now(), hasMore: false };
+      if (!waitsForWal || performance.now() - lastProgress.sinceMs < STUCK_MS) return false;
+      if (lastProgress.hasMore) return true;
       // The WAL is known to be complete up to `from`.
-      const end = lsn < from.lsn ? from : await endOfLog(instance.start.dataDir, { ...from, lsn });
-      seen = { lsn, sinceMs: performance.now(), hasMore: end !== null && end.lsn > lsn };
+      const end = lsn < from.lsn ? from : await findWalEnd(instance.start.dataDir, { ...from, lsn });
+      lastProgress = { lsn, sinceMs: performance.now(), hasMore: end !== null && end.lsn > lsn };
       return false;
     };
   }

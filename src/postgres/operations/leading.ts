@@ -2,77 +2,77 @@ import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
 import { comparePositions, formatPosition, isEmptyPosition } from "../../core/log/position.js";
-import type { FoundPostgres } from "../../core/messages/postgres.js";
+import type { RunningPostgres } from "../../core/messages/postgres.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
-import { controlOf } from "../replication/connections.js";
+import { createPostgresControl } from "../replication/connections.js";
 import { promote } from "../replication/promote.js";
-import { serveOnly } from "../replication/slots.js";
-import { holdSubscribersBack } from "../replication/synchronized_slots.js";
-import { RolesKeeper } from "../roles/roles_keeper.js";
-import { refusalOf } from "../rulesets/refusal.js";
+import { restrictToFollowers } from "../replication/slots.js";
+import { updateSynchronizedStandbySlots } from "../replication/synchronized_slots.js";
+import { RoleManager } from "../roles/roles_keeper.js";
+import { diagnoseRefusal } from "../rulesets/refusal.js";
 import { writeRecord } from "../rulesets/write_record.js";
 import { beginArchiving } from "../server/archiving.js";
-import { replaceByNewCluster } from "../server/founding.js";
-import { NOT_ASKED, newLocale } from "../server/letters.js";
+import { bootstrapDataDir } from "../server/founding.js";
+import { chooseLocale, LOCALE_UNCONFIRMED } from "../server/letters.js";
 import { LEADER_TIMEOUTS } from "../server/timeouts.js";
-import { WAL_MARK } from "../sql/replication.js";
-import type { Door } from "./door.js";
+import { WRITE_WAL_RECORD } from "../sql/replication.js";
+import type { ClientAccessManager } from "./door.js";
 import type { Following } from "./following.js";
-import type { Lifetime } from "./lifetime.js";
-import type { Names } from "./names.js";
+import type { ServerLifecycle } from "./lifetime.js";
+import type { SyncStandbyNames } from "./names.js";
 
 const PROMOTE_DEADLINE_MS = 10_000;
 const FOLLOWERS_DEADLINE_MS = 5_000;
 
 /** Promotes PostgreSQL and performs the operations that only a leader needs. */
 export class Leading {
-  private served: readonly NodeIdentity[] = [];
+  private servedFollowers: readonly NodeIdentity[] = [];
   /** The history of the timeline that this node leads, or null if it is not the leader. */
   private history: History | null = null;
   /** The removal of standby parameters from postgresql.auto.conf, started at promotion. */
   private droppingStandbySettings: Promise<void> | null = null;
-  private readonly roles: RolesKeeper;
+  private readonly roles: RoleManager;
   /**
    * True while the bootstrap record, which creates the roles, is being written. Until then there are no roles to
    * maintain.
    */
-  private founding = false;
+  private isBootstrapping = false;
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private readonly lifetime: Lifetime,
-    private readonly door: Door,
-    private readonly names: Names,
+    private readonly lifecycle: ServerLifecycle,
+    private readonly clientAccess: ClientAccessManager,
+    private readonly names: SyncStandbyNames,
     private readonly following: Following,
   ) {
-    lifetime.on("over", () => {
+    lifecycle.on("over", () => {
       this.history = null;
-      this.founding = false;
+      this.isBootstrapping = false;
     });
-    this.roles = new RolesKeeper({
+    this.roles = new RoleManager({
       ...options,
-      leading: () => (lifetime.maybePrimary && !this.founding ? lifetime.instance : null),
-      established: () => door.now === "open",
+      leading: () => (lifecycle.maybePrimary && !this.isBootstrapping ? lifecycle.instance : null),
+      established: () => clientAccess.state === "open",
       names: options.start.hba,
       passwords: options.credentials,
-      ending: lifetime.closing.signal,
+      shutdownSignal: lifecycle.closing.signal,
     });
   }
 
   /** The followers that get a slot while this node is the leader. */
   get followers(): readonly NodeIdentity[] {
-    return this.served;
+    return this.servedFollowers;
   }
 
   /** The history of the timeline that this node leads, or null unless it is an established leader. */
   get leads(): History | null {
-    return this.door.now === "open" ? this.history : null;
+    return this.clientAccess.state === "open" ? this.history : null;
   }
 
-  adopt({ as, history }: FoundPostgres, followers: readonly NodeIdentity[]): void {
-    this.served = followers;
+  adopt({ as, history }: RunningPostgres, followers: readonly NodeIdentity[]): void {
+    this.servedFollowers = followers;
     this.history = as.kind === "primary" ? history : null;
   }
 
@@ -81,27 +81,27 @@ export class Leading {
     action: ActionOf<"promote">,
     permitted: Promise<void>,
   ): Promise<{ history: History; systemIdentifier: string }> {
-    const { lifetime, following } = this;
+    const { lifecycle, following } = this;
     let position = action.position;
     if (action.founding && isEmptyPosition(position)) position = await this.initCluster();
     let outcome = await this.tryPromote(action, position, permitted);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
       // A safe start removes the history files of timelines that this node never reached:
       // docs/development/postgres.md#trap-4
-      await lifetime.fence();
-      const { position: again } = await following.revoke();
-      if (comparePositions(again, position) !== 0)
+      await lifecycle.fence();
+      const { position: restartedPosition } = await following.revoke();
+      if (comparePositions(restartedPosition, position) !== 0)
         throw new Error(
-          `could not promote: the WAL position after a restart is ${formatPosition(again)}, expected ` +
+          `could not promote: the WAL position after a restart is ${formatPosition(restartedPosition)}, expected ` +
             `${formatPosition(position)}`,
         );
       outcome = await this.tryPromote(action, position, permitted);
     }
     if (outcome.kind !== "promoted") throw new Error(outcome.reason);
-    this.nowLeads(action.syncStandbyNames, outcome.history);
+    this.onPromoted(action.syncStandbyNames, outcome.history);
     this.options.timed("promote: synchronous standbys applied and client access closed", outcome.namesMs);
     this.options.timed("promote: recovery ended", outcome.recoveryMs);
-    return { history: outcome.history, systemIdentifier: await lifetime.present().systemIdentifier() };
+    return { history: outcome.history, systemIdentifier: await lifecycle.requireInstance().systemIdentifier() };
   }
 
   private async tryPromote(
@@ -109,25 +109,25 @@ export class Leading {
     position: Position,
     permitted: Promise<void>,
   ) {
-    const { lifetime, door, names } = this;
-    const instance = lifetime.forPromotion();
-    this.served = followers;
+    const { lifecycle, clientAccess, names } = this;
+    const instance = lifecycle.forPromotion();
+    this.servedFollowers = followers;
     return promote({
       session: instance.session,
       slotSession: instance.observer,
-      control: controlOf(instance),
+      control: createPostgresControl(instance),
       dataDir: this.options.start.dataDir,
       user: instance.user,
       term,
       position,
       names: syncStandbyNames,
-      namesProven: names.proven === syncStandbyNames,
+      namesConfirmed: names.proven === syncStandbyNames,
       followers,
       keepPids: [instance.session.backendPid, instance.observer.backendPid],
-      shutDoor: async () => {
-        const fromMs = performance.now();
-        if (door.now === "open") await door.shut("ours");
-        this.options.timed("promote: client access closed", performance.now() - fromMs);
+      closeClientAccess: async () => {
+        const startedMs = performance.now();
+        if (clientAccess.state === "open") await clientAccess.close("ours");
+        this.options.timed("promote: client access closed", performance.now() - startedMs);
       },
       permitted,
       deadlineMs: PROMOTE_DEADLINE_MS,
@@ -140,24 +140,24 @@ export class Leading {
    * docs/development/protocol.md#bootstrap
    */
   private async initCluster(): Promise<Position> {
-    const { start, walSegmentSizeMb, localeWanted, troubles, warn } = this.options;
-    const { locale, told } = newLocale(start.binaries.major, localeWanted?.() ?? NOT_ASKED);
-    await this.lifetime.fence();
-    const aside = await replaceByNewCluster(start, {
+    const { start, walSegmentSizeMb, localeRequirement, reportProblems, warn } = this.options;
+    const { locale, problems } = chooseLocale(start.binaries.major, localeRequirement?.() ?? LOCALE_UNCONFIRMED);
+    await this.lifecycle.fence();
+    const movedTo = await bootstrapDataDir(start, {
       locale,
       ...(walSegmentSizeMb === undefined ? {} : { walSegmentSizeMb }),
     });
-    troubles("letters", told);
-    for (const { text } of told) warn(text, null);
-    if (aside !== null) warn(`moved a data directory that this node did not create to ${aside}`, null);
+    reportProblems("letters", problems);
+    for (const { text } of problems) warn(text, null);
+    if (movedTo !== null) warn(`moved a data directory that this node did not create to ${movedTo}`, null);
     return (await this.following.revoke()).position;
   }
 
   /** Called after a promotion, with this `synchronous_standby_names` in effect. */
-  private nowLeads(syncStandbyNames: string, history: History): void {
-    const { lifetime, names } = this;
-    names.prove(syncStandbyNames);
-    names.ownCopy.keep(lifetime.instance, syncStandbyNames);
+  private onPromoted(syncStandbyNames: string, history: History): void {
+    const { lifecycle, names } = this;
+    names.setVerified(syncStandbyNames);
+    names.selfAck.update(lifecycle.instance, syncStandbyNames);
     this.history = history;
     // Start writing now: the reload that opens client access also loads this file, and clients are waiting for it.
     this.droppingStandbySettings = this.dropStandbySettings();
@@ -178,39 +178,42 @@ export class Leading {
 
   async writeRecord(action: ActionOf<"write_record">): Promise<Lsn> {
     const { start, credentials } = this.options;
-    const made = action.founding ? await credentials.ensure(action.adopted) : null;
-    const { session } = this.lifetime.present();
-    this.founding = made !== null;
-    const lsn = await writeRecord(session, action, start.hba, made).catch(async (cause: unknown) => {
-      if (made === null) throw cause;
-      const { reason, nextStep } = await refusalOf(session, cause);
+    const credentialsToCreate = action.founding ? await credentials.ensure(action.adopted) : null;
+    const { session } = this.lifecycle.requireInstance();
+    this.isBootstrapping = credentialsToCreate !== null;
+    const lsn = await writeRecord(session, action, start.hba, credentialsToCreate).catch(async (cause: unknown) => {
+      if (credentialsToCreate === null) throw cause;
+      const { reason, nextStep } = await diagnoseRefusal(session, cause);
       throw new Error(`${reason}. Hint: ${nextStep}`, { cause });
     });
-    this.founding = false;
-    this.roles.lookSoon();
+    this.isBootstrapping = false;
+    this.roles.checkSoon();
     return lsn;
   }
 
   /** Also used on a follower, which accepts read-only clients. */
-  async openDoor(): Promise<void> {
-    const { lifetime, door } = this;
+  async openClientAccess(): Promise<void> {
+    const { lifecycle, clientAccess } = this;
     const { start, timed } = this.options;
-    const instance = lifetime.present();
+    const instance = lifecycle.requireInstance();
     const leads = this.history !== null;
-    const [userLines] = await Promise.all([door.userLines(instance), leads ? this.standbySettingsDropped() : null]);
-    await door.open(instance, userLines, async () => {
-      if (leads) await holdSubscribersBack(instance.session, start);
+    const [userLines] = await Promise.all([
+      clientAccess.userLines(instance),
+      leads ? this.standbySettingsDropped() : null,
+    ]);
+    await clientAccess.open(instance, userLines, async () => {
+      if (leads) await updateSynchronizedStandbySlots(instance.session, start);
     });
     if (this.history !== null) await beginArchiving(start, instance, this.history, timed);
   }
 
   async setFollowers(followers: readonly NodeIdentity[]): Promise<void> {
-    this.served = followers;
-    await serveOnly(this.lifetime.present().session, followers, FOLLOWERS_DEADLINE_MS);
+    this.servedFollowers = followers;
+    await restrictToFollowers(this.lifecycle.requireInstance().session, followers, FOLLOWERS_DEADLINE_MS);
   }
 
   /** Uses the observer's session, because a new connection would cost a fork in the middle of a failover. */
   async writeWalHeartbeat(): Promise<void> {
-    await this.lifetime.present().observer.query(WAL_MARK);
+    await this.lifecycle.requireInstance().observer.query(WRITE_WAL_RECORD);
   }
 }

@@ -1,37 +1,41 @@
 import { EventEmitter } from "node:events";
-import { letRewindFrom } from "../clone/rewind_job.js";
+import { grantRewindPrivileges } from "../clone/rewind_job.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { majorOfData } from "../programs/fitting.js";
+import { readDataMajorVersion } from "../programs/fitting.js";
 import { checkpoint } from "../replication/promote.js";
-import { letSidecarIn } from "../server/door_of.js";
+import { allowSidecarRole } from "../server/door_of.js";
 import { fence } from "../server/fence.js";
 import type { Instance } from "../server/instance.js";
-import { LogKeeper } from "../server/log_files.js";
-import { placesOf } from "../server/start_options.js";
+import { LogRotator } from "../server/log_files.js";
+import { serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../trial/accepted_settings.js";
 import { startHealthProbes } from "../watch/health_probes.js";
-import { type InTurn, SettingsLook } from "../watch/settings_look.js";
+import { type Serializer, SettingsMonitor } from "../watch/settings_look.js";
 import type { FoundInstance } from "./find_running.js";
 
 /**
  * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
  * when all state about the previous instance becomes invalid, and forwards `heard` from the running instance.
  */
-export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [boolean] }> {
+export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; heard: [boolean] }> {
   private running: Instance | null = null;
   private promoted = false;
   /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
   readonly closing = new AbortController();
-  private lettingIn: Promise<void> = Promise.resolve();
+  private hbaUpdate: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
-  private readonly settings: SettingsLook;
+  private readonly settings: SettingsMonitor;
 
-  constructor(options: LocalPostgresOptions, inTurn: InTurn) {
+  constructor(options: LocalPostgresOptions, inTurn: Serializer) {
     super();
     this.options = options;
     const ending = this.closing.signal;
-    new LogKeeper({ ...options, logFile: placesOf(options.start.stateDir).logFile, ending });
-    this.settings = new SettingsLook(options, { inTurn, ending, instance: () => this.running });
+    new LogRotator({ ...options, logFile: serverPaths(options.start.stateDir).logFile, shutdownSignal: ending });
+    this.settings = new SettingsMonitor(options, {
+      serialized: inTurn,
+      shutdownSignal: ending,
+      instance: () => this.running,
+    });
     if (options.health !== undefined)
       startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, ending);
   }
@@ -42,7 +46,7 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
   }
 
   /** @throws if no server is running. */
-  present(): Instance {
+  requireInstance(): Instance {
     if (this.running === null) throw new Error("PostgreSQL is not running");
     return this.running;
   }
@@ -56,7 +60,7 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
 
   /** Returns the running server and marks it as a possible primary. */
   forPromotion(): Instance {
-    const instance = this.present();
+    const instance = this.requireInstance();
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     this.promoted = true;
     return instance;
@@ -67,34 +71,34 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
    * reload for their own.
    */
   get adopting(): Promise<void> {
-    return this.lettingIn;
+    return this.hbaUpdate;
   }
 
   /** Reattaches to a server that an earlier sidecar started, as decided by the core. */
   adopt({ instance, facts }: FoundInstance): void {
     this.promoted = facts.as.kind === "primary";
     this.watch(instance);
-    this.lettingIn = letSidecarIn(instance).catch((error: unknown) =>
+    this.hbaUpdate = allowSidecarRole(instance).catch((error: unknown) =>
       this.options.warn("could not update the hba file written by the previous sidecar", error),
     );
-    void this.settings.look();
+    void this.settings.check();
   }
 
   async start(start = this.options.start): Promise<Instance> {
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
-    await this.options.fitPrograms?.(majorOfData(start.dataDir));
+    await this.options.selectBinaries?.(readDataMajorVersion(start.dataDir));
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
     this.over();
     this.watch(instance);
-    void this.settings.look();
+    void this.settings.check();
     return instance;
   }
 
   private watch(instance: Instance): void {
     this.running = instance;
     this.emit("heard", true);
-    instance.on("heard", (isHeard) => {
-      if (this.running === instance) this.emit("heard", isHeard);
+    instance.on("heard", (isReachable) => {
+      if (this.running === instance) this.emit("heard", isReachable);
     });
     const gone = (reason: string) => {
       if (this.running !== instance) return;
@@ -108,8 +112,8 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
 
   /** The binaries may have been removed while the server was running. */
   async couldStart(): Promise<boolean> {
-    const { start, fitPrograms } = this.options;
-    await fitPrograms?.(majorOfData(start.dataDir));
+    const { start, selectBinaries } = this.options;
+    await selectBinaries?.(readDataMajorVersion(start.dataDir));
     return start.binaries.source !== "running";
   }
 
@@ -159,21 +163,21 @@ export class Lifetime extends EventEmitter<{ gone: [string]; over: []; heard: [b
   async checkpoint(): Promise<void> {
     const { start, warn } = this.options;
     if (this.promoted)
-      return this.present().fresh(async (session) => {
+      return this.requireInstance().withSession(async (session) => {
         await checkpoint(session);
-        await letRewindFrom(session, start.hba.replicationUser);
+        await grantRewindPrivileges(session, start.hba.replicationUser);
       });
     // Report anything that would prevent the next start to the core now.
-    await this.settings.accepted.settle(start, true);
+    await this.settings.accepted.validate(start, true);
     const failed = (error: unknown) =>
       warn("could not create a restartpoint; restarting PostgreSQL without one", error);
-    await this.present().fresh(checkpoint).catch(failed);
+    await this.requireInstance().withSession(checkpoint).catch(failed);
   }
 
   /** Closes the sidecar's sessions and leaves PostgreSQL running. */
-  async leave(): Promise<void> {
+  async detach(): Promise<void> {
     const { running } = this;
     this.running = null;
-    await running?.leave();
+    await running?.detach();
   }
 }

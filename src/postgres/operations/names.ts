@@ -1,45 +1,51 @@
-import { controlOf } from "../replication/connections.js";
-import { OwnCopy } from "../replication/own_copy.js";
-import { putNamesInForce } from "../replication/sync_names.js";
-import type { Lifetime } from "./lifetime.js";
+import { createPostgresControl } from "../replication/connections.js";
+import { SelfAck } from "../replication/own_copy.js";
+import { applySyncStandbyNames } from "../replication/sync_names.js";
+import type { ServerLifecycle } from "./lifetime.js";
 
 const DEADLINE_MS = 5_000;
 
 /** Manages `synchronous_standby_names` on the running server. */
-export class Names {
-  private provenNames: string | null = null;
+export class SyncStandbyNames {
+  private verifiedNames: string | null = null;
   /** Acknowledges this node's own WAL while the setting lists it. */
-  readonly ownCopy: OwnCopy;
+  readonly selfAck: SelfAck;
 
   constructor(
     warn: (text: string, cause: unknown) => void,
-    private readonly lifetime: Lifetime,
+    private readonly lifecycle: ServerLifecycle,
   ) {
-    this.ownCopy = new OwnCopy(warn);
-    lifetime.on("over", () => {
-      this.provenNames = null;
-      this.ownCopy.keep(null, null);
+    this.selfAck = new SelfAck(warn);
+    lifecycle.on("over", () => {
+      this.verifiedNames = null;
+      this.selfAck.update(null, null);
     });
   }
 
   /** The value shown by a connection opened after it was set. Null if a different value may be in effect. */
   get proven(): string | null {
-    return this.provenNames;
+    return this.verifiedNames;
   }
 
-  prove(names: string | null): void {
-    this.provenNames = names;
+  setVerified(names: string | null): void {
+    this.verifiedNames = names;
   }
 
   async set(names: string): Promise<void> {
-    const { lifetime, provenNames: proven } = this;
-    const instance = lifetime.present();
+    const { lifecycle, verifiedNames: proven } = this;
+    const instance = lifecycle.requireInstance();
     const { session } = instance;
-    this.provenNames = null;
-    const control = controlOf(instance);
-    const outcome = await putNamesInForce({ session, control, names, proven, deadlineMs: DEADLINE_MS });
+    this.verifiedNames = null;
+    const control = createPostgresControl(instance);
+    const outcome = await applySyncStandbyNames({
+      session,
+      control,
+      names,
+      confirmed: proven,
+      deadlineMs: DEADLINE_MS,
+    });
     if (outcome.kind === "failed") throw new Error(outcome.reason);
-    this.provenNames = names;
-    this.ownCopy.keep(lifetime.present(), names);
+    this.verifiedNames = names;
+    this.selfAck.update(lifecycle.requireInstance(), names);
   }
 }

@@ -3,40 +3,40 @@ import { CodedError } from "../../platform/errors.js";
 
 interface Waiting {
   readonly permit: () => void;
-  readonly refuse: (why: Error) => void;
+  readonly reject: (error: Error) => void;
 }
 
 /** Holds prepared promotions until their start has been recorded in the state file. */
-export class Permits {
+export class PromotionPermits {
   private readonly waiting = new Map<OpId, Waiting>();
-  private readonly ending: AbortSignal;
+  private readonly shutdownSignal: AbortSignal;
 
   /** @param ending aborted when the sidecar stops, which a waiting promotion would otherwise block. */
-  constructor(ending: AbortSignal) {
-    this.ending = ending;
-    ending.addEventListener("abort", () => {
-      for (const { refuse } of this.waiting.values()) refuse(stopping());
+  constructor(shutdownSignal: AbortSignal) {
+    this.shutdownSignal = shutdownSignal;
+    shutdownSignal.addEventListener("abort", () => {
+      for (const { reject } of this.waiting.values()) reject(shutdownError());
       this.waiting.clear();
     });
   }
 
-  /** Resolves once `give` has been called for this operation. */
+  /** Resolves once `grant` has been called for this operation. */
   expect(op: OpId): Promise<void> {
-    const permitted = new Promise<void>((permit, refuse) => {
-      if (this.ending.aborted) refuse(stopping());
-      else this.waiting.set(op, { permit, refuse });
+    const permitted = new Promise<void>((permit, reject) => {
+      if (this.shutdownSignal.aborted) reject(shutdownError());
+      else this.waiting.set(op, { permit, reject });
     });
     // The promotion handles the rejection when it awaits the promise.
     permitted.catch(() => undefined);
     return permitted;
   }
 
-  give(op: OpId): void {
+  grant(op: OpId): void {
     this.waiting.get(op)?.permit();
     this.waiting.delete(op);
   }
 }
 
-function stopping(): Error {
+function shutdownError(): Error {
   return new CodedError("shutting_down", "the sidecar is shutting down");
 }

@@ -1,18 +1,18 @@
 import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
 import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
-import { DAMAGED_PART, DamagedDataWatch, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
-import { discardOld, refuseOnlyCopy, swap } from "../clone/rejoin.js";
+import { DAMAGED_SUBDIR, DamagedDataMonitor, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
+import { checkOldDirNotOnlyCopy, discardOld, swap } from "../clone/rejoin.js";
 import { rewind } from "../clone/rewind_job.js";
-import { holdsData } from "../data_directory/data_dir.js";
+import { hasData } from "../data_directory/data_dir.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
-import type { Lifetime } from "./lifetime.js";
+import type { ServerLifecycle } from "./lifetime.js";
 
 /** How long a node reports corrupt pages that its clone found on another node. */
-const TELL_CORRUPT_MS = 24 * 3_600_000;
+const CORRUPTION_WARNING_MS = 24 * 3_600_000;
 
 /**
  * Resynchronizes an empty or diverged node with its leader, by swapping in a clone or by rewinding. A new clone waits
@@ -21,19 +21,19 @@ const TELL_CORRUPT_MS = 24 * 3_600_000;
 export class Rejoining {
   private job: CloneJob | null = null;
   /** Settles when all cancelled clones have been removed. */
-  private ending: Promise<unknown> = Promise.resolve();
-  private forgetting: NodeJS.Timeout | undefined;
-  readonly places: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
-  readonly damagedData: DamagedDataWatch;
+  private pendingCleanup: Promise<unknown> = Promise.resolve();
+  private clearWarningTimer: NodeJS.Timeout | undefined;
+  readonly paths: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
+  readonly damagedData: DamagedDataMonitor;
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private readonly lifetime: Lifetime,
+    private readonly lifecycle: ServerLifecycle,
     private readonly sources: Sources,
   ) {
     const { dataDir } = options.start;
-    this.places = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
-    this.damagedData = new DamagedDataWatch(options, dataDir, lifetime.closing.signal);
+    this.paths = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
+    this.damagedData = new DamagedDataMonitor(options, dataDir, lifecycle.closing.signal);
   }
 
   /**
@@ -43,7 +43,7 @@ export class Rejoining {
   async damageOf(error: unknown): Promise<{ readonly walDamage?: WalDamage }> {
     if (!(error instanceof DamagedWal)) return {};
     try {
-      return { walDamage: await describeDamage(this.places.dataDir, error.detail) };
+      return { walDamage: await describeDamage(this.paths.dataDir, error.detail) };
     } catch (cause) {
       this.options.warn("could not inspect the data directory with damaged WAL", cause);
       return {};
@@ -56,83 +56,83 @@ export class Rejoining {
    */
   async clone(op: OpId, action: ActionOf<"clone">): Promise<void> {
     this.cancelClone();
-    const before = this.ending;
+    const before = this.pendingCleanup;
     const { start, clones, report } = this.options;
     const job = new CloneJob({
-      dir: this.places.cloneDir,
+      dir: this.paths.cloneDir,
       user: start.user,
       op,
       dataDir: start.dataDir,
       limits: clones ?? UNLIMITED,
       major: () => start.binaries.major,
-      report: (told) => {
-        if (this.job === job) report(told);
+      report: (update) => {
+        if (this.job === job) report(update);
       },
-      corrupt: (text) => this.tellCorrupt(text),
+      onCorruptSource: (text) => this.reportCorruptSource(text),
     });
     this.job = job;
     await before;
     await job.run(async () => {
       // Fail before anything is copied.
-      await refuseOnlyCopy(this.places);
+      await checkOldDirNotOnlyCopy(this.paths);
       // PostgreSQL cannot start on data of another major version.
-      await this.options.fitPrograms?.(this.options.versionOf?.(action.leader) ?? null);
+      await this.options.selectBinaries?.(this.options.versionOf?.(action.leader) ?? null);
       return this.sources.of(action, "clone");
     });
   }
 
   /** A clone from another source may succeed, and then nothing else would report these pages. */
-  private tellCorrupt(text: string): void {
-    const { troubles } = this.options;
+  private reportCorruptSource(text: string): void {
+    const { reportProblems } = this.options;
     const next =
       "if the corrupt node is the leader, switch over to another node; then rebuild the corrupt node. This warning " +
       "clears after 24 hours";
-    troubles("clone", [{ code: "corrupt_source", text, next }]);
-    clearTimeout(this.forgetting);
-    this.forgetting = setTimeout(() => troubles("clone", []), TELL_CORRUPT_MS).unref();
+    reportProblems("clone", [{ code: "corrupt_source", text, next }]);
+    clearTimeout(this.clearWarningTimer);
+    this.clearWarningTimer = setTimeout(() => reportProblems("clone", []), CORRUPTION_WARNING_MS).unref();
   }
 
   cancelClone(): void {
     const { job } = this;
     this.job = null;
-    if (job !== null) this.ending = Promise.allSettled([this.ending, job.cancel()]);
+    if (job !== null) this.pendingCleanup = Promise.allSettled([this.pendingCleanup, job.cancel()]);
   }
 
   /** Replaces the data directory with the clone, after any cancelled clone has been removed. */
   async swap({ keepDamaged }: ActionOf<"swap">): Promise<void> {
-    await this.ending;
-    const hadData = await holdsData(this.places.dataDir);
-    await this.lifetime.stopCleanly();
+    await this.pendingCleanup;
+    const hadData = await hasData(this.paths.dataDir);
+    await this.lifecycle.stopCleanly();
     // The data that an earlier clone replaced is obsolete, since that swap installed newer data.
     if (hadData) await this.discardOld();
-    const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.places.dataDir), oldPart: DAMAGED_PART } : {};
-    await swap({ ...this.places, ...kept, user: this.options.start.user });
+    const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.paths.dataDir), oldPart: DAMAGED_SUBDIR } : {};
+    await swap({ ...this.paths, ...kept, user: this.options.start.user });
     this.job = null;
     await this.damagedData.check();
   }
 
   discardOld(): Promise<void> {
-    return discardOld(this.places);
+    return discardOld(this.paths);
   }
 
   async rewind(op: OpId, action: ActionOf<"rewind">): Promise<void> {
-    const { self: id, incarnation, start, report, said } = this.options;
+    const { self: id, incarnation, start, report, logLine } = this.options;
     const source = this.sources.of(action, "rewind");
-    await this.lifetime.stopCleanly();
+    await this.lifecycle.stopCleanly();
     await rewind({
       self: { id, incarnation },
       term: action.term,
       source,
       start,
-      startReceiving: (receive) => this.lifetime.start({ ...start, receive, deadlineMs: REVOKE_DEADLINE_MS }),
-      signal: this.lifetime.closing.signal,
-      onProgress: (told) => report({ kind: "rewind_progress", op, ...told }),
-      said,
+      startReceiving: (receive) => this.lifecycle.start({ ...start, receive, deadlineMs: REVOKE_DEADLINE_MS }),
+      signal: this.lifecycle.closing.signal,
+      onProgress: (update) => report({ kind: "rewind_progress", op, ...update }),
+      logLine,
     });
   }
 
   /** Aborts a clone in progress. A complete clone is kept, because a swap may be moving it. */
   async stop(): Promise<void> {
-    await Promise.allSettled([this.job?.stop(), this.ending]);
+    await Promise.allSettled([this.job?.stop(), this.pendingCleanup]);
   }
 }

@@ -4,20 +4,20 @@
  */
 import { type Lsn, maxLsn } from "../../core/log/lsn.js";
 import type { Observation } from "../../core/messages/postgres.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { replayUntil } from "../replication/revoke.js";
 import type { Instance } from "../server/instance.js";
 import type { SqlRunner } from "../session/runner.js";
-import type { InTurn } from "../watch/settings_look.js";
-import { Interim, type InterimOutcome, type InterimStart } from "./interim.js";
-import type { Lifetime } from "./lifetime.js";
+import type { Serializer } from "../watch/settings_look.js";
+import { type InterimOutcome, type InterimStart, InterimStreaming } from "./interim.js";
+import type { ServerLifecycle } from "./lifetime.js";
 
 const POLL_MS = 10;
 
 export class ReplayBacklog {
-  private interim: Interim | null = null;
+  private interim: InterimStreaming | null = null;
   private awaiting = new AbortController();
   /** Settles when no stopped task can write WAL or resume replay any more. */
   private stopped: Promise<unknown> = Promise.resolve();
@@ -30,16 +30,16 @@ export class ReplayBacklog {
 
   constructor(
     private readonly options: LocalPostgresOptions,
-    private readonly lifetime: Lifetime,
-    private readonly inTurn: InTurn,
+    private readonly lifecycle: ServerLifecycle,
+    private readonly inTurn: Serializer,
   ) {
     const stop = () => void this.stop();
-    lifetime.on("over", stop);
-    lifetime.on("gone", stop);
-    lifetime.closing.signal.addEventListener("abort", stop, { once: true });
+    lifecycle.on("over", stop);
+    lifecycle.on("gone", stop);
+    lifecycle.closing.signal.addEventListener("abort", stop, { once: true });
   }
 
-  get receives(): boolean {
+  get isReceiving(): boolean {
     return this.interim !== null;
   }
 
@@ -48,28 +48,28 @@ export class ReplayBacklog {
     this.flushedTo = upTo;
     this.awaiting = new AbortController();
     const { signal } = this.awaiting;
-    const isWanted = () => !signal.aborted && this.lifetime.instance === instance;
+    const isCurrent = () => !signal.aborted && this.lifecycle.instance === instance;
     const session: SqlRunner = {
       query: (text, values) => (signal.aborted ? Promise.reject(signal.reason) : instance.session.query(text, values)),
     };
     const replayed = replayUntil(session, deadlineAfter(Number.POSITIVE_INFINITY), () => false, POLL_MS)
-      .catch((error: unknown) => isWanted() && this.options.warn("could not wait for WAL replay", error))
-      .then(() => isWanted() && this.options.report({ kind: "replay_ended" }));
+      .catch((error: unknown) => isCurrent() && this.options.warn("could not wait for WAL replay", error))
+      .then(() => isCurrent() && this.options.report({ kind: "replay_ended" }));
     this.stopped = Promise.all([this.stopped, replayed]);
   }
 
   /** @param handOver starts the walreceiver. It is called in the operation queue once replay has caught up. */
   async receive(start: InterimStart, handOver: () => Promise<void>): Promise<void> {
-    const { lifetime, options } = this;
-    const interim = await Interim.start(options, start);
+    const { lifecycle, options } = this;
+    const interim = await InterimStreaming.start(options, start);
     this.interim = interim;
-    if (lifetime.instance !== start.instance || lifetime.closing.signal.aborted) {
+    if (lifecycle.instance !== start.instance || lifecycle.closing.signal.aborted) {
       await this.stop();
       return;
     }
     interim
       .outcome()
-      .catch((error: unknown): InterimOutcome => ({ kind: "failed", reason: explain(error) }))
+      .catch((error: unknown): InterimOutcome => ({ kind: "failed", reason: errorMessage(error) }))
       .then((outcome) => this.inTurn(() => this.conclude(interim, outcome, handOver)))
       .catch((error: unknown) => options.warn("could not hand streaming over to the walreceiver", error));
   }
@@ -85,23 +85,23 @@ export class ReplayBacklog {
     return interim?.failure == null;
   }
 
-  shownIn(observation: Observation): Observation {
-    if (this.interim !== null) return this.interim.shownIn(observation);
+  amendObservation(observation: Observation): Observation {
+    if (this.interim !== null) return this.interim.amendObservation(observation);
     if (observation.streaming) this.flushedTo = null;
     const { flushedTo } = this;
     if (flushedTo === null) return observation;
     return { ...observation, flushLsn: maxLsn(flushedTo, observation.replayLsn ?? flushedTo) };
   }
 
-  private async conclude(interim: Interim, outcome: InterimOutcome | null, handOver: () => Promise<void>) {
+  private async conclude(interim: InterimStreaming, outcome: InterimOutcome | null, handOver: () => Promise<void>) {
     if (outcome === null || this.interim !== interim) return;
     if ((await this.stop()) && outcome.kind === "caught_up") {
       this.flushedTo = interim.flushedTo;
       return handOver();
     }
     this.distrustsFiles = true;
-    await this.lifetime.fence();
-    const reason = outcome.kind === "failed" ? outcome.reason : explain(interim.failure);
-    this.lifetime.emit("gone", `restarting the standby: ${reason}`);
+    await this.lifecycle.fence();
+    const reason = outcome.kind === "failed" ? outcome.reason : errorMessage(interim.failure);
+    this.lifecycle.emit("gone", `restarting the standby: ${reason}`);
   }
 }

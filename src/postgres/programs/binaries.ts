@@ -4,9 +4,9 @@ import { constants } from "node:fs";
 import { access, readdir, realpath } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { CodedError, explain } from "../../platform/errors.js";
+import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { closedDirectory, spawnIdentity } from "../../platform/os_user.js";
+import { findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
 import { locateNpmBinaries } from "./npm_binaries.js";
 
 const run = promisify(execFile);
@@ -15,7 +15,7 @@ export const MAJOR_MIN = 15;
 export const MAJOR_MAX = 18;
 
 /** Every installation must have these binaries. Others, such as pg_rewind, are optional. */
-const PROGRAMS = ["postgres", "initdb"];
+const REQUIRED_BINARIES = ["postgres", "initdb"];
 
 const VERSION_TIMEOUT_MS = 10_000;
 
@@ -48,14 +48,14 @@ export interface FindBinariesOptions {
   readonly major?: number | null;
 }
 
-type Found = { readonly binaries: Binaries } | { readonly problem: string };
+type InspectionResult = { readonly binaries: Binaries } | { readonly problem: string };
 
 /**
  * Distribution directories are named after their version, so they take precedence over PATH if a specific version is
  * required.
  */
-const FOR_ANY = ["path", "distribution", "npm"] as const;
-const FOR_ONE = ["distribution", "path", "npm"] as const;
+const ANY_VERSION_SOURCES = ["path", "distribution", "npm"] as const;
+const SPECIFIC_VERSION_SOURCES = ["distribution", "path", "npm"] as const;
 
 /**
  * Returns the first usable installation from PATH, the distribution's directories or npm. If a directory is configured,
@@ -69,18 +69,18 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
     throw new InvalidBinDir(found.problem);
   }
   const problems: string[] = [];
-  for (const source of options.sources ?? (major === null ? FOR_ANY : FOR_ONE)) {
+  for (const source of options.sources ?? (major === null ? ANY_VERSION_SOURCES : SPECIFIC_VERSION_SOURCES)) {
     for (const binDir of await candidates(source, options, problems)) {
       const found = await examine({ binDir, source, user: options.user, major });
       if ("binaries" in found) return found.binaries;
       problems.push(found.problem);
     }
   }
-  const seen = problems.length === 0 ? "" : ` Checked: ${problems.join("; ")}.`;
+  const detail = problems.length === 0 ? "" : ` Checked: ${problems.join("; ")}.`;
   throw new CodedError(
     "postgres_not_installed",
     `could not find PostgreSQL ${major ?? `${MAJOR_MIN} to ${MAJOR_MAX}`} on the PATH, in the distribution's ` +
-      `directories or in the npm packages.${seen} Hint: install PostgreSQL, run npm install with optional ` +
+      `directories or in the npm packages.${detail} Hint: install PostgreSQL, run npm install with optional ` +
       "packages, or set postgres.bin_dir.",
   );
 }
@@ -94,12 +94,12 @@ async function candidates(source: BinariesSource, options: FindBinariesOptions, 
     case "path":
       return onPath();
     case "distribution":
-      return distributionFolders();
+      return distributionDirs();
     case "npm":
       try {
         return [await locateNpmBinaries(options)];
       } catch (error) {
-        problems.push(explain(error));
+        problems.push(errorMessage(error));
         return [];
       }
   }
@@ -108,14 +108,14 @@ async function candidates(source: BinariesSource, options: FindBinariesOptions, 
 async function onPath(): Promise<string[]> {
   const found: string[] = [];
   for (const directory of (process.env.PATH ?? "").split(delimiter)) {
-    const program = await realpath(join(directory, "postgres")).catch(() => null);
+    const binary = await realpath(join(directory, "postgres")).catch(() => null);
     // Resolve the link, because the installation's other binaries are next to its target.
-    if (directory !== "" && program !== null) found.push(join(program, ".."));
+    if (directory !== "" && binary !== null) found.push(join(binary, ".."));
   }
   return [...new Set(found)];
 }
 
-async function distributionFolders(): Promise<string[]> {
+async function distributionDirs(): Promise<string[]> {
   const debian = await versionedChildren("/usr/lib/postgresql", /^(\d+)$/);
   const redhat = await versionedChildren("/usr", /^pgsql-(\d+)$/);
   const homebrew = [
@@ -155,15 +155,15 @@ interface ExamineOptions {
   readonly major: number | null;
 }
 
-async function examine({ binDir, source, user, major: wanted }: ExamineOptions): Promise<Found> {
-  for (const program of PROGRAMS) {
-    if (!(await isExecutable(join(binDir, program))))
-      return { problem: `${binDir} does not contain an executable ${program}` };
+async function examine({ binDir, source, user, major: requiredMajor }: ExamineOptions): Promise<InspectionResult> {
+  for (const binary of REQUIRED_BINARIES) {
+    if (!(await isExecutable(join(binDir, binary))))
+      return { problem: `${binDir} does not contain an executable ${binary}` };
   }
-  const closed = user === undefined ? null : await closedDirectory(user, await realpath(binDir));
-  if (closed !== null)
+  const inaccessibleDir = user === undefined ? null : await findInaccessibleDirectory(user, await realpath(binDir));
+  if (inaccessibleDir !== null)
     return {
-      problem: `user ${user?.name} cannot run the binaries in ${binDir}: permission denied for directory ${closed}`,
+      problem: `user ${user?.name} cannot run the binaries in ${binDir}: permission denied for directory ${inaccessibleDir}`,
     };
   try {
     const { version, major } = await versionOf(join(binDir, "postgres"), user);
@@ -171,19 +171,19 @@ async function examine({ binDir, source, user, major: wanted }: ExamineOptions):
       return {
         problem: `${binDir} contains PostgreSQL ${version}, but only ${MAJOR_MIN} to ${MAJOR_MAX} are supported`,
       };
-    if (wanted !== null && major !== wanted)
-      return { problem: `${binDir} contains PostgreSQL ${version}, but the data requires version ${wanted}` };
+    if (requiredMajor !== null && major !== requiredMajor)
+      return { problem: `${binDir} contains PostgreSQL ${version}, but the data requires version ${requiredMajor}` };
     return { binaries: { binDir, version, major, source } };
   } catch (error) {
     return {
-      problem: `could not run ${binDir}/postgres: ${explain(error).trim()}`,
+      problem: `could not run ${binDir}/postgres: ${errorMessage(error).trim()}`,
     };
   }
 }
 
 /** Runs the binary to get its version. @throws if it cannot be run or is not PostgreSQL. */
-export async function versionOf(program: string, user?: OsUser): Promise<Pick<Binaries, "version" | "major">> {
-  const { stdout } = await run(program, ["--version"], {
+export async function versionOf(binary: string, user?: OsUser): Promise<Pick<Binaries, "version" | "major">> {
+  const { stdout } = await run(binary, ["--version"], {
     // Root must not run a binary that the PostgreSQL user could have replaced.
     ...(user === undefined ? {} : spawnIdentity(user)),
     timeout: VERSION_TIMEOUT_MS,
@@ -201,7 +201,7 @@ export class InvalidBinDir extends CodedError {
     const detail = `postgres.bin_dir: ${problem}`;
     super(
       "invalid_bin_dir",
-      `${detail}; specify the directory that contains ${PROGRAMS.join(" and ")}, or remove the key`,
+      `${detail}; specify the directory that contains ${REQUIRED_BINARIES.join(" and ")}, or remove the key`,
     );
     this.detail = detail;
   }

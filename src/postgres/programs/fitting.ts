@@ -4,8 +4,8 @@
  */
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { findPostmaster } from "../data_directory/postmaster_pid.js";
 import {
   type Binaries,
@@ -16,18 +16,18 @@ import {
   versionOf,
 } from "./binaries.js";
 
-export interface Fitting {
+export interface BinarySelection {
   readonly binaries: Binaries;
   /** Why the configured or installed binaries are unsuitable for this data, or null if they are suitable. */
-  readonly trouble: Trouble | null;
+  readonly problem: Problem | null;
 }
 
-export type FittingOptions = Omit<FindBinariesOptions, "major"> & { readonly dataDir: string };
+export type BinarySelectionOptions = Omit<FindBinariesOptions, "major"> & { readonly dataDir: string };
 
 const VERSION_BYTES = 16;
 
 /** Returns the major version of the data, or null if there is no data or it is unreadable. */
-export function majorOfData(dataDir: string): number | null {
+export function readDataMajorVersion(dataDir: string): number | null {
   try {
     // Open without blocking, since a FIFO at this path would hang the read forever.
     const file = openSync(join(dataDir, "PG_VERSION"), constants.O_RDONLY | constants.O_NONBLOCK);
@@ -49,40 +49,49 @@ export function majorOfData(dataDir: string): number | null {
  * searched for anyway. If none is installed, a running server continues with the binaries that it was started from.
  * @throws if this version is not installed and no server is running.
  */
-export async function findFitting(options: FittingOptions, major: number | null): Promise<Fitting> {
-  const { dataDir, ...where } = options;
+export async function selectBinariesFor(
+  options: BinarySelectionOptions,
+  major: number | null,
+): Promise<BinarySelection> {
+  const { dataDir, ...searchOptions } = options;
   try {
-    return { binaries: await findBinaries({ ...where, major }), trouble: null };
-  } catch (refused) {
+    return { binaries: await findBinaries({ ...searchOptions, major }), problem: null };
+  } catch (error) {
     // A new node has no data that determines the version, so the configured binaries must not be substituted.
-    if (major === null) throw refused;
-    const found = where.configured ? await findBinaries({ ...where, configured: null, major }).catch(() => null) : null;
-    if (found === null) return withRunning(options, major, refused);
+    if (major === null) throw error;
+    const found = searchOptions.configured
+      ? await findBinaries({ ...searchOptions, configured: null, major }).catch(() => null)
+      : null;
+    if (found === null) return fallBackToRunning(options, major, error);
     const next = `set postgres.bin_dir to ${found.binDir} or remove it, then restart the sidecar`;
-    const text = `${refused instanceof InvalidBinDir ? refused.detail : explain(refused)}; using ${found.binDir} instead`;
-    return { binaries: found, trouble: { code: "wrong_bin_dir", text, next } };
+    const text = `${error instanceof InvalidBinDir ? error.detail : errorMessage(error)}; using ${found.binDir} instead`;
+    return { binaries: found, problem: { code: "wrong_bin_dir", text, next } };
   }
 }
 
-async function withRunning(options: FittingOptions, major: number, error: unknown): Promise<Fitting> {
-  const binaries = await runningOn(options);
+async function fallBackToRunning(
+  options: BinarySelectionOptions,
+  major: number,
+  error: unknown,
+): Promise<BinarySelection> {
+  const binaries = await runningBinaries(options);
   if (binaries?.major !== major) throw error;
   const text = `PostgreSQL ${major} is no longer installed: the server is running but could not be restarted`;
-  const next = `reinstall postgresql-${major} before the server is restarted (${explain(error)})`;
-  return { binaries, trouble: { code: "postgres_not_installed", text, next } };
+  const next = `reinstall postgresql-${major} before the server is restarted (${errorMessage(error)})`;
+  return { binaries, problem: { code: "postgres_not_installed", text, next } };
 }
 
 /**
  * Returns the binaries of the server running on this data. Through /proc, they can be run even after they have been
  * deleted.
  */
-async function runningOn({ dataDir, user }: FittingOptions): Promise<Binaries | null> {
+async function runningBinaries({ dataDir, user }: BinarySelectionOptions): Promise<Binaries | null> {
   const postmaster = await findPostmaster(dataDir).catch(() => null);
   if (postmaster === null) return null;
-  const program = `/proc/${postmaster.pid}/exe`;
+  const binary = `/proc/${postmaster.pid}/exe`;
   try {
-    const binDir = dirname(readlinkSync(program).replace(/ \(deleted\)$/, ""));
-    return { binDir, ...(await versionOf(program, user)), source: "running" };
+    const binDir = dirname(readlinkSync(binary).replace(/ \(deleted\)$/, ""));
+    return { binDir, ...(await versionOf(binary, user)), source: "running" };
   } catch {
     // /proc is unavailable or access was denied.
     return null;
@@ -90,29 +99,29 @@ async function runningOn({ dataDir, user }: FittingOptions): Promise<Binaries | 
 }
 
 /** The binaries that this node currently uses. A clone may bring data of another version. */
-export class Programs {
+export class BinarySelector {
   constructor(
-    private readonly options: FittingOptions,
-    private fitting: Fitting,
-    private readonly troubles: (source: string, troubles: readonly Trouble[]) => void = () => undefined,
+    private readonly options: BinarySelectionOptions,
+    private selection: BinarySelection,
+    private readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void = () => undefined,
   ) {
-    this.take(fitting);
+    this.apply(selection);
   }
 
   get binaries(): Binaries {
-    return this.fitting.binaries;
+    return this.selection.binaries;
   }
 
   /** Switches to the binaries of this version. Null accepts any version. @throws if they are not installed. */
-  async fit(major: number | null): Promise<void> {
-    const { trouble, binaries } = this.fitting;
+  async select(major: number | null): Promise<void> {
+    const { problem, binaries } = this.selection;
     if (major === null) return;
-    if (binaries.major === major && trouble === null && (await isExecutable(join(binaries.binDir, "postgres")))) return;
-    this.take(await findFitting(this.options, major));
+    if (binaries.major === major && problem === null && (await isExecutable(join(binaries.binDir, "postgres")))) return;
+    this.apply(await selectBinariesFor(this.options, major));
   }
 
-  private take(fitting: Fitting): void {
-    this.fitting = fitting;
-    this.troubles("programs", fitting.trouble === null ? [] : [fitting.trouble]);
+  private apply(selection: BinarySelection): void {
+    this.selection = selection;
+    this.reportProblems("programs", selection.problem === null ? [] : [selection.problem]);
   }
 }

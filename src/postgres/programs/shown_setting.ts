@@ -1,15 +1,15 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
-import { programEnvironment } from "../../platform/program_environment.js";
+import { childEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "./binaries.js";
 
 const run = promisify(execFile);
 const TIMEOUT_MS = 10_000;
 
-export interface ConfigOf {
+export interface ConfigSource {
   readonly binaries: Binaries;
   readonly user: OsUser;
   /** The directory that contains `postgresql.conf`. */
@@ -21,13 +21,13 @@ export interface ConfigOf {
  * https://www.postgresql.org/docs/current/app-postgres.html
  * @throws PostgreSQL's error message if it rejects the configuration.
  */
-export async function shownSetting({ binaries, user, folder }: ConfigOf, name: string): Promise<string> {
-  const options = { ...spawnIdentity(user), cwd: "/", env: programEnvironment(process.env), timeout: TIMEOUT_MS };
+export async function readSetting({ binaries, user, folder }: ConfigSource, name: string): Promise<string> {
+  const options = { ...spawnIdentity(user), cwd: "/", env: childEnvironment(process.env), timeout: TIMEOUT_MS };
   try {
     const { stdout } = await run(join(binaries.binDir, "postgres"), ["-D", folder, "-C", name], options);
     return stdout.replace(/\n$/, "");
   } catch (cause) {
-    const said = (cause as { stderr?: string }).stderr?.trim() ?? "";
-    throw new Error(said === "" ? explain(cause) : said.replaceAll("\n", " "), { cause });
+    const stderr = (cause as { stderr?: string }).stderr?.trim() ?? "";
+    throw new Error(stderr === "" ? errorMessage(cause) : stderr.replaceAll("\n", " "), { cause });
   }
 }

@@ -8,15 +8,15 @@ import type { Credentials } from "../../runtime/ports.js";
 import type { Instance } from "../server/instance.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo } from "../session/conninfo.js";
-import { libpqTarget, type Place } from "../session/place.js";
-import { controlOf } from "./connections.js";
+import { libpqTarget, type ServerAddress } from "../session/place.js";
+import { createPostgresControl } from "./connections.js";
 import { observeStandby } from "./observe.js";
 import { ReplayConflicts } from "./replay_conflicts.js";
 
 export interface CatchUpOptions {
   readonly instance: Instance;
   /** Address of the source standby, which has stopped replication at `position`. */
-  readonly place: Place;
+  readonly address: ServerAddress;
   readonly replicationUser: string;
   readonly credentials: Credentials;
   readonly name: string;
@@ -24,7 +24,7 @@ export interface CatchUpOptions {
   readonly signal: AbortSignal;
 }
 
-const LOOK_EVERY_MS = 20;
+const POLL_MS = 20;
 /** If no WAL arrives for this long, the source has removed it or is unreachable. */
 const STALLED_MS = 5_000;
 
@@ -36,11 +36,11 @@ const STALLED_MS = 5_000;
  * @throws if streaming stalls.
  */
 export async function catchUp(options: CatchUpOptions): Promise<void> {
-  const { instance, place, credentials, position, signal } = options;
-  const control = controlOf(instance);
+  const { instance, address, credentials, position, signal } = options;
+  const control = createPostgresControl(instance);
   await control.setAutoConf({
     primary_conninfo: conninfo({
-      ...libpqTarget(place),
+      ...libpqTarget(address),
       user: options.replicationUser,
       password: credentials.replicationPassword,
       application_name: options.name,
@@ -53,19 +53,19 @@ export async function catchUp(options: CatchUpOptions): Promise<void> {
   // An election is waiting for this replay, so conflicting queries are canceled immediately.
   const conflicts = new ReplayConflicts(instance.session);
   let reached: Lsn = 0n;
-  let patience = deadlineAfter(STALLED_MS);
+  let stallDeadline = deadlineAfter(STALLED_MS);
   while (!signal.aborted) {
     const { receiveLsn, replayLsn } = await observeStandby(instance.session);
     if (replayLsn !== null && replayLsn >= position.lsn) return;
-    await conflicts.end();
-    const now = maxLsn(receiveLsn ?? 0n, replayLsn ?? 0n);
-    if (now > reached) patience = deadlineAfter(STALLED_MS);
-    reached = maxLsn(now, reached);
-    if (patience.leftMs() <= 0)
+    await conflicts.resolve();
+    const latestLsn = maxLsn(receiveLsn ?? 0n, replayLsn ?? 0n);
+    if (latestLsn > reached) stallDeadline = deadlineAfter(STALLED_MS);
+    reached = maxLsn(latestLsn, reached);
+    if (stallDeadline.remainingMs() <= 0)
       throw new Error(
         `could not catch up to ${formatPosition(position)}: no WAL arrived for ${STALLED_MS} ms. The source ` +
           "standby has removed the WAL or is unreachable.",
       );
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_MS);
   }
 }

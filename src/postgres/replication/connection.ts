@@ -32,23 +32,23 @@ export function replicationClient(target: ReplicationTarget): Client {
   return new ScramClient(config);
 }
 
-type NamesRow = { synchronous_standby_names: string };
+type SyncStandbyNamesRow = { synchronous_standby_names: string };
 type IdentifyRow = { systemid: string; timeline: number; xlogpos: string };
 
 /** A connection that stays open for IDENTIFY_SYSTEM. */
-export interface Identifier {
+export interface IdentifyConnection {
   identify(): Promise<Identity>;
   close(): Promise<void>;
 }
 
 /** On a standby, IDENTIFY_SYSTEM reports the timeline of the last replayed record. */
-export async function openIdentifier(target: ReplicationTarget): Promise<Identifier> {
-  const client = await connectedTo(target);
+export async function openIdentifyConnection(target: ReplicationTarget): Promise<IdentifyConnection> {
+  const client = await connectReplication(target);
   return { identify: () => identify(client), close: () => client.end() };
 }
 
 /** Opens a replication connection. The caller closes it. */
-export async function connectedTo(target: ReplicationTarget): Promise<Client> {
+export async function connectReplication(target: ReplicationTarget): Promise<Client> {
   const client = replicationClient(target);
   // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
   client.on("error", () => undefined);
@@ -63,7 +63,7 @@ export async function connectedTo(target: ReplicationTarget): Promise<Client> {
 
 /** Runs IDENTIFY_SYSTEM on a new connection. */
 export async function identifySystem(target: ReplicationTarget): Promise<Identity> {
-  const identifier = await openIdentifier(target);
+  const identifier = await openIdentifyConnection(target);
   try {
     return await identifier.identify();
   } finally {
@@ -75,17 +75,17 @@ export async function identifySystem(target: ReplicationTarget): Promise<Identit
  * Reads synchronous_standby_names on a new connection. A physical walsender starts in half the time of a regular
  * backend. Commits wait for the result, so the connection is closed in the background.
  */
-export async function shownNames(target: ReplicationTarget): Promise<string> {
-  const client = await connectedTo(target);
+export async function fetchSyncStandbyNames(target: ReplicationTarget): Promise<string> {
+  const client = await connectReplication(target);
   try {
-    return await namesOn(client);
+    return await showSyncStandbyNames(client);
   } finally {
     client.end().catch(() => undefined);
   }
 }
 
-async function namesOn(client: Client): Promise<string> {
-  const { rows } = await client.query<NamesRow>("SHOW synchronous_standby_names");
+async function showSyncStandbyNames(client: Client): Promise<string> {
+  const { rows } = await client.query<SyncStandbyNamesRow>("SHOW synchronous_standby_names");
   return rows[0]?.synchronous_standby_names ?? "";
 }
 
@@ -93,7 +93,7 @@ async function identify(client: Client): Promise<Identity> {
   const { rows } = await client.query<IdentifyRow>("IDENTIFY_SYSTEM");
   const row = rows[0];
   if (row === undefined) throw new Error("IDENTIFY_SYSTEM returned no row");
-  const names = await namesOn(client);
+  const names = await showSyncStandbyNames(client);
   return {
     systemIdentifier: BigInt(row.systemid),
     timeline: BigInt(row.timeline),

@@ -65,11 +65,11 @@ export async function observeLeader(session: SqlRunner): Promise<LeaderView> {
     kind: "leader",
     names: first.names,
     flushLsn: parseLsn(first.wal_flush_lsn),
-    walsenders: rows.flatMap(walsenderOf),
+    walsenders: rows.flatMap(parseWalsender),
   };
 }
 
-function walsenderOf(row: ObserveLeaderRow): WalsenderRow[] {
+function parseWalsender(row: ObserveLeaderRow): WalsenderRow[] {
   if (row.pid === null) return [];
   return [
     {
@@ -91,14 +91,14 @@ export async function observeStandby(session: SqlRunner): Promise<StandbyView> {
     kind: "standby",
     receiveLsn: lsnOrNull(row.receive_lsn),
     replayLsn: lsnOrNull(row.replay_lsn),
-    walreceiver: walreceiverOf(row),
+    walreceiver: parseWalreceiver(row),
     startupWait: row.startup_wait,
     receiverBusy: row.receiver_busy === true,
     replayPaused: row.replay_paused,
   };
 }
 
-function walreceiverOf(row: ObserveStandbyRow): WalreceiverRow | null {
+function parseWalreceiver(row: ObserveStandbyRow): WalreceiverRow | null {
   if (row.pid === null) return null;
   return {
     pid: row.pid,

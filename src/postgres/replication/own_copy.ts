@@ -6,87 +6,88 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Connection, Submittable } from "pg";
 import { formatLsn, type Lsn } from "../../core/log/lsn.js";
-import { ownCopyIn } from "../../core/quorum/enforcement.js";
-import { explain } from "../../platform/errors.js";
+import { findSelfAckName } from "../../core/quorum/enforcement.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { Instance } from "../server/instance.js";
-import { connectedTo } from "./connection.js";
-import { controlOf, ourselves } from "./connections.js";
+import { connectReplication } from "./connection.js";
+import { createPostgresControl, localReplicationTarget } from "./connections.js";
 
-const AGAIN_MS = 100;
-const REPORT_EVERY_MS = 200;
+const RECONNECT_MS = 100;
+const STATUS_INTERVAL_MS = 200;
 /** The PostgreSQL epoch (2000-01-01) in microseconds since the Unix epoch. */
 const EPOCH_US = 946_684_800_000_000n;
 
 /** A method of `pg` that its type declarations omit. */
 type CopyBoth = Connection & { sendCopyFromChunk(chunk: Buffer): void };
 
-interface Wanted {
+interface StreamTarget {
   readonly instance: Instance;
   readonly name: string;
   /** Aborted when the stream is no longer needed, possibly before it has connected. */
-  readonly ending: AbortController;
+  readonly abortController: AbortController;
 }
 
-export class OwnCopy {
+export class SelfAck {
   private readonly warn: (text: string, cause: unknown) => void;
-  private wanted: Wanted | null = null;
+  private target: StreamTarget | null = null;
 
   constructor(warn: (text: string, cause: unknown) => void) {
     this.warn = warn;
   }
 
   /** @param names the effective `synchronous_standby_names`, or null if this node is not the leader. */
-  keep(instance: Instance | null, names: string | null): void {
-    const name = names === null ? null : ownCopyIn(names);
-    const same = this.wanted?.instance === instance && this.wanted?.name === name;
-    if (same || (this.wanted === null && name === null)) return;
-    this.wanted?.ending.abort();
-    this.wanted = instance === null || name === null ? null : { instance, name, ending: new AbortController() };
-    if (this.wanted !== null) void this.report(this.wanted);
+  update(instance: Instance | null, names: string | null): void {
+    const name = names === null ? null : findSelfAckName(names);
+    const same = this.target?.instance === instance && this.target?.name === name;
+    if (same || (this.target === null && name === null)) return;
+    this.target?.abortController.abort();
+    this.target =
+      instance === null || name === null ? null : { instance, name, abortController: new AbortController() };
+    if (this.target !== null) void this.run(this.target);
   }
 
   /** Reconnects for as long as the stream is needed, because every commit waits for it. */
-  private async report(wanted: Wanted): Promise<void> {
-    let told = "";
-    while (this.wanted === wanted) {
-      const trouble = await this.stream(wanted).then(() => "the connection was closed", explain);
-      if (this.wanted !== wanted) return;
-      if (trouble !== told)
+  private async run(target: StreamTarget): Promise<void> {
+    let lastFailure = "";
+    while (this.target === target) {
+      const failure = await this.stream(target).then(() => "the connection was closed", errorMessage);
+      if (this.target !== target) return;
+      if (failure !== lastFailure)
         this.warn(
           "commits are blocked because the sidecar's local replication connection, which acknowledges them, failed: " +
-            `${trouble}`,
-          trouble,
+            `${failure}`,
+          failure,
         );
-      told = trouble;
-      await delay(AGAIN_MS, undefined, { ref: false });
+      lastFailure = failure;
+      await delay(RECONNECT_MS, undefined, { ref: false });
     }
   }
 
-  private async stream({ instance, name, ending }: Wanted): Promise<void> {
-    const { timeline, lsn } = await controlOf(instance).identify();
-    const client = await instance.entrance.enter(({ role }) =>
-      connectedTo({ ...ourselves(instance, role), applicationName: name }),
+  private async stream({ instance, name, abortController }: StreamTarget): Promise<void> {
+    const { timeline, lsn } = await createPostgresControl(instance).identify();
+    const client = await instance.connector.tryLogins(({ role }) =>
+      connectReplication({ ...localReplicationTarget(instance, role), applicationName: name }),
     );
-    const reports = new Reports(timeline, lsn);
-    const end = () => reports.end();
-    ending.signal.addEventListener("abort", end, { once: true });
+    const acks = new AckStream(timeline, lsn);
+    const end = () => acks.end();
+    abortController.signal.addEventListener("abort", end, { once: true });
     // A walsender ignores status updates until it has caught up, so repeat them.
-    const again = setInterval(() => reports.reply(), REPORT_EVERY_MS).unref();
+    const statusTimer = setInterval(() => acks.reply(), STATUS_INTERVAL_MS).unref();
     try {
-      if (ending.signal.aborted) return;
-      client.query(reports);
-      await reports.over;
+      if (abortController.signal.aborted) return;
+      client.query(acks);
+      await acks.finished;
     } finally {
-      clearInterval(again);
-      ending.signal.removeEventListener("abort", end);
+      clearInterval(statusTimer);
+      abortController.signal.removeEventListener("abort", end);
       await client.end();
     }
   }
 }
 
 /** START_REPLICATION as a `pg` query. Replies to each WAL message with its end LSN. */
-class Reports implements Submittable {
-  readonly over: Promise<void>;
+class AckStream implements Submittable {
+  readonly finished: Promise<void>;
   readonly #command: string;
   #settle: { readonly done: () => void; readonly fail: (error: unknown) => void };
   #connection: CopyBoth | null = null;
@@ -95,9 +96,9 @@ class Reports implements Submittable {
   constructor(timeline: bigint, from: Lsn) {
     this.#flushed = from;
     this.#command = `START_REPLICATION PHYSICAL ${formatLsn(from)} TIMELINE ${timeline}`;
-    const none = () => undefined;
-    this.#settle = { done: none, fail: none };
-    this.over = new Promise((done, fail) => {
+    const noop = () => undefined;
+    this.#settle = { done: noop, fail: noop };
+    this.finished = new Promise((done, fail) => {
       this.#settle = { done, fail };
     });
   }

@@ -18,8 +18,8 @@ import { renameRecycled } from "../data_directory/recycled_segments.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 import type { PostgresControl } from "./revoke.js";
-import { serveOnly } from "./slots.js";
-import { type LoadedNames, putNamesBeforePromotion } from "./sync_names.js";
+import { restrictToFollowers } from "./slots.js";
+import { applySyncStandbyNamesBeforePromotion, type LoadedNames } from "./sync_names.js";
 
 export interface PromoteOptions {
   /** Stays open during the promotion, and is unaffected by user settings. */
@@ -33,7 +33,7 @@ export interface PromoteOptions {
   /** synchronous_standby_names of the new term; never empty. */
   readonly names: string;
   /** True if `names` was set earlier and confirmed on a new connection. */
-  readonly namesProven: boolean;
+  readonly namesConfirmed: boolean;
   /** A second sidecar session, which creates the slots concurrently. */
   readonly slotSession: SqlRunner;
   /** Each follower gets a physical slot. */
@@ -41,7 +41,7 @@ export interface PromoteOptions {
   /** The sidecar's backends. All other client backends are terminated, since they could write after the promotion. */
   readonly keepPids: readonly number[];
   /** Rejects new client connections and terminates existing ones. */
-  readonly shutDoor: () => Promise<void>;
+  readonly closeClientAccess: () => Promise<void>;
   /** Resolves once the state file records the promotion. Until then the server is only prepared. */
   readonly permitted: Promise<void>;
   readonly deadlineMs: number;
@@ -76,17 +76,17 @@ type NotPromoted = Exclude<PromoteOutcome, Promoted>;
 /** Polling competes for CPU with the promotion itself. */
 const POLL_MS = 3;
 /** The request is repeated because PostgreSQL can miss one that arrives while the walreceiver exits. */
-const REQUEST_EVERY_MS = 40;
+const REQUEST_INTERVAL_MS = 40;
 const SQLSTATE_NOT_IN_RECOVERY = "55000";
 
 export async function promote(options: PromoteOptions): Promise<PromoteOutcome> {
   const deadline = deadlineAfter(options.deadlineMs);
-  const refusal = (await unfit(options)) ?? (await prepare(options, deadline));
+  const refusal = (await checkPreconditions(options)) ?? (await prepare(options, deadline));
   if (refusal !== undefined) return refusal;
   await options.permitted;
   const namesMs = deadline.elapsedMs();
-  const left = await leaveRecovery(options.session, deadline);
-  if (left === undefined) return failed(`PostgreSQL is still in recovery after ${options.deadlineMs} ms`);
+  const recoveryEnded = await endRecovery(options.session, deadline);
+  if (recoveryEnded === undefined) return failed(`PostgreSQL is still in recovery after ${options.deadlineMs} ms`);
   // A repeated request may have left its signal file behind.
   await rm(join(options.dataDir, "promote"), { force: true });
   const recoveryMs = deadline.elapsedMs() - namesMs;
@@ -101,7 +101,12 @@ const PROMOTION_START = `
          (select count(*) from pg_stat_activity where backend_type = 'walreceiver') as receivers`;
 
 /** Checks the preconditions of a promotion without changing anything. */
-async function unfit({ session, dataDir, position, term }: PromoteOptions): Promise<NotPromoted | undefined> {
+async function checkPreconditions({
+  session,
+  dataDir,
+  position,
+  term,
+}: PromoteOptions): Promise<NotPromoted | undefined> {
   const start = await oneRow<{ in_recovery: boolean; replay_lsn: string | null; receivers: string }>(
     session,
     PROMOTION_START,
@@ -134,7 +139,7 @@ async function unfit({ session, dataDir, position, term }: PromoteOptions): Prom
  * Without MATERIALIZED, PostgreSQL could evaluate pg_terminate_backend before the other conditions and terminate this
  * session.
  */
-const END_CLIENTS = `
+const TERMINATE_CLIENTS = `
   with clients as materialized (
     select pid
       from pg_stat_activity
@@ -144,23 +149,27 @@ const END_CLIENTS = `
 
 /** Performs all steps that must precede the promotion request. */
 async function prepare(options: PromoteOptions, deadline: Deadline): Promise<NotPromoted | undefined> {
-  const { dataDir, term, user, position, namesProven } = options;
-  const named = putNamesBeforePromotion({ ...options, proven: namesProven, deadlineMs: deadline.leftMs() });
-  // Confirming new names opens connections, which `shutDoor` would terminate.
-  const shut = namesProven ? options.shutDoor() : named.then(options.shutDoor);
+  const { dataDir, term, user, position, namesConfirmed } = options;
+  const namesApplied = applySyncStandbyNamesBeforePromotion({
+    ...options,
+    confirmed: namesConfirmed,
+    deadlineMs: deadline.remainingMs(),
+  });
+  // Confirming new names opens connections, which `closeClientAccess` would terminate.
+  const accessClosed = namesConfirmed ? options.closeClientAccess() : namesApplied.then(options.closeClientAccess);
   const [names] = await Promise.all([
-    named,
-    shut,
-    serveOnly(options.slotSession, options.followers, deadline.leftMs()),
+    namesApplied,
+    accessClosed,
+    restrictToFollowers(options.slotSession, options.followers, deadline.remainingMs()),
     writePlaceholders({ dataDir, held: position.timeline, term, user }),
     renameSegments(options),
   ]);
   if (names.kind === "failed") return refused("names", names.reason);
-  const ended = await poll(deadline, POLL_MS, async () => {
-    const rows = await options.session.query<{ pid: number }>(END_CLIENTS, [options.keepPids]);
+  const terminated = await poll(deadline, POLL_MS, async () => {
+    const rows = await options.session.query<{ pid: number }>(TERMINATE_CLIENTS, [options.keepPids]);
     return rows.length === 0 ? true : undefined;
   });
-  if (ended === undefined)
+  if (terminated === undefined)
     return refused(
       "sessions",
       "could not terminate client sessions that would be able to write after the promotion. Hint: kill their " +
@@ -175,10 +184,10 @@ async function renameSegments({ dataDir, term, position }: PromoteOptions): Prom
   await renameRecycled({ dataDir, term, end: position.lsn, segmentBytes: BigInt(walSegmentBytes) });
 }
 
-async function leaveRecovery(session: SqlRunner, deadline: Deadline): Promise<true | undefined> {
+async function endRecovery(session: SqlRunner, deadline: Deadline): Promise<true | undefined> {
   let requestedAtMs = Number.NEGATIVE_INFINITY;
   return poll(deadline, POLL_MS, async () => {
-    if (deadline.elapsedMs() - requestedAtMs >= REQUEST_EVERY_MS) {
+    if (deadline.elapsedMs() - requestedAtMs >= REQUEST_INTERVAL_MS) {
       requestedAtMs = deadline.elapsedMs();
       await requestPromotion(session);
     }
@@ -227,8 +236,8 @@ async function verify({ session, dataDir, term, position }: PromoteOptions): Pro
     );
   const parent = file.history.ancestors.at(-1);
   if (parent === undefined || parent.timeline !== position.timeline || parent.end !== position.lsn) {
-    const branched = parent === undefined ? "an unknown position" : `${parent.timeline}:${formatLsn(parent.end)}`;
-    return failed(`timeline ${term} forked at ${branched} instead of ${formatPosition(position)}`);
+    const forkPoint = parent === undefined ? "an unknown position" : `${parent.timeline}:${formatLsn(parent.end)}`;
+    return failed(`timeline ${term} forked at ${forkPoint} instead of ${formatPosition(position)}`);
   }
   return { kind: "promoted", history: file.history, switchLsn: parent.end, flushLsn: parseLsn(end.flush_lsn) };
 }
@@ -242,9 +251,9 @@ function refused(code: RefusedCode, reason: string): NotPromoted {
   return { kind: "refused", code, reason };
 }
 
-function failed(what: string): Extract<PromoteOutcome, { kind: "failed" }> {
+function failed(detail: string): Extract<PromoteOutcome, { kind: "failed" }> {
   return {
     kind: "failed",
-    reason: `${what}; PostgreSQL must be fenced, restarted as a standby and promoted in a new term`,
+    reason: `${detail}; PostgreSQL must be fenced, restarted as a standby and promoted in a new term`,
   };
 }

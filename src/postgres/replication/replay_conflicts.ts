@@ -48,11 +48,13 @@ export class ReplayConflicts {
   constructor(private readonly session: SqlRunner) {}
 
   /** Call repeatedly for as long as replay is blocked. */
-  async end(): Promise<void> {
+  async resolve(): Promise<void> {
     const nowMs = performance.now();
     if (nowMs < this.nextMs) return;
-    const deaf = [...this.cancelled].filter(([, times]) => times >= CANCELLATIONS_MAX).map(([pid]) => pid);
-    const rows = await this.session.query<{ startup_pid: number; pid: number | null }>(REPLAY_CONFLICTS, [deaf]);
+    const unresponsivePids = [...this.cancelled].filter(([, times]) => times >= CANCELLATIONS_MAX).map(([pid]) => pid);
+    const rows = await this.session.query<{ startup_pid: number; pid: number | null }>(REPLAY_CONFLICTS, [
+      unresponsivePids,
+    ]);
     for (const { pid } of rows) if (pid !== null) this.cancelled.set(pid, (this.cancelled.get(pid) ?? 0) + 1);
     const startup = rows[0]?.startup_pid;
     if (startup !== undefined) wake(startup);

@@ -44,7 +44,7 @@ export interface RevokeOptions {
 
 export interface RevocationOptions extends RevokeOptions {
   /** Additional parameters for the same reload, which saves the promotion a second one. */
-  readonly alongside?: Readonly<Record<string, string>>;
+  readonly extraSettings?: Readonly<Record<string, string>>;
   /**
    * Called once, when the session has observed the reload. From then on the connection for `identify` may be opened.
    */
@@ -64,7 +64,7 @@ const POLL_MS = 1;
 /** A single poll could fall between two walreceivers. */
 const EMPTY_POLLS = 3;
 /** Wait event of a startup process that has run out of WAL. It never occurs while a walreceiver is running. */
-export const WAIT_NOTHING_TO_READ = "RecoveryRetrieveRetryInterval";
+export const WAIT_END_OF_WAL = "RecoveryRetrieveRetryInterval";
 const PAUSED = "paused";
 const NOT_PAUSED = "not paused";
 /** A round is repeated only if records were replayed, so the local WAL bounds the number of rounds. */
@@ -77,16 +77,25 @@ const CONFLICTS_MAX = 20;
  * startup process ignores the change and the walreceiver keeps acknowledging WAL (docs/development/postgres.md#trap-6).
  * The caller must then run `finalPosition`, which confirms that the startup process has loaded the empty value.
  */
-export async function revoke({ session, control, deadlineMs, alongside, reloaded }: RevocationOptions): Promise<void> {
+export async function revoke({
+  session,
+  control,
+  deadlineMs,
+  extraSettings,
+  reloaded,
+}: RevocationOptions): Promise<void> {
   const deadline = deadlineAfter(deadlineMs);
-  const [before] = await Promise.all([readState(session), control.setAutoConf({ ...alongside, primary_conninfo: "" })]);
+  const [before] = await Promise.all([
+    readState(session),
+    control.setAutoConf({ ...extraSettings, primary_conninfo: "" }),
+  ]);
   await control.reload();
   let emptyPolls = 0;
-  let seen = false;
+  let reloadObserved = false;
   const done = await poll(deadline, POLL_MS, async () => {
     const state = await readState(session);
-    if (!seen && state.loadedAt !== before.loadedAt) {
-      seen = true;
+    if (!reloadObserved && state.loadedAt !== before.loadedAt) {
+      reloadObserved = true;
       reloaded?.();
     }
     if (state.receiverPid === null) emptyPolls++;
@@ -94,7 +103,7 @@ export async function revoke({ session, control, deadlineMs, alongside, reloaded
       emptyPolls = 0;
       terminate(state.receiverPid);
     }
-    return emptyPolls >= EMPTY_POLLS && seen ? true : undefined;
+    return emptyPolls >= EMPTY_POLLS && reloadObserved ? true : undefined;
   });
   if (done === undefined) {
     throw new RevokeFailed(
@@ -127,9 +136,9 @@ function terminate(pid: number): void {
 export async function finalPosition({ session, control, dataDir, deadlineMs }: PositionOptions): Promise<Position> {
   const deadline = deadlineAfter(deadlineMs);
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    const replayed = await asleepAt(session, deadline);
+    const replayed = await waitForEndOfWal(session, deadline);
     const identity = await control.identify();
-    if ((await handshake(session, deadline)) !== replayed) continue;
+    if ((await pauseAndResume(session, deadline)) !== replayed) continue;
     return { timeline: await timelineOfRecord(dataDir, identity.timeline, replayed), lsn: replayed };
   }
   throw new RevokeFailed(
@@ -152,7 +161,7 @@ interface State {
  * Retries after recovery conflicts. When replay lags far behind, even the shortest conflicting query is canceled
  * immediately.
  */
-export async function despiteReplay<T>(query: () => Promise<T>): Promise<T> {
+export async function retryOnRecoveryConflict<T>(query: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await query();
@@ -163,7 +172,7 @@ export async function despiteReplay<T>(query: () => Promise<T>): Promise<T> {
 }
 
 async function readState(session: SqlRunner): Promise<State> {
-  const row = await despiteReplay(() => oneRow<RevocationStateRow>(session, REVOCATION_STATE));
+  const row = await retryOnRecoveryConflict(() => oneRow<RevocationStateRow>(session, REVOCATION_STATE));
   return {
     loadedAt: row.loaded_at,
     receiverPid: row.receiver_pid,
@@ -177,7 +186,7 @@ async function readState(session: SqlRunner): Promise<State> {
 
 export const REPLAY_RESUME = "select pg_wal_replay_resume()";
 
-async function asleepAt(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
+async function waitForEndOfWal(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
   return (await replayUntil(session, deadline, () => false, POLL_MS)).lsn;
 }
 
@@ -195,27 +204,27 @@ export async function replayUntil(
   session: SqlRunner,
   deadline: Deadline,
   isFarEnough: (lsn: Lsn) => boolean,
-  everyMs: number,
+  intervalMs: number,
 ): Promise<Replayed> {
   let last: State | undefined;
   const conflicts = new ReplayConflicts(session);
-  const replayed = await poll(deadline, everyMs, async () => {
+  const replayed = await poll(deadline, intervalMs, async () => {
     const state = await readState(session);
     last = state;
     if (state.pauseState !== NOT_PAUSED) await session.query(REPLAY_RESUME);
     // The startup process started another walreceiver before it loaded the empty primary_conninfo.
     else if (state.receiverPid !== null) terminate(state.receiverPid);
-    else if (state.inConflict) await conflicts.end();
+    else if (state.inConflict) await conflicts.resolve();
     else if (state.replayLsn !== null) {
-      const hasEnded = state.startupWait === WAIT_NOTHING_TO_READ;
+      const hasEnded = state.startupWait === WAIT_END_OF_WAL;
       if (hasEnded || isFarEnough(state.replayLsn)) return { lsn: state.replayLsn, hasEnded };
     }
     return undefined;
   });
   if (replayed !== undefined) return replayed;
-  const at = last?.replayLsn === undefined || last.replayLsn === null ? "unknown" : formatLsn(last.replayLsn);
+  const lsnText = last?.replayLsn === undefined || last.replayLsn === null ? "unknown" : formatLsn(last.replayLsn);
   throw new RevokeFailed(
-    `WAL replay did not finish in time (replay LSN: ${at}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
+    `WAL replay did not finish in time (replay LSN: ${lsnText}, wait event: ${last?.startupWait ?? "none"}). Hint: ` +
       "cancel the queries that conflict with recovery, or retry.",
   );
 }
@@ -224,13 +233,13 @@ export async function replayUntil(
 export const REPLAY_PAUSE = "select pg_wal_replay_pause()";
 
 /** Makes the startup process search for WAL once more, and returns the replay LSN. */
-async function handshake(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
+async function pauseAndResume(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
   await session.query(REPLAY_PAUSE);
   const conflicts = new ReplayConflicts(session);
   try {
     const paused = await poll(deadline, POLL_MS, async () => {
       const { pauseState, inConflict } = await readState(session);
-      if (inConflict) await conflicts.end();
+      if (inConflict) await conflicts.resolve();
       return pauseState === PAUSED ? true : undefined;
     });
     if (paused === undefined)
@@ -241,7 +250,7 @@ async function handshake(session: SqlRunner, deadline: Deadline): Promise<Lsn> {
   } finally {
     await session.query(REPLAY_RESUME);
   }
-  return asleepAt(session, deadline);
+  return waitForEndOfWal(session, deadline);
 }
 
 async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn): Promise<Term> {

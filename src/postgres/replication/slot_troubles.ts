@@ -1,78 +1,78 @@
-import type { Trouble } from "../../core/messages/postgres_facts.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { UserSlot } from "../sql/slots.js";
 import { ARCHIVE_SLOT } from "./slots.js";
 
 /** First major version that synchronizes failover slots to standbys. */
-const COPIES_SLOTS_FROM = 17;
+const SLOT_SYNC_MIN_MAJOR = 17;
 
 /**
  * A consumer is reported when less than this fraction of the slot's WAL limit remains, which leaves time to restart it.
  */
-const LITTLE_LEFT = 0.25;
+const LOW_HEADROOM_FRACTION = 0.25;
 
 /** Reports the leader's slots that the next failover or checkpoint would lose. */
-export function troublesOfLeader(slots: readonly UserSlot[], major: number): readonly Trouble[] {
+export function leaderSlotProblems(slots: readonly UserSlot[], major: number): readonly Problem[] {
   const logical = slots.filter(({ slot_type, failover }) => slot_type === "logical" && !failover);
-  const copies = major >= COPIES_SLOTS_FROM;
-  const cut = slots.filter(isCutOff);
-  const behind = slots.filter((slot) => !isCutOff(slot) && isFarBehind(slot));
-  const troubles: Trouble[] = [];
+  const supportsSync = major >= SLOT_SYNC_MIN_MAJOR;
+  const unretained = slots.filter(isWalUnretained);
+  const behind = slots.filter((slot) => !isWalUnretained(slot) && isFarBehind(slot));
+  const problems: Problem[] = [];
   if (logical.length > 0)
-    troubles.push({
-      code: copies ? "logical_slot_ends_with_leader" : "logical_slot_kept_by_leader_alone",
+    problems.push({
+      code: supportsSync ? "logical_slot_ends_with_leader" : "logical_slot_kept_by_leader_alone",
       text:
-        `a failover or switchover would lose ${named(logical)}: ` +
-        `${copies ? "failover is not enabled" : `PostgreSQL ${major} cannot synchronize logical slots to standbys`}`,
-      next: copies
+        `a failover or switchover would lose ${formatSlots(logical)}: ` +
+        `${supportsSync ? "failover is not enabled" : `PostgreSQL ${major} cannot synchronize logical slots to standbys`}`,
+      next: supportsSync
         ? "run ALTER SUBSCRIPTION name SET (failover = true), or create the slot with failover = true"
         : "after a failover, recreate the slot and resynchronize the subscriber; PostgreSQL 17 and later can " +
           "preserve logical slots",
     });
-  if (cut.length > 0)
-    troubles.push({
+  if (unretained.length > 0)
+    problems.push({
       code: "slot_cut_off",
-      text: `WAL needed by ${named(cut)} is no longer retained: the consumer's lag exceeds rejoin.keep_wal`,
+      text: `WAL needed by ${formatSlots(unretained)} is no longer retained: the consumer's lag exceeds rejoin.keep_wal`,
       next: "restart the consumer with a new slot, or drop the slot if it is unused",
     });
   if (behind.length > 0)
-    troubles.push({
+    problems.push({
       code: "slot_far_behind",
-      text: `the consumer of ${named(behind)} is lagging, and WAL that it has not read will soon be removed`,
+      text: `the consumer of ${formatSlots(behind)} is lagging, and WAL that it has not read will soon be removed`,
       next: "start the consumer or increase rejoin.keep_wal; drop the slot if it is no longer used",
     });
-  return troubles;
+  return problems;
 }
 
-function isCutOff({ wal_status }: UserSlot): boolean {
+function isWalUnretained({ wal_status }: UserSlot): boolean {
   return wal_status === "lost" || wal_status === "unreserved";
 }
 
 /** An archive backlog is reported as a separate problem. */
 function isFarBehind({ slot_name, safe_bytes, keep_bytes }: UserSlot): boolean {
-  return slot_name !== ARCHIVE_SLOT && safe_bytes !== null && safe_bytes < keep_bytes * LITTLE_LEFT;
+  return slot_name !== ARCHIVE_SLOT && safe_bytes !== null && safe_bytes < keep_bytes * LOW_HEADROOM_FRACTION;
 }
 
 /** Reports the leader's slots that would be missing or incomplete if this follower were promoted. */
-export function troublesOfFollower(
+export function followerSlotProblems(
   leader: readonly UserSlot[],
-  here: readonly UserSlot[],
+  local: readonly UserSlot[],
   late: readonly string[],
-): readonly Trouble[] {
-  const synced = new Set(here.filter((slot) => slot.synced && slot.wal_status !== "lost").map((s) => s.slot_name));
+): readonly Problem[] {
+  const synced = new Set(local.filter((slot) => slot.synced && slot.wal_status !== "lost").map((s) => s.slot_name));
   const missing = leader.filter((slot) => slot.failover && slot.wal_status !== "lost" && !synced.has(slot.slot_name));
-  const troubles: Trouble[] = [];
+  const problems: Problem[] = [];
   if (missing.length > 0)
-    troubles.push({
+    problems.push({
       code: "logical_slot_not_synchronized",
       text:
-        `${named(missing)} ${missing.length > 1 ? "are" : "is"} not yet synchronized to this follower and would be ` +
+        `${formatSlots(missing)} ${missing.length > 1 ? "are" : "is"} not yet synchronized to this follower and would be ` +
         "lost if it were promoted",
       next:
         "keep the subscriber running; synchronization requires sync_replication_slots = on, hot_standby_feedback = " +
         "on and wal_level = logical",
     });
   if (late.includes(ARCHIVE_SLOT))
-    troubles.push({
+    problems.push({
       code: "archive_needs_leader",
       text: "this follower is missing WAL that has not been archived yet",
       next:
@@ -81,17 +81,17 @@ export function troublesOfFollower(
     });
   const consumers = late.filter((name) => name !== ARCHIVE_SLOT);
   if (consumers.length > 0)
-    troubles.push({
+    problems.push({
       code: "slot_copy_begins_late",
       text: `this follower is missing WAL that the consumer of slot ${consumers.join(", ")} still needs`,
       next:
         "wait for the consumer to catch up before a switchover to this node, or drop the slot if it is no longer " +
         "used",
     });
-  return troubles;
+  return problems;
 }
 
-function named(slots: readonly UserSlot[]): string {
+function formatSlots(slots: readonly UserSlot[]): string {
   const names = slots.map(({ slot_name, database }) => (database === null ? slot_name : `${slot_name} (${database})`));
   return `slot${names.length > 1 ? "s" : ""} ${names.join(", ")}`;
 }

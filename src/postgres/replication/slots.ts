@@ -10,7 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";
 import { TERMINATE_BACKENDS } from "../sql/replication.js";
-import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, SLOTS_OURS, type SlotRow } from "../sql/slots.js";
+import { SIDECAR_SLOTS, SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE, type SlotRow } from "../sql/slots.js";
 
 const SLOT_PREFIX = "quorate_";
 /**
@@ -43,7 +43,7 @@ export async function ensureSlots(
   session: SqlRunner,
   liveIncarnations: readonly NodeIdentity[],
 ): Promise<readonly string[]> {
-  const rows = await ours(session);
+  const rows = await listMemberSlots(session);
   for (const row of rows) if (row.lost && row.active_pid === null) await session.query(SLOT_DROP, [row.slot_name]);
   const present = new Set(rows.filter((row) => !row.lost || row.active_pid !== null).map((row) => row.slot_name));
   const missing = liveIncarnations.map(slotName).filter((name) => !present.has(name));
@@ -55,7 +55,7 @@ export async function ensureSlots(
  * Walsenders that hold a sidecar slot that is not in $1, or use a follower's name (`n2@7`) without a slot. A running
  * clone has a different name (`n2-clone@7`) and is not affected.
  */
-const WALSENDERS_UNSERVED = `
+const UNEXPECTED_WALSENDERS = `
   select r.pid
     from pg_stat_replication r
     left join pg_replication_slots s on s.active_pid = r.pid
@@ -68,21 +68,21 @@ const WALSENDERS_UNSERVED = `
  * follower's name. The other slots are dropped, which prevents reconnection.
  * @throws if a connection outlasts the deadline.
  */
-export async function serveOnly(
+export async function restrictToFollowers(
   session: SqlRunner,
   liveIncarnations: readonly NodeIdentity[],
   deadlineMs: number,
 ): Promise<void> {
-  const wanted = liveIncarnations.map(slotName);
+  const expected = liveIncarnations.map(slotName);
   const ended = await poll(deadlineAfter(deadlineMs), POLL_MS, async () => {
-    const clients = await session.query<{ pid: number }>(WALSENDERS_UNSERVED, [wanted]);
+    const clients = await session.query<{ pid: number }>(UNEXPECTED_WALSENDERS, [expected]);
     if (clients.length > 0) await session.query(TERMINATE_BACKENDS, [clients.map(({ pid }) => pid)]);
-    const others = (await ours(session)).filter(({ slot_name }) => !wanted.includes(slot_name));
+    const others = (await listMemberSlots(session)).filter(({ slot_name }) => !expected.includes(slot_name));
     // A slot that is still active is dropped in the next round.
-    let held = 0;
+    let activeCount = 0;
     for (const { slot_name, active_pid } of others)
-      if (active_pid !== null || !(await dropUnheld(session, slot_name))) held += 1;
-    return clients.length === 0 && held === 0 ? true : undefined;
+      if (active_pid !== null || !(await tryDropSlot(session, slot_name))) activeCount += 1;
+    return clients.length === 0 && activeCount === 0 ? true : undefined;
   });
   if (ended === undefined)
     throw new Error(`could not disconnect a former follower within ${deadlineMs} ms. Hint: kill its walsender.`);
@@ -90,7 +90,7 @@ export async function serveOnly(
 }
 
 /** @returns false if the former follower has reconnected to the slot, which takes only a few milliseconds. */
-async function dropUnheld(session: SqlRunner, slot: string): Promise<boolean> {
+async function tryDropSlot(session: SqlRunner, slot: string): Promise<boolean> {
   try {
     await session.query(SLOT_DROP, [slot]);
     return true;
@@ -105,44 +105,44 @@ async function dropUnheld(session: SqlRunner, slot: string): Promise<boolean> {
  * replicate physical slots. Creates missing slots, advances existing ones and drops those of former members. A lost
  * slot is recreated once its node reports a position.
  */
-export async function keepSlots(session: SqlRunner, kept: readonly KeptSlot[]): Promise<void> {
-  const wanted = new Map(kept.map(({ node, has }) => [slotName(node), has]));
-  const left = new Set<string>();
-  for (const { slot_name, active_pid, lost, pins_rows } of await ours(session)) {
-    const has = wanted.get(slot_name);
+export async function maintainStandbySlots(session: SqlRunner, kept: readonly KeptSlot[]): Promise<void> {
+  const expected = new Map(kept.map(({ node, has }) => [slotName(node), has]));
+  const remaining = new Set<string>();
+  for (const { slot_name, active_pid, lost, pins_rows } of await listMemberSlots(session)) {
+    const has = expected.get(slot_name);
     // A slot used while this node was the leader may still have an xmin, which standby feedback would pass to the new
     // leader.
     const drop = has === undefined || (lost && has !== null) || pins_rows;
     if (drop && active_pid === null) await session.query(SLOT_DROP, [slot_name]);
-    else left.add(slot_name);
+    else remaining.add(slot_name);
   }
-  for (const name of wanted.keys()) if (!left.has(name)) await session.query(SLOT_CREATE, [name, true]);
-  const known = [...wanted].flatMap(([name, has]) => (has === null ? [] : [{ name, has: formatLsn(has) }]));
+  for (const name of expected.keys()) if (!remaining.has(name)) await session.query(SLOT_CREATE, [name, true]);
+  const known = [...expected].flatMap(([name, has]) => (has === null ? [] : [{ name, has: formatLsn(has) }]));
   await session.query(SLOTS_ADVANCE, [known.map(({ name }) => name), known.map(({ has }) => has)]);
 }
 
 /** Called periodically. A leader recreates lost slots, and a follower maintains slots for the other members. */
 export async function maintainSlots(
   session: SqlRunner,
-  as: "leader" | "follower",
+  role: "leader" | "follower",
   liveIncarnations: readonly NodeIdentity[],
   kept: readonly KeptSlot[] | null,
 ): Promise<void> {
-  if (as === "leader") await ensureSlots(session, liveIncarnations);
-  else if (kept !== null) await keepSlots(session, kept);
+  if (role === "leader") await ensureSlots(session, liveIncarnations);
+  else if (kept !== null) await maintainStandbySlots(session, kept);
 }
 
 /** Maintains the archive slot on the leader. @param has start of the unarchived WAL, or null if archiving is off. */
-export async function keepArchiveSlot(session: SqlRunner, has: Lsn | null): Promise<void> {
-  const rows = await session.query<SlotRow>(SLOTS_OURS, [ARCHIVE_SLOT]);
-  const useless = rows.filter(({ active_pid, lost }) => active_pid === null && (lost || has === null));
-  for (const { slot_name } of useless) await session.query(SLOT_DROP, [slot_name]);
-  if (has === null) return;
-  if (rows.length === useless.length) await session.query(SLOT_CREATE, [ARCHIVE_SLOT, true]);
-  await session.query(SLOTS_ADVANCE, [[ARCHIVE_SLOT], [formatLsn(has)]]);
+export async function maintainArchiveSlot(session: SqlRunner, lsn: Lsn | null): Promise<void> {
+  const rows = await session.query<SlotRow>(SIDECAR_SLOTS, [ARCHIVE_SLOT]);
+  const obsolete = rows.filter(({ active_pid, lost }) => active_pid === null && (lost || lsn === null));
+  for (const { slot_name } of obsolete) await session.query(SLOT_DROP, [slot_name]);
+  if (lsn === null) return;
+  if (rows.length === obsolete.length) await session.query(SLOT_CREATE, [ARCHIVE_SLOT, true]);
+  await session.query(SLOTS_ADVANCE, [[ARCHIVE_SLOT], [formatLsn(lsn)]]);
 }
 
-async function ours(session: SqlRunner): Promise<SlotRow[]> {
-  const rows = await session.query<SlotRow>(SLOTS_OURS, [`${SLOT_PREFIX}%`]);
+async function listMemberSlots(session: SqlRunner): Promise<SlotRow[]> {
+  const rows = await session.query<SlotRow>(SIDECAR_SLOTS, [`${SLOT_PREFIX}%`]);
   return rows.filter(({ slot_name }) => slot_name !== ARCHIVE_SLOT);
 }

@@ -2,7 +2,7 @@
  * Reports subscriptions that can lose rows in a failover. A publisher never resends rows that the apply worker has
  * confirmed, even if the next leader lacks them: docs/development/postgres.md#subscriptions
  */
-import type { Trouble } from "../../core/messages/postgres_facts.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
 
 /** An enabled subscription. */
 export type Subscription = {
@@ -19,46 +19,46 @@ export const SUBSCRIPTIONS = `
    where s.subenabled order by 2, 1`;
 
 /** With these values, an apply worker waits for the quorum before it confirms. The first four are spellings of `on`. */
-const WAITS: readonly string[] = ["on", "true", "yes", "1", "remote_apply"];
+const SYNCHRONOUS_VALUES: readonly string[] = ["on", "true", "yes", "1", "remote_apply"];
 
 /** Subscriptions of `quorate move`, which prevents leader changes while they exist. */
-const OF_A_MOVE = /^quorate_move_\d+$/;
+const MIGRATION_SUBSCRIPTION = /^quorate_move_\d+$/;
 
-export function troublesOfSubscriptions(subscriptions: readonly Subscription[]): readonly Trouble[] {
-  const users = subscriptions.filter(({ name }) => !OF_A_MOVE.test(name));
-  const waiting = users.filter(waits);
-  const hasty = users.filter((subscription) => !waits(subscription));
-  const troubles: Trouble[] = [];
-  if (users.length < subscriptions.length)
-    troubles.push({
+export function subscriptionProblems(subscriptions: readonly Subscription[]): readonly Problem[] {
+  const userSubscriptions = subscriptions.filter(({ name }) => !MIGRATION_SUBSCRIPTION.test(name));
+  const synchronous = userSubscriptions.filter(waitsForQuorum);
+  const asynchronous = userSubscriptions.filter((subscription) => !waitsForQuorum(subscription));
+  const problems: Problem[] = [];
+  if (userSubscriptions.length < subscriptions.length)
+    problems.push({
       code: "move_under_way",
       text: "this cluster is replicating from another cluster as part of an online migration",
       next: "run quorate move status to see the progress",
     });
-  if (hasty.length > 0)
-    troubles.push({
+  if (asynchronous.length > 0)
+    problems.push({
       code: "subscription_loses_rows",
       text:
-        `a failover may lose the latest rows of ${named(hasty)}: they are confirmed to the publisher before a ` +
+        `a failover may lose the latest rows of ${formatSubscriptions(asynchronous)}: they are confirmed to the publisher before a ` +
         "standby has received them",
       next: "run ALTER SUBSCRIPTION name SET (synchronous_commit = on) in the subscription's database",
     });
-  if (waiting.length > 0)
-    troubles.push({
+  if (synchronous.length > 0)
+    problems.push({
       code: "subscription_may_lose_rows",
-      text: `if only the postmaster is killed, the failover may lose the latest rows of ${named(waiting)}`,
+      text: `if only the postmaster is killed, the failover may lose the latest rows of ${formatSubscriptions(synchronous)}`,
       next:
         "after such a failover, compare the tables with the publisher or resynchronize them: " +
         "docs/connecting/cdc.md#subscribing-to-another-server",
     });
-  return troubles;
+  return problems;
 }
 
-function waits({ synchronous_commit }: Subscription): boolean {
-  return WAITS.includes(synchronous_commit.toLowerCase());
+function waitsForQuorum({ synchronous_commit }: Subscription): boolean {
+  return SYNCHRONOUS_VALUES.includes(synchronous_commit.toLowerCase());
 }
 
-function named(subscriptions: readonly Subscription[]): string {
+function formatSubscriptions(subscriptions: readonly Subscription[]): string {
   const names = subscriptions.map(({ name, database }) => `${name} (${database})`);
   return `subscription${names.length > 1 ? "s" : ""} ${names.join(", ")}`;
 }

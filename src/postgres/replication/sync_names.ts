@@ -9,9 +9,9 @@ import {
   SYNC_NAMES,
   type SyncNamesRow,
   TERMINATE_BACKENDS,
-  WAL_MARK,
   WALSENDERS_COUNTED,
   type WalsenderCountedRow,
+  WRITE_WAL_RECORD,
 } from "../sql/replication.js";
 import type { PostgresControl } from "./revoke.js";
 
@@ -34,18 +34,18 @@ export type NamesOutcome =
 
 const POLL_MS = 2;
 /** Poll interval for queries on an open session. It is short because commits are waiting. */
-const SHOWN_POLL_MS = 1;
+const SESSION_POLL_MS = 1;
 /**
  * Fraction of the deadline within which every walsender must load the barrier. This usually takes a few milliseconds.
  */
-const PATIENCE = 0.4;
+const BARRIER_DEADLINE_FRACTION = 0.4;
 /** How long to wait for walsenders to load the new value before writing the WAL record that triggers status updates. */
-const MARK_WAITS_MS = 500;
-const GATE = 'ANY 1 ("gate ';
+const WALSENDER_RELOAD_WAIT_MS = 500;
+const BARRIER_PREFIX = 'ANY 1 ("gate ';
 
 /** Whether the value is a barrier, under which no commit is released. */
-export function isGate(names: string): boolean {
-  return names.startsWith(GATE);
+export function isBarrier(names: string): boolean {
+  return names.startsWith(BARRIER_PREFIX);
 }
 
 /**
@@ -57,26 +57,26 @@ export function isGate(names: string): boolean {
  * @param options.proven the value known to be in effect, or null. It is restored if a walsender fails to load the
  * barrier. If it is null, the barrier stays and commits wait.
  */
-export async function putNamesInForce(
-  options: SyncNamesOptions & { readonly proven: string | null },
+export async function applySyncStandbyNames(
+  options: SyncNamesOptions & { readonly confirmed: string | null },
 ): Promise<NamesOutcome> {
-  const { session, names, proven } = options;
+  const { session, names, confirmed } = options;
   const deadline = deadlineAfter(options.deadlineMs);
   const { names: before } = await oneRow<SyncNamesRow>(session, SYNC_NAMES);
-  const refused = refusal(names, before);
+  const refused = rejectEmptyValue(names, before);
   if (refused !== null) return refused;
-  const gate = `${GATE}${randomBytes(6).toString("hex")}")`;
-  if (!(await load(options, gate, deadline))) return notLoaded(options);
-  const holdouts = await untilNoneCounts(session, deadlineAfter(deadline.leftMs() * PATIENCE));
+  const barrier = `${BARRIER_PREFIX}${randomBytes(6).toString("hex")}")`;
+  if (!(await load(options, barrier, deadline))) return notLoaded(options);
+  const holdouts = await waitForBarrier(session, deadlineAfter(deadline.remainingMs() * BARRIER_DEADLINE_FRACTION));
   if (holdouts.length > 0) {
-    if (before === proven || before === names) await reopen(options, before, deadline);
+    if (before === confirmed || before === names) await liftBarrier(options, before, deadline);
     return failed(
       "could not change synchronous_standby_names: these walsenders did not reload in time: " +
         `${holdouts.join(", ")}. Hint: check why their standbys are unresponsive.`,
       holdouts,
     );
   }
-  return (await reopen(options, names, deadline)) ? { kind: "in_force" } : notLoaded(options);
+  return (await liftBarrier(options, names, deadline)) ? { kind: "in_force" } : notLoaded(options);
 }
 
 type WalsenderNamedRow = { pid: number; application_name: string };
@@ -95,26 +95,26 @@ const WALSENDERS_NAMED = `
  * @param options.proven such a connection was observed before any follower learned of this term, so existing walsenders
  * have the value too. Otherwise they are terminated, and the followers reconnect.
  */
-export async function putNamesBeforePromotion(
-  options: SyncNamesOptions & { readonly proven: boolean },
+export async function applySyncStandbyNamesBeforePromotion(
+  options: SyncNamesOptions & { readonly confirmed: boolean },
 ): Promise<NamesOutcome> {
-  const { session, names, proven } = options;
-  const { names: shown } = await oneRow<SyncNamesRow>(session, SYNC_NAMES);
-  if (proven && shown === names) return { kind: "in_force" };
-  const refused = refusal(names, shown);
+  const { session, names, confirmed } = options;
+  const { names: current } = await oneRow<SyncNamesRow>(session, SYNC_NAMES);
+  if (confirmed && current === names) return { kind: "in_force" };
+  const refused = rejectEmptyValue(names, current);
   if (refused !== null) return refused;
   const deadline = deadlineAfter(options.deadlineMs);
   if (!(await load(options, names, deadline))) return notLoaded(options);
   const older = await session.query<WalsenderNamedRow>(WALSENDERS_NAMED, [names]);
   const pids = older.map(({ pid }) => pid);
-  const ended = await poll(deadline, POLL_MS, async () => {
-    const left = (await session.query<WalsenderNamedRow>(WALSENDERS_NAMED, [names])).filter(({ pid }) =>
+  const terminated = await poll(deadline, POLL_MS, async () => {
+    const remaining = (await session.query<WalsenderNamedRow>(WALSENDERS_NAMED, [names])).filter(({ pid }) =>
       pids.includes(pid),
     );
-    if (left.length > 0) await session.query(TERMINATE_BACKENDS, [left.map(({ pid }) => pid)]);
-    return left.length === 0 || undefined;
+    if (remaining.length > 0) await session.query(TERMINATE_BACKENDS, [remaining.map(({ pid }) => pid)]);
+    return remaining.length === 0 || undefined;
   });
-  if (ended === true) return { kind: "in_force" };
+  if (terminated === true) return { kind: "in_force" };
   const holdouts = older.map((row) => row.application_name);
   return failed(
     `could not terminate the replication connections of ${holdouts.join(", ")}. Hint: kill their walsenders.`,
@@ -122,7 +122,7 @@ export async function putNamesBeforePromotion(
   );
 }
 
-function refusal(names: string, before: string): Failed | null {
+function rejectEmptyValue(names: string, before: string): Failed | null {
   if (names === "") return failed("synchronous_standby_names must never be empty: commits would not wait for a quorum");
   // A previously empty value takes effect late, and thousands of commits return unreplicated:
   // docs/development/postgres.md#trap-16
@@ -137,7 +137,7 @@ function refusal(names: string, before: string): Failed | null {
 /** Returns false if no new connection showed the value in time. */
 async function load(options: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
   await write(options, names);
-  return isShown(options, names, deadline);
+  return waitUntilLoaded(options, names, deadline);
 }
 
 async function write({ control }: SyncNamesOptions, names: string): Promise<void> {
@@ -146,7 +146,7 @@ async function write({ control }: SyncNamesOptions, names: string): Promise<void
 }
 
 /** The postmaster reloads before it accepts another connection, so the first attempt usually succeeds. */
-async function isShown({ control }: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
+async function waitUntilLoaded({ control }: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
   return (await poll(deadline, POLL_MS, async () => (await control.loadedNames()) === names || undefined)) === true;
 }
 
@@ -156,7 +156,7 @@ async function isShown({ control }: SyncNamesOptions, names: string, deadline: D
  * progress. If a later poll shows it without a priority, it neither releases commits nor is counted by others.
  * @returns the walsenders for which this was not confirmed in time.
  */
-async function untilNoneCounts(session: SqlRunner, deadline: Deadline): Promise<readonly string[]> {
+async function waitForBarrier(session: SqlRunner, deadline: Deadline): Promise<readonly string[]> {
   const slept = new Set<number>();
   let holdouts: readonly WalsenderCountedRow[] = [];
   await poll(deadline, POLL_MS, async () => {
@@ -173,16 +173,20 @@ async function untilNoneCounts(session: SqlRunner, deadline: Deadline): Promise<
  * triggers. The record is written before a new connection confirms the value. That is safe, because neither the barrier
  * nor `names` releases a commit too early.
  */
-async function reopen(options: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
+async function liftBarrier(options: SyncNamesOptions, names: string, deadline: Deadline): Promise<boolean> {
   await write(options, names);
-  const isCounted = await poll(deadlineAfter(Math.min(MARK_WAITS_MS, deadline.leftMs())), SHOWN_POLL_MS, async () => {
-    const rows = await options.session.query<WalsenderCountedRow>(WALSENDERS_COUNTED);
-    return rows.every((row) => row.counted || !names.includes(`"${row.application_name}"`)) || undefined;
-  });
-  await options.session.query(WAL_MARK);
-  if (!(await isShown(options, names, deadline))) return false;
+  const isCounted = await poll(
+    deadlineAfter(Math.min(WALSENDER_RELOAD_WAIT_MS, deadline.remainingMs())),
+    SESSION_POLL_MS,
+    async () => {
+      const rows = await options.session.query<WalsenderCountedRow>(WALSENDERS_COUNTED);
+      return rows.every((row) => row.counted || !names.includes(`"${row.application_name}"`)) || undefined;
+    },
+  );
+  await options.session.query(WRITE_WAL_RECORD);
+  if (!(await waitUntilLoaded(options, names, deadline))) return false;
   // A walsender that reloaded late has missed the first record.
-  if (isCounted !== true) await options.session.query(WAL_MARK);
+  if (isCounted !== true) await options.session.query(WRITE_WAL_RECORD);
   return true;
 }
 

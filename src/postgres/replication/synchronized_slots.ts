@@ -2,7 +2,7 @@
  * Keeps logical subscribers from receiving rows that a failover would lose. From PostgreSQL 17 on, failover slots can
  * wait for physical slots: docs/development/postgres.md#user-slots
  */
-import { ownCopyIn } from "../../core/quorum/enforcement.js";
+import { findSelfAckName } from "../../core/quorum/enforcement.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { synchronizesSlots } from "../server/settings.js";
 import type { SafeStartOptions } from "../server/start_options.js";
@@ -21,17 +21,17 @@ const ANY = /^ANY (\d+) \((.*)\)$/;
 export function slotsToWaitFor(
   names: string,
   walsenders: readonly WalsenderRow[],
-  named: readonly string[],
+  listed: readonly string[],
 ): readonly string[] | null {
   // A single remaining member acknowledges its own commits without a slot
   // (docs/development/postgres.md#single-remaining-member).
-  if (ownCopyIn(names) !== null) return [];
+  if (findSelfAckName(names) !== null) return [];
   const [, need = "", followers = ""] = ANY.exec(names) ?? [];
   const streaming = walsenders
     .filter(({ state, applicationName }) => state === "streaming" && followers.includes(`"${applicationName}"`))
     .flatMap(({ slot, flushLsn }) => (slot === null ? [] : [{ slot, flushLsn: flushLsn ?? 0n }]))
     .sort(
-      (a, b) => Number(named.includes(b.slot)) - Number(named.includes(a.slot)) || (a.flushLsn < b.flushLsn ? 1 : -1),
+      (a, b) => Number(listed.includes(b.slot)) - Number(listed.includes(a.slot)) || (a.flushLsn < b.flushLsn ? 1 : -1),
     );
   if (need === "" || streaming.length < Number(need)) return null;
   return streaming
@@ -51,19 +51,22 @@ const RUNNING_TRANSACTIONS = `
      and exists (select from pg_stat_replication where backend_start > clock_timestamp() - interval '1 minute')`;
 
 /** Called periodically on the leader, to shorten the window in which a failover would lose a new slot. */
-export async function hurryCopies(session: SqlRunner, { binaries, userSettings }: SafeStartOptions): Promise<void> {
+export async function expediteSlotSync(
+  session: SqlRunner,
+  { binaries, userSettings }: SafeStartOptions,
+): Promise<void> {
   if (synchronizesSlots(binaries.major, userSettings)) await session.query(RUNNING_TRANSACTIONS);
 }
 
 /** Called on the leader before it accepts clients, and periodically afterwards. */
-export async function holdSubscribersBack(session: SqlRunner, start: SafeStartOptions): Promise<void> {
-  const chosen = Object.keys(start.userSettings ?? {}).some((name) => name.toLowerCase() === SETTING);
-  if (chosen || !synchronizesSlots(start.binaries.major, start.userSettings)) return;
+export async function updateSynchronizedStandbySlots(session: SqlRunner, start: SafeStartOptions): Promise<void> {
+  const isUserConfigured = Object.keys(start.userSettings ?? {}).some((name) => name.toLowerCase() === SETTING);
+  if (isUserConfigured || !synchronizesSlots(start.binaries.major, start.userSettings)) return;
   const { shown } = await oneRow<{ shown: string }>(session, `select current_setting('${SETTING}') as shown`);
-  const named = shown.split(",").map((name) => name.trim());
+  const listed = shown.split(",").map((name) => name.trim());
   const { names, walsenders } = await observeLeader(session);
-  const wanted = slotsToWaitFor(names, walsenders, named);
-  if (wanted === null || wanted.join() === named.join()) return;
-  await writeAutoConf(start.dataDir, { [SETTING]: wanted.join(", ") }, start.user);
+  const desired = slotsToWaitFor(names, walsenders, listed);
+  if (desired === null || desired.join() === listed.join()) return;
+  await writeAutoConf(start.dataDir, { [SETTING]: desired.join(", ") }, start.user);
   await session.query("SELECT pg_reload_conf()");
 }

@@ -3,11 +3,11 @@ import type { Lsn } from "../../core/log/lsn.js";
 import type { Position } from "../../core/log/position.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { endOfLog } from "../data_directory/log_end.js";
+import { findWalEnd } from "../data_directory/log_end.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import { oneRow } from "../session/runner.js";
 import { observeStandby } from "./observe.js";
-import { despiteReplay, type PositionOptions, replayUntil } from "./revoke.js";
+import { type PositionOptions, replayUntil, retryOnRecoveryConflict } from "./revoke.js";
 
 export interface Unreplayed {
   readonly position: Position;
@@ -45,14 +45,17 @@ export async function unreplayedPosition(options: PositionOptions): Promise<Unre
   // The WAL reader is ahead of replay by its decode buffer, the page headers within that range, and the current page.
   const readAhead =
     2n *
-    (BigInt((await despiteReplay(() => oneRow<{ bytes: string }>(session, READ_AHEAD))).bytes) + BigInt(PAGE_BYTES));
+    (BigInt((await retryOnRecoveryConflict(() => oneRow<{ bytes: string }>(session, READ_AHEAD))).bytes) +
+      BigInt(PAGE_BYTES));
   const unopened = ((reloaded.lsn + readAhead) / segmentBytes + 1n) * segmentBytes;
   const opened = await until((lsn) => lsn > unopened);
   if (opened.hasEnded) return null;
   // PostgreSQL starts its first walreceiver only after replaying the WAL that it found at startup.
-  const isIntact = (await despiteReplay(() => observeStandby(session))).receiveLsn !== null;
+  const isIntact = (await retryOnRecoveryConflict(() => observeStandby(session))).receiveLsn !== null;
   const replayed = { timeline, lsn: opened.lsn };
-  const position = await endOfLog(dataDir, replayed, { segmentsAhead: SEGMENTS_AHEAD_MIN, isIntact });
-  const now = await until(() => true);
-  return position === null || now.hasEnded || now.lsn >= position.lsn ? null : { position, replayLsn: now.lsn };
+  const position = await findWalEnd(dataDir, replayed, { segmentsAhead: SEGMENTS_AHEAD_MIN, isIntact });
+  const current = await until(() => true);
+  return position === null || current.hasEnded || current.lsn >= position.lsn
+    ? null
+    : { position, replayLsn: current.lsn };
 }

@@ -22,15 +22,15 @@ export interface SlotPlan {
 /** Plans a follower's changes to user slots. Only inactive slots that a leader has or had (`ofLeader`) are dropped. */
 export function planSlots(
   leader: readonly UserSlot[],
-  here: readonly UserSlot[],
+  local: readonly UserSlot[],
   ofLeader: ReadonlySet<string>,
 ): SlotPlan {
   const copies = new Map(leader.filter(({ slot_type }) => slot_type === "physical").map((s) => [s.slot_name, s]));
   const known = new Set([...ofLeader, ...leader.map(({ slot_name }) => slot_name)]);
-  const idle = here.filter((slot) => known.has(slot.slot_name) && !slot.active && !slot.synced);
-  const drop = idle.filter((slot) => isUseless(slot, copies.get(slot.slot_name)));
+  const idle = local.filter((slot) => known.has(slot.slot_name) && !slot.active && !slot.synced);
+  const drop = idle.filter((slot) => isObsolete(slot, copies.get(slot.slot_name)));
   const dropped = new Set(drop.map(({ slot_name }) => slot_name));
-  const kept = new Set(here.map(({ slot_name }) => slot_name).filter((name) => !dropped.has(name)));
+  const kept = new Set(local.map(({ slot_name }) => slot_name).filter((name) => !dropped.has(name)));
   return {
     drop: [...dropped],
     create: [...copies.values()]
@@ -50,12 +50,12 @@ export function planSlots(
  * the same name. A physical slot is obsolete if the leader has none with that name, if it is lost, if it reserves no
  * WAL while the leader's does, or if it has an xmin.
  */
-function isUseless(slot: UserSlot, copied: UserSlot | undefined): boolean {
-  if (slot.slot_type === "logical" || copied === undefined) return true;
-  return slot.wal_status === "lost" || slot.pins_rows || (slot.restart_lsn === null && copied.restart_lsn !== null);
+function isObsolete(slot: UserSlot, original: UserSlot | undefined): boolean {
+  if (slot.slot_type === "logical" || original === undefined) return true;
+  return slot.wal_status === "lost" || slot.pins_rows || (slot.restart_lsn === null && original.restart_lsn !== null);
 }
 
-export async function carryOut(session: SqlRunner, { drop, create, advance }: SlotPlan): Promise<void> {
+export async function applySlotPlan(session: SqlRunner, { drop, create, advance }: SlotPlan): Promise<void> {
   for (const name of drop) await session.query(SLOT_DROP, [name]);
   for (const { name, reserve } of create) await session.query(SLOT_CREATE, [name, reserve]);
   await session.query(SLOTS_ADVANCE, [advance.map(({ name }) => name), advance.map(({ has }) => has)]);
@@ -65,15 +65,15 @@ export async function carryOut(session: SqlRunner, { drop, create, advance }: Sl
  * Returns the copied slots that start after the leader's restart_lsn. Their consumers would miss WAL after a failover,
  * unless `hasWalAt` shows that this node still has it.
  */
-export function beginTooLate(
+export function findSlotsMissingWal(
   leader: readonly UserSlot[],
-  here: readonly UserSlot[],
+  local: readonly UserSlot[],
   hasWalAt: (lsn: bigint) => boolean,
 ): readonly string[] {
   return leader.flatMap(({ slot_name, slot_type, restart_lsn, wal_status }) => {
-    const copy = here.find((slot) => slot.slot_name === slot_name);
+    const copy = local.find((slot) => slot.slot_name === slot_name);
     if (slot_type !== "physical" || restart_lsn === null || wal_status === "lost" || !copy?.restart_lsn) return [];
-    const needs = parseLsn(restart_lsn);
-    return parseLsn(copy.restart_lsn) > needs && !hasWalAt(needs) ? [slot_name] : [];
+    const neededLsn = parseLsn(restart_lsn);
+    return parseLsn(copy.restart_lsn) > neededLsn && !hasWalAt(neededLsn) ? [slot_name] : [];
   });
 }

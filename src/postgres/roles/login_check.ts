@@ -58,10 +58,10 @@ export function loginPaths({ password, before, after }: RoleLogin, passwordAfter
  */
 function reachable(rules: readonly HbaRule[], clients?: HbaRule): readonly HbaRule[] {
   const relevant = rules.filter((rule) => clients === undefined || overlap(rule, clients));
-  const hides = (earlier: HbaRule, rule: HbaRule) =>
+  const shadows = (earlier: HbaRule, rule: HbaRule) =>
     [rule, clients ?? rule].some((each) => coversType(earlier, each)) &&
     [rule, clients ?? rule].some((each) => coversAddress(earlier, each));
-  return relevant.filter((rule, index) => !relevant.slice(0, index).some((earlier) => hides(earlier, rule)));
+  return relevant.filter((rule, index) => !relevant.slice(0, index).some((earlier) => shadows(earlier, rule)));
 }
 
 function coversType(wide: HbaRule, narrow: HbaRule): boolean {

@@ -8,18 +8,18 @@ import { compareNumbers, type RulesetRecord, sameRuleset } from "../../core/rule
 import { oneRow, type SqlRunner } from "../session/runner.js";
 
 /** Whether `rows` followed by `ours` yields the same effective rulesets as `ours` alone. */
-export function agrees(rows: readonly RulesetRecord[], ours: readonly RulesetRecord[]): boolean {
-  const [said, meant] = [compact([...rows, ...ours]), compact(ours)];
-  return said.length === meant.length && said.every((record, i) => isSame(record, meant[i]));
+export function isConsistentWith(rows: readonly RulesetRecord[], records: readonly RulesetRecord[]): boolean {
+  const [actual, expected] = [compact([...rows, ...records]), compact(records)];
+  return actual.length === expected.length && actual.every((record, i) => isSame(record, expected[i]));
 }
 
 function isSame(a: RulesetRecord, b: RulesetRecord | undefined): boolean {
   if (b === undefined || a.state !== b.state || compareNumbers(a.number, b.number) !== 0) return false;
-  if (givenUpText(a) !== givenUpText(b)) return false;
+  if (formatForceRemoved(a) !== formatForceRemoved(b)) return false;
   return a.ruleset === null || b.ruleset === null ? a.ruleset === b.ruleset : sameRuleset(a.ruleset, b.ruleset);
 }
 
-function givenUpText({ givenUp = [] }: RulesetRecord): string {
+function formatForceRemoved({ givenUp = [] }: RulesetRecord): string {
   return givenUp
     .map(({ id, incarnation }) => `${id} ${incarnation}`)
     .sort()
@@ -27,8 +27,8 @@ function givenUpText({ givenUp = [] }: RulesetRecord): string {
 }
 
 /** quorate.given_up exists only if nodes have been force-removed. */
-const PRESENT = "select to_regclass($1) is not null as present";
-const LAST = "select coalesce(max(seq), 0)::text as seq from quorate.ruleset_history";
+const TABLE_EXISTS = "select to_regclass($1) is not null as present";
+const LAST_SEQ = "select coalesce(max(seq), 0)::text as seq from quorate.ruleset_history";
 
 /**
  * Empties the related tables and returns the highest `seq`. The new rows are inserted after it, so that readers notice
@@ -36,10 +36,10 @@ const LAST = "select coalesce(max(seq), 0)::text as seq from quorate.ruleset_his
  */
 export async function lastForeignRow(session: SqlRunner): Promise<string> {
   for (const table of ["quorate.given_up", "quorate.leadership_history"]) {
-    const { present } = await oneRow<{ present: boolean }>(session, PRESENT, [table]);
+    const { present } = await oneRow<{ present: boolean }>(session, TABLE_EXISTS, [table]);
     if (present) await session.query(`delete from ${table}`);
   }
-  return (await oneRow<{ seq: string }>(session, LAST)).seq;
+  return (await oneRow<{ seq: string }>(session, LAST_SEQ)).seq;
 }
 
 export async function removeUpTo(session: SqlRunner, seq: string): Promise<void> {

@@ -6,7 +6,7 @@ import type { SqlRunner } from "../session/runner.js";
  * A separate table, because older versions reject a ruleset with unknown fields and adding a column would block readers
  * (docs/development/postgres.md#rulesets-in-the-wal).
  */
-const GIVEN_UP_CREATE = `
+const FORCE_REMOVED_CREATE = `
   create table if not exists quorate.given_up (
     term bigint not null,
     subterm integer not null,
@@ -15,37 +15,40 @@ const GIVEN_UP_CREATE = `
     primary key (term, subterm, node, incarnation)
   )`;
 
-const GIVEN_UP_INSERT = `
+const FORCE_REMOVED_INSERT = `
   insert into quorate.given_up (term, subterm, node, incarnation)
   select $1::bigint, $2::integer, node, incarnation from unnest($3::text[], $4::text[]) as given (node, incarnation)
       on conflict do nothing`;
 
 /** Must run in the transaction that writes the record, so that both become durable together. */
-export async function insertGivenUp(
+export async function insertForceRemoved(
   session: SqlRunner,
   { term, subterm }: RulesetNumber,
   nodes: readonly NodeIdentity[],
 ): Promise<void> {
-  await session.query(GIVEN_UP_CREATE);
+  await session.query(FORCE_REMOVED_CREATE);
   const columns = [nodes.map(({ id }) => id), nodes.map(({ incarnation }) => incarnation)];
-  await session.query(GIVEN_UP_INSERT, [String(term), subterm, ...columns]);
+  await session.query(FORCE_REMOVED_INSERT, [String(term), subterm, ...columns]);
 }
 
-const GIVEN_UP_SELECT = `
+const FORCE_REMOVED_SELECT = `
   select term::text, subterm, node, incarnation from quorate.given_up order by term, subterm, node, incarnation`;
 
 /**
  * Must be called after reading the records, so that each record's nodes are already visible.
  * @throws if the table cannot be read, since the old rulesets would otherwise appear to still apply.
  */
-export async function withGivenUp<Row extends RulesetRecord>(session: SqlRunner, rows: readonly Row[]): Promise<Row[]> {
-  const found = await session.query<{ term: string; subterm: number; node: string; incarnation: string }>(
-    GIVEN_UP_SELECT,
+export async function withForceRemoved<Row extends RulesetRecord>(
+  session: SqlRunner,
+  rows: readonly Row[],
+): Promise<Row[]> {
+  const removals = await session.query<{ term: string; subterm: number; node: string; incarnation: string }>(
+    FORCE_REMOVED_SELECT,
   );
   return rows.map((row) => {
     const { term, subterm } = row.number;
-    const givenUp = found
-      .filter((given) => BigInt(given.term) === term && given.subterm === subterm)
+    const givenUp = removals
+      .filter((removal) => BigInt(removal.term) === term && removal.subterm === subterm)
       .map(({ node, incarnation }) => ({ id: node, incarnation }));
     return row.state === "proposed" && givenUp.length > 0 ? { ...row, givenUp } : row;
   });

@@ -49,11 +49,11 @@ const LEADERSHIP_PRESENT = "select to_regclass('quorate.leadership_history') is 
  * Inserts the row for a term. Waits neither for a quorum nor beyond the lock timeout.
  * @throws any PostgreSQL error. The history then shows the term without phase durations.
  */
-export async function keepEvidence(session: SqlRunner, evidence: TermEvidence): Promise<void> {
+export async function recordEvidence(session: SqlRunner, evidence: TermEvidence): Promise<void> {
   await localTransaction(session, () => writeEvidence(session, evidence));
 }
 
-/** The statements of `keepEvidence`, for use in an open transaction. */
+/** The statements of `recordEvidence`, for use in an open transaction. */
 export async function writeEvidence(session: SqlRunner, evidence: TermEvidence): Promise<void> {
   const { term, leader } = evidence;
   const json: z.infer<typeof EVIDENCE> = {
@@ -108,12 +108,12 @@ const RULESET_LOG = `
 /** Works on a standby. A missing table counts as empty. @throws if a table cannot be read. */
 export async function readLeadershipLog(session: SqlRunner): Promise<LeadershipLog> {
   if (!(await mayReadSchema(session))) return { records: [], evidence: [] };
-  const records = await rowsOf<RulesetLogRow>(session, RULESET_LOG);
-  const kept = await rowsOf<LeadershipSelectRow>(session, LEADERSHIP_SELECT);
-  return { records: records.reverse().flatMap(recordOf), evidence: kept.flatMap(evidenceOf) };
+  const records = await selectRows<RulesetLogRow>(session, RULESET_LOG);
+  const evidenceRows = await selectRows<LeadershipSelectRow>(session, LEADERSHIP_SELECT);
+  return { records: records.reverse().flatMap(parseRecord), evidence: evidenceRows.flatMap(parseEvidence) };
 }
 
-async function rowsOf<Row extends Record<string, unknown>>(session: SqlRunner, statement: string): Promise<Row[]> {
+async function selectRows<Row extends Record<string, unknown>>(session: SqlRunner, statement: string): Promise<Row[]> {
   try {
     return await session.query<Row>(statement, [ROWS_MAX]);
   } catch (error) {
@@ -122,16 +122,16 @@ async function rowsOf<Row extends Record<string, unknown>>(session: SqlRunner, s
   }
 }
 
-function recordOf({ term, subterm, state, written_by, cause, at }: RulesetLogRow): LoggedRecord[] {
+function parseRecord({ term, subterm, state, written_by, cause, at }: RulesetLogRow): LoggedRecord[] {
   if (state !== "proposed" && state !== "decided" && state !== "void") return [];
   return [{ number: { term: BigInt(term), subterm }, state, writtenBy: written_by, cause, at }];
 }
 
 /** Ignores a row that does not match the schema. */
-function evidenceOf({ term, leader, evidence }: LeadershipSelectRow): TermEvidence[] {
+function parseEvidence({ term, leader, evidence }: LeadershipSelectRow): TermEvidence[] {
   const parsed = EVIDENCE.safeParse(JSON.parse(evidence));
   if (!parsed.success) return [];
-  const { started_unix_ms, detect_ms, recruit_ms, promote_ms, establish_ms, ...same } = parsed.data;
+  const { started_unix_ms, detect_ms, recruit_ms, promote_ms, establish_ms, ...rest } = parsed.data;
   const phases = { detectMs: detect_ms, recruitMs: recruit_ms, promoteMs: promote_ms, establishMs: establish_ms };
-  return [{ ...same, ...phases, term: BigInt(term), leader, startedUnixMs: started_unix_ms }];
+  return [{ ...rest, ...phases, term: BigInt(term), leader, startedUnixMs: started_unix_ms }];
 }

@@ -1,7 +1,7 @@
 /** Diagnoses which user object or setting made the sidecar's setup statements fail, and suggests a fix. */
 import { basename } from "node:path";
 import { lookUp } from "../../core/look_up.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { SqlRunner } from "../session/runner.js";
 
 export interface Refusal {
@@ -10,7 +10,7 @@ export interface Refusal {
 }
 
 /** Additional fields of a PostgreSQL error. */
-interface Told {
+interface ErrorFields {
   /** Base name of the source file that raised the error. */
   readonly file?: string | undefined;
   /** The error context, which lists the running functions. */
@@ -18,9 +18,9 @@ interface Told {
 }
 
 /** For each known library, the setting that makes it accept the sidecar's statements. */
-const LETS_PASS: Readonly<Record<string, string>> = { credcheck: "credcheck.encrypted_password_allowed: on" };
+const LIBRARY_SETTINGS: Readonly<Record<string, string>> = { credcheck: "credcheck.encrypted_password_allowed: on" };
 
-const LOCKED = "55P03";
+const SQLSTATE_LOCK_NOT_AVAILABLE = "55P03";
 
 /**
  * Event triggers that fire in a sidecar session and whose function appears in $1. Ordinary triggers do not fire there,
@@ -36,44 +36,46 @@ type TriggerRow = { name: string; always: boolean };
 const LIBRARIES = "select current_setting('shared_preload_libraries') as names";
 
 /** @param session may be closed, in which case only the error itself is reported. */
-export async function refusalOf(session: SqlRunner, error: unknown): Promise<Refusal> {
-  const { file, where } = (error instanceof Error ? error : {}) as Told;
-  const said = explain(error);
+export async function diagnoseRefusal(session: SqlRunner, error: unknown): Promise<Refusal> {
+  const { file, where } = (error instanceof Error ? error : {}) as ErrorFields;
+  const message = errorMessage(error);
   // Only errors from the server have a severity.
   if (!(error instanceof Error && "severity" in error))
     return {
-      reason: `PostgreSQL did not respond to the leader's setup statements: ${said}`,
+      reason: `PostgreSQL did not respond to the leader's setup statements: ${message}`,
       nextStep: "check the PostgreSQL log on that node",
     };
-  const named = where === undefined ? [] : await rowsOf<TriggerRow>(session, TRIGGERS_NAMED, [where]);
-  const [trigger] = named;
+  const triggers = where === undefined ? [] : await queryOrEmpty<TriggerRow>(session, TRIGGERS_NAMED, [where]);
+  const [trigger] = triggers;
   if (trigger !== undefined) {
     const { name, always } = trigger;
     return {
-      reason: `event trigger ${name} rejects the leader's setup statements: ${said}`,
+      reason: `event trigger ${name} rejects the leader's setup statements: ${message}`,
       nextStep: always
         ? `run ALTER EVENT TRIGGER ${name} ENABLE; without ALWAYS, the trigger still fires for users but not for ` +
           "the sidecar"
         : `run ALTER EVENT TRIGGER ${name} DISABLE`,
     };
   }
-  if (hasCode(error, LOCKED))
+  if (hasCode(error, SQLSTATE_LOCK_NOT_AVAILABLE))
     return {
-      reason: `a lock blocks the leader's setup statements: ${said}`,
+      reason: `a lock blocks the leader's setup statements: ${message}`,
       nextStep: "end the transaction that holds the lock (see pg_locks), then retry",
     };
-  const loaded = (await rowsOf<{ names: string }>(session, LIBRARIES)).flatMap(({ names }) => librariesIn(names));
+  const loaded = (await queryOrEmpty<{ names: string }>(session, LIBRARIES)).flatMap(({ names }) =>
+    parseLibraries(names),
+  );
   const library = loaded.find((name) => `${name}.c` === file);
   if (library === undefined)
     return {
-      reason: `PostgreSQL rejects the leader's setup statements: ${said}`,
+      reason: `PostgreSQL rejects the leader's setup statements: ${message}`,
       nextStep:
         "fix the reported error; a superuser must be able to create roles, a schema and " +
         `tables${loaded.length === 0 ? "" : ` (loaded libraries: ${loaded.join(", ")})`}`,
     };
-  const setting = lookUp(LETS_PASS, library);
+  const setting = lookUp(LIBRARY_SETTINGS, library);
   return {
-    reason: `library ${library} rejects the leader's setup statements: ${said}`,
+    reason: `library ${library} rejects the leader's setup statements: ${message}`,
     nextStep:
       setting === undefined
         ? `configure ${library} in postgres.settings to allow these statements, or stop loading it`
@@ -82,12 +84,12 @@ export async function refusalOf(session: SqlRunner, error: unknown): Promise<Ref
 }
 
 /** Returns the names in `shared_preload_libraries`, without directories and extensions. */
-function librariesIn(setting: string): readonly string[] {
+function parseLibraries(setting: string): readonly string[] {
   const paths = setting.split(",").map((path) => path.trim().replace(/^"(.*)"$/, "$1"));
   return paths.filter((path) => path !== "").map((path) => basename(path, ".so"));
 }
 
-async function rowsOf<Row extends Record<string, unknown>>(
+async function queryOrEmpty<Row extends Record<string, unknown>>(
   session: SqlRunner,
   text: string,
   values: readonly unknown[] = [],

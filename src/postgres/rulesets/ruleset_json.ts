@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { copiesAlone, type Policy } from "../../core/ruleset/policy.js";
+import { type Policy, plainCopyCount } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import type { Ruleset } from "../../core/ruleset/ruleset.js";
 
@@ -39,7 +39,7 @@ export function formatRuleset({ policy, cohort }: Ruleset): string {
 
 function policyRecord(policy: Policy): z.input<typeof POLICY> {
   if (policy === "majority") return { kind: "majority" };
-  const copies = copiesAlone(policy);
+  const copies = plainCopyCount(policy);
   return copies === null ? { kind: "tree", tree: policy } : { kind: "at_least", copies };
 }
 
@@ -48,10 +48,10 @@ export function parseRuleset(text: string): { readonly ruleset: Ruleset } | { re
   const parsed = RULESET.safeParse(JSON.parse(text));
   if (!parsed.success) return { fault: z.prettifyError(parsed.error) };
   const { policy, cohort } = parsed.data;
-  return { ruleset: { policy: policyOf(policy), cohort } };
+  return { ruleset: { policy: parsePolicyRecord(policy), cohort } };
 }
 
-function policyOf(record: z.output<typeof POLICY>): Policy {
+function parsePolicyRecord(record: z.output<typeof POLICY>): Policy {
   if (record.kind === "tree") return record.tree;
   return record.kind === "majority" ? "majority" : { at_least: record.copies };
 }

@@ -11,11 +11,11 @@ import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier } from "../session/scram_v
 import { FLUSH_LSN, type FlushLsnRow, TERMINATE_BACKENDS } from "../sql/replication.js";
 import { alterRolePassword, createReplicationRole } from "../sql/roles.js";
 import { RULESET_LOCK } from "../sql/ruleset_schema.js";
-import { agrees, lastForeignRow, removeUpTo } from "./foreign_rows.js";
-import { insertGivenUp, withGivenUp } from "./given_up_table.js";
+import { isConsistentWith, lastForeignRow, removeUpTo } from "./foreign_rows.js";
+import { insertForceRemoved, withForceRemoved } from "./given_up_table.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";
 import { ensureSchema, mayReadSchema, schemaState } from "./schema_owner.js";
-import { tellWitnesses } from "./wal_message.js";
+import { notifyWitnesses } from "./wal_message.js";
 
 export interface RulesetRow extends RulesetRecord {
   /** Human-readable reason for the record. */
@@ -29,7 +29,7 @@ export type RulesetsRead =
   /** A user modified the table. The reason identifies the invalid row. */
   | { readonly kind: "damaged"; readonly reason: string };
 
-export interface FoundingOptions {
+export interface BootstrapOptions {
   /** Null leaves the superuser's password unchanged, because other clients use it. */
   readonly superuser: { readonly name: string; readonly password: string } | null;
   /** `random`: the sidecar generated the password, so it needs no slow hash. */
@@ -57,12 +57,12 @@ const SQLSTATES_NO_TABLE = ["42P01", "3F000"];
 const ROLE_EXISTS = "select exists (select from pg_roles where rolname = $1) as present";
 
 /** Creates the roles, the schema and the first ruleset in one transaction. Returns the LSN that a quorum must flush. */
-export function foundCluster(session: SqlRunner, options: FoundingOptions): Promise<Lsn> {
-  return localTransaction(session, () => writeFounding(session, options));
+export function bootstrapCluster(session: SqlRunner, options: BootstrapOptions): Promise<Lsn> {
+  return localTransaction(session, () => writeBootstrap(session, options));
 }
 
-/** The statements of `foundCluster`, for use in an open transaction. */
-export async function writeFounding(session: SqlRunner, options: FoundingOptions): Promise<void> {
+/** The statements of `bootstrapCluster`, for use in an open transaction. */
+export async function writeBootstrap(session: SqlRunner, options: BootstrapOptions): Promise<void> {
   const { superuser, replication, term, ruleset, writtenBy, cause } = options;
   if (superuser !== null)
     await session.query(alterRolePassword(superuser.name, scramVerifier(superuser.password, ITERATIONS)));
@@ -74,7 +74,7 @@ export async function writeFounding(session: SqlRunner, options: FoundingOptions
   await lockTable(session);
   const first: RulesetRow = { number: { term, subterm: 0 }, state: "proposed", ruleset, writtenBy, cause };
   await insertRow(session, first);
-  await tellWitnesses(session, [first]);
+  await notifyWitnesses(session, [first]);
 }
 
 /**
@@ -89,22 +89,22 @@ export async function writeFounding(session: SqlRunner, options: FoundingOptions
 export async function writeRuleset(
   session: SqlRunner,
   row: RulesetRow,
-  standing: readonly RulesetRecord[] = [],
+  effectiveRecords: readonly RulesetRecord[] = [],
 ): Promise<Lsn> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await localTransaction(session, async () => {
         await lockTable(session);
-        const last = (await contradicts(session, row, standing)) ? await lastForeignRow(session) : null;
-        if (last !== null || !(await holdsAll(session, standing)))
-          for (const lost of standing) await insertRow(session, again(lost));
+        const last = (await hasForeignRows(session, row, effectiveRecords)) ? await lastForeignRow(session) : null;
+        if (last !== null || !(await containsAll(session, effectiveRecords)))
+          for (const lost of effectiveRecords) await insertRow(session, asRewritten(lost));
         await insertRow(session, row);
-        await tellWitnesses(session, [...standing, row]);
+        await notifyWitnesses(session, [...effectiveRecords, row]);
         if (last !== null) await removeUpTo(session, last);
       });
     } catch (error) {
       if (!hasCode(error, SQLSTATE_LOCK_NOT_AVAILABLE) || attempt === ATTEMPTS_MAX) throw error;
-      await endLockHolders(session);
+      await terminateLockHolders(session);
     }
   }
 }
@@ -113,11 +113,19 @@ export async function writeRuleset(
  * Whether the table contains foreign or damaged rows. This reads the whole table, so it runs only when a leader
  * rewrites an existing proposal after finding its records missing, and never delays a failover.
  */
-async function contradicts(session: SqlRunner, row: RulesetRow, standing: readonly RulesetRecord[]): Promise<boolean> {
-  const isAgain = standing.some(({ state, number }) => state === row.state && compareNumbers(number, row.number) === 0);
-  if (row.state !== "proposed" || !isAgain) return false;
-  const found = await read(session, RULESET_SELECT);
-  return found.kind === "damaged" || (found.kind === "rows" && !agrees(found.rows, [...standing, row]));
+async function hasForeignRows(
+  session: SqlRunner,
+  row: RulesetRow,
+  effectiveRecords: readonly RulesetRecord[],
+): Promise<boolean> {
+  const isRewrite = effectiveRecords.some(
+    ({ state, number }) => state === row.state && compareNumbers(number, row.number) === 0,
+  );
+  if (row.state !== "proposed" || !isRewrite) return false;
+  const result = await read(session, RULESET_SELECT);
+  return (
+    result.kind === "damaged" || (result.kind === "rows" && !isConsistentWith(result.rows, [...effectiveRecords, row]))
+  );
 }
 
 /** The newest decided ruleset. The first ruleset in the table counts as decided. */
@@ -161,14 +169,14 @@ const RULESET_NUMBERS = `
     join quorate.ruleset_history h
       on h.state = 'proposed' and h.term = wanted.term and h.subterm = wanted.subterm`;
 
-async function holdsAll(session: SqlRunner, records: readonly RulesetRecord[]): Promise<boolean> {
+async function containsAll(session: SqlRunner, records: readonly RulesetRecord[]): Promise<boolean> {
   const numbers = records.filter(({ state }) => state === "proposed").map(({ number }) => number);
   if (numbers.length === 0) return true;
   const params = [numbers.map(({ term }) => String(term)), numbers.map(({ subterm }) => subterm)];
   return (await oneRow<{ found: number }>(session, RULESET_NUMBERS, params)).found === numbers.length;
 }
 
-function again(record: RulesetRecord): RulesetRow {
+function asRewritten(record: RulesetRecord): RulesetRow {
   return { ...record, cause: "rewritten because it was missing from the table" };
 }
 
@@ -180,7 +188,7 @@ async function insertRow(session: SqlRunner, row: RulesetRow): Promise<void> {
   const { number, state, ruleset, writtenBy, cause, givenUp } = row;
   const json = ruleset === null ? null : formatRuleset(ruleset);
   await session.query(RULESET_INSERT, [String(number.term), number.subterm, state, json, writtenBy, cause]);
-  if (givenUp !== undefined) await insertGivenUp(session, number, givenUp);
+  if (givenUp !== undefined) await insertForceRemoved(session, number, givenUp);
 }
 
 /**
@@ -201,15 +209,15 @@ export async function localTransaction(session: SqlRunner, work: () => Promise<v
 }
 
 /** Timeouts for a dry run, since a user's session may hold a lock and a user's trigger may hang. */
-const TRIED_LIMITS = "set local lock_timeout = '1s'; set local statement_timeout = '3s'";
+const DRY_RUN_LIMITS = "set local lock_timeout = '1s'; set local statement_timeout = '3s'";
 
 /**
  * Runs `work` like `localTransaction`, but rolls it back. A rollback waits for no standby.
  * @throws any error that PostgreSQL raises.
  */
-export async function triedTransaction(session: SqlRunner, work: () => Promise<void>): Promise<void> {
+export async function dryRunTransaction(session: SqlRunner, work: () => Promise<void>): Promise<void> {
   try {
-    await session.query(`${BEGIN_LOCAL}; ${TRIED_LIMITS}`);
+    await session.query(`${BEGIN_LOCAL}; ${DRY_RUN_LIMITS}`);
     await work();
   } finally {
     // If this fails, the connection is lost and PostgreSQL rolls back on its own.
@@ -227,7 +235,7 @@ const RULESET_LOCK_HOLDERS = `
      and granted and mode not in ('AccessShareLock', 'RowShareLock')
      and pid is distinct from pg_backend_pid()`;
 
-async function endLockHolders(session: SqlRunner): Promise<void> {
+async function terminateLockHolders(session: SqlRunner): Promise<void> {
   const holders = await session.query<{ pid: number | null }>(RULESET_LOCK_HOLDERS);
   if (holders.some((holder) => holder.pid === null)) {
     throw new Error(
@@ -269,14 +277,14 @@ export async function readNewest(session: SqlRunner): Promise<RulesetsRead | { r
         "leader renames the schema to quorate_untrusted_* and creates a new one",
     };
   if (!present) {
-    await refuseIfElsewhere(session);
+    await assertMainDatabase(session);
     return { kind: "none" };
   }
   try {
     return await read(session, RULESET_NEWEST);
   } catch (error) {
     if (!hasCode(error, SQLSTATE_LOCK_NOT_AVAILABLE)) throw error;
-    await endLockHolders(session);
+    await terminateLockHolders(session);
     return { kind: "locked" };
   }
 }
@@ -286,7 +294,7 @@ const RULESET_END = `
   select 'quorate.ruleset_history'::regclass::oid || '/' || coalesce(max(seq), 0) as seq from quorate.ruleset_history`;
 
 /** Returns a token that changes with every new row, or null if the table is missing, locked or untrusted. */
-export async function rulesetsEnd(session: SqlRunner): Promise<string | null> {
+export async function readRulesetsVersion(session: SqlRunner): Promise<string | null> {
   if (!(await mayReadSchema(session))) return null;
   try {
     return (await oneRow<{ seq: string }>(session, RULESET_END)).seq;
@@ -340,35 +348,35 @@ export async function listRulesets(session: SqlRunner): Promise<readonly Ruleset
 }
 
 async function read(session: SqlRunner, statement: string): Promise<RulesetsRead> {
-  let found: RulesetSelectRow[];
+  let selected: RulesetSelectRow[];
   try {
-    found = await session.query<RulesetSelectRow>(statement);
+    selected = await session.query<RulesetSelectRow>(statement);
   } catch (error) {
     if (!hasCode(error, ...SQLSTATES_NO_TABLE)) throw error;
-    await refuseIfElsewhere(session);
+    await assertMainDatabase(session);
     return { kind: "none" };
   }
-  if (found.length === 0) return { kind: "none" };
+  if (selected.length === 0) return { kind: "none" };
   const rows: RulesetRow[] = [];
-  for (const row of found) {
+  for (const row of selected) {
     const parsed = parseRow(row);
     if (typeof parsed === "string")
       return { kind: "damaged", reason: `row ${row.seq} of quorate.ruleset_history: ${parsed}` };
     rows.push(parsed);
   }
-  return { kind: "rows", rows: found.some((row) => row.gave_up) ? await withGivenUp(session, rows) : rows };
+  return { kind: "rows", rows: selected.some((row) => row.gave_up) ? await withForceRemoved(session, rows) : rows };
 }
 
 /** Whether this session is connected to a different database than the one with the sidecar's tables. */
-const HOME_UNREACHABLE =
+const MAIN_DATABASE_UNREACHABLE =
   "select current_database() <> 'postgres' and exists (select from pg_database where datname = 'postgres') as unreachable";
 
 /**
  * The session may be in the fallback database because `postgres` rejects connections. The table's contents are then
  * unknown, and an election would wrongly trust a result of "none".
  */
-async function refuseIfElsewhere(session: SqlRunner): Promise<void> {
-  if (!(await oneRow<{ unreachable: boolean }>(session, HOME_UNREACHABLE)).unreachable) return;
+async function assertMainDatabase(session: SqlRunner): Promise<void> {
+  if (!(await oneRow<{ unreachable: boolean }>(session, MAIN_DATABASE_UNREACHABLE)).unreachable) return;
   throw new Error(
     "could not read the rulesets: database postgres does not allow connections on this node. Hint: run ALTER " +
       "DATABASE postgres ALLOW_CONNECTIONS true on the leader, then remove this node's data so that it is cloned " +

@@ -17,7 +17,7 @@ export const RESTORE_POINT = "quorate rules";
  * line for the restore point. `synchronous_commit` keeps a standalone statement from waiting for the witness that it is
  * meant for.
  */
-const TELL = `
+const EMIT_MESSAGE = `
   select pg_current_xact_id(),
          set_config('log_min_messages', 'error', true),
          set_config('synchronous_commit', 'local', true),
@@ -25,13 +25,13 @@ const TELL = `
          pg_logical_emit_message(true, '${MESSAGE_PREFIX}', $1::text)`;
 
 /** Must run in the transaction that writes the last of these records. Does nothing if they include no witness. */
-export async function tellWitnesses(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
-  const named = records.some(({ ruleset }) => ruleset?.cohort.some(({ witness }) => witness === true) === true);
-  if (named) await tellRules(session, records);
+export async function notifyWitnesses(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
+  const hasWitness = records.some(({ ruleset }) => ruleset?.cohort.some(({ witness }) => witness === true) === true);
+  if (hasWitness) await emitRulesetMessage(session, records);
 }
 
-export async function tellRules(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
-  await session.query(TELL, [rulesText(records)]);
+export async function emitRulesetMessage(session: SqlRunner, records: readonly RulesetRecord[]): Promise<void> {
+  await session.query(EMIT_MESSAGE, [formatRulesetMessage(records)]);
 }
 
 const IDENTITY = z.object({ id: z.string(), incarnation: z.string() }).strict();
@@ -50,7 +50,7 @@ const RECORDS = z.array(
     .strict(),
 );
 
-export function rulesText(records: readonly RulesetRecord[]): string {
+export function formatRulesetMessage(records: readonly RulesetRecord[]): string {
   const rows: z.input<typeof RECORDS> = records.map(({ number, state, ruleset, writtenBy, givenUp }) => ({
     term: String(number.term),
     subterm: number.subterm,
@@ -63,7 +63,7 @@ export function rulesText(records: readonly RulesetRecord[]): string {
 }
 
 /** @throws if the message is invalid or has fields that this version does not support. */
-export function readRulesText(text: string): readonly RulesetRecord[] {
+export function parseRulesetMessage(text: string): readonly RulesetRecord[] {
   return RECORDS.parse(JSON.parse(text)).map((row) => {
     const { term, subterm, state, written_by: writtenBy, given_up: givenUp } = row;
     const shared = { number: { term: BigInt(term), subterm }, state, writtenBy };

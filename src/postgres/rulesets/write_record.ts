@@ -1,9 +1,9 @@
 import type { Lsn } from "../../core/log/lsn.js";
 import type { PostgresAction } from "../../core/messages/postgres.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
-import type { MadeCredentials } from "../../runtime/ports.js";
+import type { BootstrapCredentials } from "../../runtime/ports.js";
 import type { SqlRunner } from "../session/runner.js";
-import { type FoundingOptions, foundCluster, writeRuleset } from "./ruleset_table.js";
+import { type BootstrapOptions, bootstrapCluster, writeRuleset } from "./ruleset_table.js";
 
 interface Roles {
   readonly superuser: string;
@@ -15,22 +15,22 @@ export function writeRecord(
   session: SqlRunner,
   action: Extract<PostgresAction, { kind: "write_record" }>,
   roles: Roles,
-  credentials: MadeCredentials | null,
+  credentials: BootstrapCredentials | null,
 ): Promise<Lsn> {
-  const { record, recordsInForce, cause, term } = action;
+  const { record, effectiveRecords, cause, term } = action;
   if (!action.founding || credentials === null || record.ruleset === null) {
-    return writeRuleset(session, { ...record, cause }, recordsInForce);
+    return writeRuleset(session, { ...record, cause }, effectiveRecords);
   }
   const { ruleset, writtenBy } = record;
-  return foundCluster(session, { ...rolesToMake(roles, credentials), ruleset, term, writtenBy, cause });
+  return bootstrapCluster(session, { ...bootstrapRoles(roles, credentials), ruleset, term, writtenBy, cause });
 }
 
-export function rolesToMake(
+export function bootstrapRoles(
   roles: Roles,
-  { superuserPassword, replicationPassword, replicationMade }: MadeCredentials,
-): Pick<FoundingOptions, "superuser" | "replication"> {
+  { superuserPassword, replicationPassword, replicationGenerated }: BootstrapCredentials,
+): Pick<BootstrapOptions, "superuser" | "replication"> {
   return {
     superuser: superuserPassword === PASSWORD_NOT_KNOWN ? null : { name: roles.superuser, password: superuserPassword },
-    replication: { name: roles.replicationUser, password: replicationPassword, random: replicationMade },
+    replication: { name: roles.replicationUser, password: replicationPassword, random: replicationGenerated },
   };
 }

@@ -7,63 +7,68 @@ import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
-import { giveTo, type OsUser } from "../../platform/os_user.js";
-import { segmentOf } from "../data_directory/segment_name.js";
+import { chownToUser, type OsUser } from "../../platform/os_user.js";
+import { parseSegmentName } from "../data_directory/segment_name.js";
 
-type Mark = "ready" | "done";
+type ArchiveStatus = "ready" | "done";
 
-function folderOf(dataDir: string): string {
+function statusDir(dataDir: string): string {
   return join(dataDir, "pg_wal", "archive_status");
 }
 
 /** Returns the names of the WAL files with this status, oldest timeline first. */
-export async function filesMarked(dataDir: string, mark: Mark): Promise<readonly string[]> {
-  const ending = `.${mark}`;
-  const names = await readdir(folderOf(dataDir));
+export async function filesWithStatus(dataDir: string, status: ArchiveStatus): Promise<readonly string[]> {
+  const suffix = `.${status}`;
+  const names = await readdir(statusDir(dataDir));
   return names
-    .filter((name) => name.endsWith(ending))
-    .map((name) => name.slice(0, -ending.length))
+    .filter((name) => name.endsWith(suffix))
+    .map((name) => name.slice(0, -suffix.length))
     .sort();
 }
 
 /** Changes the status of these files and returns how many still existed. PostgreSQL may remove a file at any time. */
-export async function markAgain(dataDir: string, files: readonly string[], from: Mark, to: Mark): Promise<number> {
-  const folder = folderOf(dataDir);
+export async function changeStatus(
+  dataDir: string,
+  files: readonly string[],
+  from: ArchiveStatus,
+  to: ArchiveStatus,
+): Promise<number> {
+  const dir = statusDir(dataDir);
   let marked = 0;
   for (const file of files) {
     try {
-      await rename(join(folder, `${file}.${from}`), join(folder, `${file}.${to}`));
+      await rename(join(dir, `${file}.${from}`), join(dir, `${file}.${to}`));
       marked += 1;
     } catch (error) {
       if (!hasCode(error, "ENOENT")) throw error;
     }
   }
-  if (marked > 0) await syncDirectory(folder);
+  if (marked > 0) await syncDirectory(dir);
   return marked;
 }
 
 /** Removes orphaned status files, as PostgreSQL's archiver does, and returns the files that still exist. */
-export async function stillThere(dataDir: string, ready: readonly string[]): Promise<readonly string[]> {
+export async function removeOrphanedStatusFiles(dataDir: string, ready: readonly string[]): Promise<readonly string[]> {
   const present = new Set(await readdir(join(dataDir, "pg_wal")));
   const gone = ready.filter((file) => !present.has(file));
-  for (const file of gone) await rm(join(folderOf(dataDir), `${file}.ready`), { force: true });
+  for (const file of gone) await rm(join(statusDir(dataDir), `${file}.ready`), { force: true });
   return ready.filter((file) => present.has(file));
 }
 
 const HISTORY_FILE = /^([0-9A-F]{8})\.history$/;
 /** Matches a segment or a backup history file, which is named after the segment in which the backup began. */
-const OF_SEGMENT = /^([0-9A-F]{24})(?:\.[0-9A-F]{8}\.backup)?$/;
+const SEGMENT_OR_BACKUP_FILE = /^([0-9A-F]{24})(?:\.[0-9A-F]{8}\.backup)?$/;
 
 /**
  * Whether a file in pg_wal belongs to the leader's history: a segment of its timeline, a segment entirely before the
  * end of an ancestor, or the history file of one of these timelines. Placeholders never do.
  */
-export function isPast(file: string, history: History, segmentBytes: bigint): boolean {
+export function isInHistory(file: string, history: History, segmentBytes: bigint): boolean {
   const timeline = timelineOf(file);
-  if (timeline !== null) return timeline === history.timeline || endOf(history, timeline) !== null;
-  const segment = segmentOf(file, segmentBytes);
+  if (timeline !== null) return timeline === history.timeline || timelineEnd(history, timeline) !== null;
+  const segment = parseSegmentName(file, segmentBytes);
   if (segment === null) return false;
-  const end = endOf(history, segment.timeline);
+  const end = timelineEnd(history, segment.timeline);
   return segment.timeline === history.timeline || (end !== null && (segment.number + 1n) * segmentBytes <= end);
 }
 
@@ -71,24 +76,24 @@ export function isPast(file: string, history: History, segmentBytes: bigint): bo
  * Whether an ancestor timeline ends within the segment. The rest of such a segment differs between nodes. The next
  * timeline's segment starts with the same records, so the archive needs only that one.
  */
-export function holdsAnEnd(file: string, history: History, segmentBytes: bigint): boolean {
-  const segment = segmentOf(file, segmentBytes);
-  const end = segment === null ? null : endOf(history, segment.timeline);
+export function containsSwitchPoint(file: string, history: History, segmentBytes: bigint): boolean {
+  const segment = parseSegmentName(file, segmentBytes);
+  const end = segment === null ? null : timelineEnd(history, segment.timeline);
   return segment !== null && end !== null && end / segmentBytes === segment.number && end % segmentBytes !== 0n;
 }
 
 /** Marks files as archived, including those without a status file, which a checkpoint would otherwise mark as ready. */
 export async function markDone(dataDir: string, user: OsUser, files: readonly string[]): Promise<void> {
-  const done = new Set(await filesMarked(dataDir, "done"));
+  const done = new Set(await filesWithStatus(dataDir, "done"));
   let created = false;
   for (const file of files) {
-    if (done.has(file) || (await markAgain(dataDir, [file], "ready", "done")) > 0) continue;
-    const mark = join(folderOf(dataDir), `${file}.done`);
-    await writeFile(mark, "", { mode: 0o600 });
-    await giveTo(user, mark);
+    if (done.has(file) || (await changeStatus(dataDir, [file], "ready", "done")) > 0) continue;
+    const statusFile = join(statusDir(dataDir), `${file}.done`);
+    await writeFile(statusFile, "", { mode: 0o600 });
+    await chownToUser(user, statusFile);
     created = true;
   }
-  if (created) await syncDirectory(folderOf(dataDir));
+  if (created) await syncDirectory(statusDir(dataDir));
 }
 
 /**
@@ -97,17 +102,17 @@ export async function markDone(dataDir: string, user: OsUser, files: readonly st
  */
 export function mayFollowerArchive(file: string, history: History, segmentBytes: bigint): boolean {
   const timeline = timelineOf(file);
-  if (timeline !== null) return endOf(history, timeline) !== null;
-  const segment = segmentOf(OF_SEGMENT.exec(file)?.[1] ?? "", segmentBytes);
-  const end = segment === null ? null : endOf(history, segment.timeline);
+  if (timeline !== null) return timelineEnd(history, timeline) !== null;
+  const segment = parseSegmentName(SEGMENT_OR_BACKUP_FILE.exec(file)?.[1] ?? "", segmentBytes);
+  const end = segment === null ? null : timelineEnd(history, segment.timeline);
   return segment !== null && end !== null && (segment.number + 1n) * segmentBytes <= end;
 }
 
 /** Returns the start LSN of the oldest unarchived segment, or null if there is none. */
-export function oldestWaiting(ready: readonly string[], segmentBytes: bigint): Lsn | null {
+export function oldestUnarchivedLsn(ready: readonly string[], segmentBytes: bigint): Lsn | null {
   let oldest: Lsn | null = null;
   for (const file of ready) {
-    const segment = segmentOf(file, segmentBytes);
+    const segment = parseSegmentName(file, segmentBytes);
     if (segment === null) continue;
     const begin = segment.number * segmentBytes;
     if (oldest === null || begin < oldest) oldest = begin;
@@ -120,6 +125,6 @@ function timelineOf(historyFile: string): bigint | null {
   return digits === undefined ? null : BigInt(`0x${digits}`);
 }
 
-function endOf(history: History, timeline: bigint): Lsn | null {
+function timelineEnd(history: History, timeline: bigint): Lsn | null {
   return history.ancestors.find((ancestor) => ancestor.timeline === timeline)?.end ?? null;
 }

@@ -10,7 +10,7 @@ import type { OsUser } from "../../platform/os_user.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SqlRunner } from "../session/runner.js";
-import { filesMarked, holdsAnEnd, isPast, markAgain, markDone } from "./archive_status.js";
+import { changeStatus, containsSwitchPoint, filesWithStatus, isInHistory, markDone } from "./archive_status.js";
 
 /** Applied at every start. */
 export const NOT_ARCHIVING = { archive_command: "" } as const;
@@ -47,18 +47,20 @@ export async function beginArchiving(
   const command = archiveCommandOf(options.userSettings);
   if (command === null) return;
   const fromMs = performance.now();
-  const offered = await offerAgain(options, history);
+  const requeued = await requeueHistory(options, history);
   // The reload wakes the archiver.
   await writeAutoConf(options.dataDir, { archive_command: command }, options.user);
   await instance.session.query("SELECT pg_reload_conf()");
-  timed(`archiving: started, ${offered} files queued again`, performance.now() - fromMs);
+  timed(`archiving: started, ${requeued} files queued again`, performance.now() - fromMs);
 }
 
-async function offerAgain({ dataDir, user }: Archiving, history: History): Promise<number> {
+async function requeueHistory({ dataDir, user }: Archiving, history: History): Promise<number> {
   const segmentBytes = BigInt((await readControlData(dataDir)).walSegmentBytes);
   // The archive may hold another node's version of these segments, and would reject different contents forever.
-  const torn = (await readdir(join(dataDir, "pg_wal"))).filter((file) => holdsAnEnd(file, history, segmentBytes));
-  await markDone(dataDir, user, torn);
-  const past = (await filesMarked(dataDir, "done")).filter((file) => isPast(file, history, segmentBytes));
-  return markAgain(dataDir, past, "done", "ready");
+  const switchSegments = (await readdir(join(dataDir, "pg_wal"))).filter((file) =>
+    containsSwitchPoint(file, history, segmentBytes),
+  );
+  await markDone(dataDir, user, switchSegments);
+  const inHistory = (await filesWithStatus(dataDir, "done")).filter((file) => isInHistory(file, history, segmentBytes));
+  return changeStatus(dataDir, inHistory, "done", "ready");
 }

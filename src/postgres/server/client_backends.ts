@@ -19,7 +19,7 @@ const WALSENDER = /^(?:\S+: )?walsender (\S+)/;
  * A child that has no title in this many consecutive polls is a client, since auxiliary processes set theirs
  * immediately.
  */
-const UNTITLED_SIGHTINGS = 3;
+const UNTITLED_POLLS_MAX = 3;
 
 export interface ClientsOptions {
   readonly session: Session;
@@ -29,7 +29,7 @@ export interface ClientsOptions {
   readonly walsenders: "keep" | "end" | "ours";
   readonly ours: ReadonlySet<string>;
   /** How often each child was observed without a title. The caller keeps this map between polls. */
-  readonly sightings: Map<string, number>;
+  readonly untitledCounts: Map<string, number>;
 }
 
 export interface Clients {
@@ -56,7 +56,9 @@ export async function listClients(options: ClientsOptions): Promise<Clients> {
     if (spared.has(child.pid)) continue;
     const row = listed.get(child.pid);
     const kind =
-      row === undefined ? kindOfUnlisted(child, options) : kindOfListed(row.backend_type, row.usename ?? "", options);
+      row === undefined
+        ? classifyUnlisted(child, options)
+        : classifyListed(row.backend_type, row.usename ?? "", options);
     if (kind === "client") sessions.push(child);
     if (kind === "undecided") undecided.push(child);
   }
@@ -64,14 +66,15 @@ export async function listClients(options: ClientsOptions): Promise<Clients> {
 }
 
 /** An extension's background worker is spared, since PostgreSQL would only restart it. */
-function kindOfListed(backendType: string, role: string, options: ClientsOptions): Kind {
-  if (backendType === "walsender") return kindOfWalsender(role, options);
+function classifyListed(backendType: string, role: string, options: ClientsOptions): Kind {
+  if (backendType === "walsender") return classifyWalsender(role, options);
   if (backendType === "client backend" || backendType === "parallel worker") return "client";
-  const applies = backendType.startsWith("logical replication ") && backendType !== "logical replication launcher";
-  return applies ? "client" : "ours";
+  const isApplyWorker =
+    backendType.startsWith("logical replication ") && backendType !== "logical replication launcher";
+  return isApplyWorker ? "client" : "ours";
 }
 
-function kindOfWalsender(role: string, { walsenders, ours }: ClientsOptions): Kind {
+function classifyWalsender(role: string, { walsenders, ours }: ClientsOptions): Kind {
   return walsenders === "keep" || (walsenders === "ours" && ours.has(role)) ? "ours" : "client";
 }
 
@@ -79,17 +82,17 @@ function kindOfWalsender(role: string, { walsenders, ours }: ClientsOptions): Ki
  * Classifies a child that is not in pg_stat_activity: it was just forked, awaits its startup packet or is
  * authenticating.
  */
-function kindOfUnlisted(child: ProcessId, options: ClientsOptions): Kind {
-  const shown = title(child.pid);
-  if (shown === null || shown === "") return "ours";
-  if (shown.startsWith("postgres: ")) {
-    const role = shown.slice("postgres: ".length);
+function classifyUnlisted(child: ProcessId, options: ClientsOptions): Kind {
+  const processTitle = title(child.pid);
+  if (processTitle === null || processTitle === "") return "ours";
+  if (processTitle.startsWith("postgres: ")) {
+    const role = processTitle.slice("postgres: ".length);
     if (AUXILIARY.test(role)) return "ours";
     const user = WALSENDER.exec(role)?.[1];
-    return user === undefined ? "client" : kindOfWalsender(user, options);
+    return user === undefined ? "client" : classifyWalsender(user, options);
   }
   const key = `${child.pid}@${child.startTicks}`;
-  const seen = (options.sightings.get(key) ?? 0) + 1;
-  options.sightings.set(key, seen);
-  return seen >= UNTITLED_SIGHTINGS ? "client" : "undecided";
+  const count = (options.untitledCounts.get(key) ?? 0) + 1;
+  options.untitledCounts.set(key, count);
+  return count >= UNTITLED_POLLS_MAX ? "client" : "undecided";
 }

@@ -1,9 +1,12 @@
-import { addSidecarLines, type DoorOptions } from "./doors.js";
+import { addSidecarLines, type ClientAccessOptions } from "./doors.js";
 import type { Instance } from "./instance.js";
 import type { SafeStartOptions } from "./start_options.js";
 
 /** Builds the options for opening or closing client access on a running server. */
-export function doorOf(instance: Instance, start: SafeStartOptions): Omit<DoorOptions, "deadlineMs"> {
+export function clientAccessOptions(
+  instance: Instance,
+  start: SafeStartOptions,
+): Omit<ClientAccessOptions, "deadlineMs"> {
   const { running, user } = instance;
   return {
     hbaFile: running.hbaFile,
@@ -15,6 +18,6 @@ export function doorOf(instance: Instance, start: SafeStartOptions): Omit<DoorOp
 }
 
 /** The server may still use an older sidecar's pg_hba.conf, which lists only the configured superuser. */
-export async function letSidecarIn({ running, user, session }: Instance): Promise<void> {
+export async function allowSidecarRole({ running, user, session }: Instance): Promise<void> {
   if (await addSidecarLines(running.hbaFile, user)) await session.query("SELECT pg_reload_conf()");
 }

@@ -13,13 +13,13 @@ import type { ProcessId } from "../../platform/proc_table.js";
 import { identify, isRunning, signal } from "../../platform/proc_table.js";
 import { SIDECAR_ROLE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
-import type { ProbeAnswer, ProbeTarget } from "../session/startup_probe.js";
+import type { ProbeResponse, ProbeTarget } from "../session/startup_probe.js";
 import { PROBE_ROLE, probe } from "../session/startup_probe.js";
-import { MOVE_DATABASE } from "../sql/move_notes.js";
+import { MIGRATION_DATABASE } from "../sql/move_notes.js";
 import { listClients } from "./client_backends.js";
 
 export interface HbaOptions {
-  readonly door: "shut" | "open";
+  readonly clientAccess: "shut" | "open";
   readonly superuser: string;
   readonly replicationUser: string;
   /** The lines of `postgres.hba`. If there are none, all clients authenticate with SCRAM. */
@@ -37,7 +37,7 @@ export const REJECT_ALL: readonly string[] = [
 /**
  * Quotes a role name, so that a keyword such as `all` is treated as a name. pg_hba.conf has no escapes inside quotes.
  */
-function role(name: string): string {
+function quoteRole(name: string): string {
   if (!/^[A-Za-z_][A-Za-z0-9_$-]*$/.test(name))
     throw new CodedError(
       "invalid_role_name",
@@ -55,7 +55,7 @@ const SIDECAR_LINES = [
   `host replication "${SIDECAR_ROLE}" all reject`,
   // The sidecar reads this database as its owner. Anyone with access to the private socket can log in as a superuser
   // anyway.
-  `local "${MOVE_DATABASE}" all trust`,
+  `local "${MIGRATION_DATABASE}" all trust`,
 ];
 
 /**
@@ -64,28 +64,28 @@ const SIDECAR_LINES = [
  * running as root.
  */
 export function hbaContent(options: HbaOptions): string {
-  const superuser = role(options.superuser);
-  const ours = [
+  const superuser = quoteRole(options.superuser);
+  const managedLines = [
     ...SIDECAR_LINES,
     `local all ${superuser} trust`,
     `local replication ${superuser} trust`,
-    `host replication ${role(options.replicationUser)} all scram-sha-256`,
+    `host replication ${quoteRole(options.replicationUser)} all scram-sha-256`,
   ];
   const userLines = options.userLines ?? [];
-  const others =
-    options.door === "shut"
+  const clientLines =
+    options.clientAccess === "shut"
       ? REJECT_ALL
       : [
           // For pg_rewind, which reads files that this role can stream anyway.
-          `host postgres ${role(options.replicationUser)} all scram-sha-256`,
+          `host postgres ${quoteRole(options.replicationUser)} all scram-sha-256`,
           `local all ${PROBE_ROLE} scram-sha-256`,
           `host all ${PROBE_ROLE} samehost scram-sha-256`,
           ...(userLines.length > 0 ? userLines : ["host all all all scram-sha-256"]),
         ];
   return [
     "# Written by Quorate, which overwrites every change; set postgres.hba instead.",
-    ...ours,
-    ...others,
+    ...managedLines,
+    ...clientLines,
     "",
   ].join("\n");
 }
@@ -103,9 +103,9 @@ export async function addSidecarLines(hbaFile: string, user: OsUser): Promise<bo
   return true;
 }
 
-export interface DoorOptions {
+export interface ClientAccessOptions {
   readonly hbaFile: string;
-  readonly hba: Omit<HbaOptions, "door">;
+  readonly hba: Omit<HbaOptions, "clientAccess">;
   readonly user: OsUser;
   readonly postmasterPid: number;
   /** Where the probe connects. */
@@ -113,7 +113,7 @@ export interface DoorOptions {
   readonly deadlineMs: number;
 }
 
-export interface ShutOptions extends DoorOptions {
+export interface CloseClientAccessOptions extends ClientAccessOptions {
   /** The sidecar's session, which is spared and used to identify auxiliary processes. */
   readonly session: Session;
   /** Other sidecar backends to spare. */
@@ -130,7 +130,7 @@ export interface ShutOptions extends DoorOptions {
 const NONE: ReadonlySet<number> = new Set();
 const PROBE_PAUSE_MS = 2;
 /** Within this time a new process shows whether it is auxiliary. */
-const LOOK_AGAIN_MS = 10;
+const RELIST_INTERVAL_MS = 10;
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
@@ -141,27 +141,27 @@ const PROBE_TIMEOUT_MS = 1_000;
  * therefore fenced instead, or `waitingForQuorum` protects such sessions until their commits are decided:
  * docs/development/postgres.md#trap-19
  */
-export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: number }> {
+export async function closeClientAccess(options: CloseClientAccessOptions): Promise<{ readonly ended: number }> {
   const deadline = deadlineAfter(options.deadlineMs);
   const ended = new Set<number>();
-  const sightings = new Map<string, number>();
+  const untitledCounts = new Map<string, number>();
   // Excludes the configured superuser, since a subscriber using it would receive changes that no quorum has.
   const ours = new Set([SIDECAR_ROLE, options.hba.replicationUser]);
-  await applyDoor("shut", options);
-  let proven = false;
+  await applyClientAccess("shut", options);
+  let confirmed = false;
   for (;;) {
-    if (!proven) {
-      const answer = await probe(options.target, PROBE_TIMEOUT_MS);
-      proven = answer.kind === "shut";
-      if (!proven && deadline.hasPassed()) throw unproven("shut", options, answer);
+    if (!confirmed) {
+      const probeResult = await probe(options.target, PROBE_TIMEOUT_MS);
+      confirmed = probeResult.kind === "shut";
+      if (!confirmed && deadline.hasPassed()) throw notConfirmedError("shut", options, probeResult);
     }
     // Terminate sessions before the change is confirmed, since the probe needs a free connection slot. Repeat
     // afterwards, since an older connection may send its startup packet late and is not in pg_stat_activity until then.
-    const { sessions, undecided } = await listClients({ ...options, sightings, ours });
+    const { sessions, undecided } = await listClients({ ...options, untitledCounts, ours });
     const waiting = (await options.waitingForQuorum?.()) ?? NONE;
     for (const session of sessions) if (!waiting.has(session.pid) && signal(session, "SIGTERM")) ended.add(session.pid);
     // Ignore processes that start after the confirmation. They are rejected anyway, and clients may retry forever.
-    if (proven && (await untilGone([...sessions, ...undecided], deadline))) return { ended: ended.size };
+    if (confirmed && (await waitForExit([...sessions, ...undecided], deadline))) return { ended: ended.size };
     if (deadline.hasPassed()) {
       const pids = [...sessions, ...undecided].filter(isRunning).map(({ pid }) => pid);
       throw new Error(
@@ -174,41 +174,49 @@ export async function shutDoor(options: ShutOptions): Promise<{ readonly ended: 
 }
 
 /** Polls only these processes, which is cheaper than listing all. Returns false if some are still running. */
-function untilGone(processes: readonly ProcessId[], deadline: Deadline): Promise<boolean> {
-  return pollUntil(deadlineAfter(Math.min(deadline.leftMs(), LOOK_AGAIN_MS)), 1, () => !processes.some(isRunning));
+function waitForExit(processes: readonly ProcessId[], deadline: Deadline): Promise<boolean> {
+  return pollUntil(
+    deadlineAfter(Math.min(deadline.remainingMs(), RELIST_INTERVAL_MS)),
+    1,
+    () => !processes.some(isRunning),
+  );
 }
 
 /** Opens client access. Resolves when PostgreSQL requests a password from the probe. */
-export async function openDoor(options: DoorOptions): Promise<void> {
+export async function openClientAccess(options: ClientAccessOptions): Promise<void> {
   const deadline = deadlineAfter(options.deadlineMs);
-  await applyDoor("open", options);
+  await applyClientAccess("open", options);
   for (;;) {
-    const answer = await probe(options.target, PROBE_TIMEOUT_MS);
-    if (answer.kind === "open") return;
-    if (deadline.hasPassed()) throw unproven("open", options, answer);
+    const probeResult = await probe(options.target, PROBE_TIMEOUT_MS);
+    if (probeResult.kind === "open") return;
+    if (deadline.hasPassed()) throw notConfirmedError("open", options, probeResult);
     await delay(PROBE_PAUSE_MS);
   }
 }
 
-async function applyDoor(door: "shut" | "open", options: DoorOptions): Promise<void> {
-  await writeHba(options.hbaFile, { ...options.hba, door }, options.user);
+async function applyClientAccess(clientAccess: "shut" | "open", options: ClientAccessOptions): Promise<void> {
+  await writeHba(options.hbaFile, { ...options.hba, clientAccess }, options.user);
   const postmaster = identify(options.postmasterPid);
   if (postmaster === null || !signal(postmaster, "SIGHUP")) {
     throw new Error(
-      `could not ${door === "shut" ? "close" : "open"} client access: postmaster ${options.postmasterPid} is not ` +
+      `could not ${clientAccess === "shut" ? "close" : "open"} client access: postmaster ${options.postmasterPid} is not ` +
         "running",
     );
   }
 }
 
 /** A reload with an invalid pg_hba.conf keeps the old rules without failing. Only the probe detects this. */
-function unproven(door: "shut" | "open", options: DoorOptions, answer: ProbeAnswer): Error {
-  const seen =
-    answer.kind === "unknown"
-      ? answer.reason
-      : `PostgreSQL still ${answer.kind === "open" ? "accepts" : "rejects"} clients`;
+function notConfirmedError(
+  clientAccess: "shut" | "open",
+  options: ClientAccessOptions,
+  probeResult: ProbeResponse,
+): Error {
+  const detail =
+    probeResult.kind === "unknown"
+      ? probeResult.reason
+      : `PostgreSQL still ${probeResult.kind === "open" ? "accepts" : "rejects"} clients`;
   return new Error(
-    `could not ${door === "shut" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${seen}. ` +
+    `could not ${clientAccess === "shut" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${detail}. ` +
       `Hint: search the PostgreSQL log for "${options.hbaFile}", and check postgres.hba.`,
   );
 }

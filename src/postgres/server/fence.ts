@@ -21,7 +21,7 @@ const GRACE_MS = 100;
 const DEADLINE_MS = 10_000;
 const POLL_MS = 3;
 /** Polling known processes is far cheaper than listing all processes again. */
-const LIST_AGAIN_MS = 30;
+const RELIST_INTERVAL_MS = 30;
 
 export interface FenceReport {
   /** Number of terminated processes. */
@@ -56,21 +56,21 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
   const startedAt = performance.now();
   const graceMs = options.graceMs ?? GRACE_MS;
   const known = new Map<number, ProcessId>();
-  const hit = new Set<number>();
+  const killedPids = new Set<number>();
   const postmaster = options.postmaster ?? knownPostmaster(options.dataDir);
   // Avoid the data directory for now, since its disk may have failed or may hang.
   if (postmaster !== undefined && graceMs > 0 && isRunning(postmaster)) {
     signal(postmaster, "SIGQUIT");
-    addFamily(postmaster, known);
-    await untilNoneRuns(known, startedAt + graceMs);
+    addWithChildren(postmaster, known);
+    await waitForExit(known, startedAt + graceMs);
   }
-  if (postmaster !== undefined && signal(postmaster, "SIGSTOP")) addFamily(postmaster, known);
-  if (postmaster !== undefined) kill([...known.values()], [postmaster], hit);
+  if (postmaster !== undefined && signal(postmaster, "SIGSTOP")) addWithChildren(postmaster, known);
+  if (postmaster !== undefined) kill([...known.values()], [postmaster], killedPids);
   const graceIsUsed = known.size > 0;
   let processes = list(options.dataDir, known);
   if (graceMs > 0 && !graceIsUsed && known.size > 0) {
     for (const root of roots(processes)) signal(root, "SIGQUIT");
-    await untilNoneRuns(known, startedAt + graceMs);
+    await waitForExit(known, startedAt + graceMs);
     processes = list(options.dataDir, known);
   }
   const deadline = startedAt + (options.deadlineMs ?? DEADLINE_MS);
@@ -78,15 +78,16 @@ export async function fence(options: FenceOptions): Promise<FenceReport> {
     const alive = [...known.values()].filter(isRunning);
     if (alive.length === 0) break;
     // If this process stalled, the deadline may have expired before the first SIGKILL.
-    if (kill(alive, roots(processes), hit) === 0 && performance.now() > deadline) throw stuck(options, alive);
-    await untilNoneRuns(known, performance.now() + LIST_AGAIN_MS);
+    if (kill(alive, roots(processes), killedPids) === 0 && performance.now() > deadline)
+      throw unkillableError(options, alive);
+    await waitForExit(known, performance.now() + RELIST_INTERVAL_MS);
     // The postmaster may have forked another process before it received the signal.
     processes = list(options.dataDir, known);
   }
-  return { ended: known.size, killed: hit.size, tookMs: performance.now() - startedAt };
+  return { ended: known.size, killed: killedPids.size, tookMs: performance.now() - startedAt };
 }
 
-function addFamily(postmaster: ProcessId, known: Map<number, ProcessId>): void {
+function addWithChildren(postmaster: ProcessId, known: Map<number, ProcessId>): void {
   for (const process of [postmaster, ...listChildren(postmaster.pid)]) known.set(process.pid, process);
 }
 
@@ -99,26 +100,26 @@ function list(dataDir: string, known: Map<number, ProcessId>): DataDirProcess[] 
 
 /** Returns the processes whose parent does not belong to the server: the postmaster, or orphans of a dead one. */
 function roots(processes: readonly DataDirProcess[]): DataDirProcess[] {
-  const own = new Set(processes.map(({ pid }) => pid));
-  return processes.filter(({ parent }) => !own.has(parent));
+  const pids = new Set(processes.map(({ pid }) => pid));
+  return processes.filter(({ parent }) => !pids.has(parent));
 }
 
 /** Kills the children, then the postmaster. Returns how many processes received their first SIGKILL. */
-function kill(alive: readonly ProcessId[], postmasters: readonly ProcessId[], hit: Set<number>): number {
-  const first = hit.size;
+function kill(alive: readonly ProcessId[], postmasters: readonly ProcessId[], killedPids: Set<number>): number {
+  const countBefore = killedPids.size;
   const isRoot = new Set(postmasters.map(({ pid }) => pid));
   for (const root of alive.filter(({ pid }) => isRoot.has(pid))) signal(root, "SIGSTOP");
   for (const process of [...alive].sort((a, b) => Number(isRoot.has(a.pid)) - Number(isRoot.has(b.pid)))) {
-    if (signal(process, "SIGKILL")) hit.add(process.pid);
+    if (signal(process, "SIGKILL")) killedPids.add(process.pid);
   }
-  return hit.size - first;
+  return killedPids.size - countBefore;
 }
 
-async function untilNoneRuns(known: ReadonlyMap<number, ProcessId>, deadline: number): Promise<void> {
+async function waitForExit(known: ReadonlyMap<number, ProcessId>, deadline: number): Promise<void> {
   while (performance.now() < deadline && [...known.values()].some(isRunning)) await delay(POLL_MS);
 }
 
-function stuck(options: FenceOptions, alive: readonly ProcessId[]): Error {
+function unkillableError(options: FenceOptions, alive: readonly ProcessId[]): Error {
   const pids = alive.map(({ pid }) => pid).join(", ");
   return new Error(
     `could not fence PostgreSQL: processes ${pids} of ${options.dataDir} survived SIGKILL for ` +
@@ -162,13 +163,13 @@ export async function stopFast(options: { readonly dataDir: string; readonly dea
  * `sweepOrphans`, which removes the file with the segment ID.
  */
 export async function releaseSharedMemory(dataDir: string): Promise<boolean> {
-  const named = await readPostmasterPid(dataDir);
-  if (named === null || named.shmId === null || listByDataDir(dataDir).length > 0) return named === null;
-  const attached = await attachments(named.shmId);
+  const pidFile = await readPostmasterPid(dataDir);
+  if (pidFile === null || pidFile.shmId === null || listByDataDir(dataDir).length > 0) return pidFile === null;
+  const attached = await attachments(pidFile.shmId);
   if (attached === "unknown") return false;
   if (attached === null) return true;
   if (attached > 0) return false;
-  return run("ipcrm", ["-m", String(named.shmId)]).then(
+  return run("ipcrm", ["-m", String(pidFile.shmId)]).then(
     () => true,
     () => false,
   );

@@ -5,12 +5,12 @@ import { basename, dirname, join, resolve } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { closedDirectory, giveTo, spawnIdentity } from "../../platform/os_user.js";
-import { programEnvironment } from "../../platform/program_environment.js";
+import { chownToUser, findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
+import { childEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "../programs/binaries.js";
 import { fence, releaseSharedMemory } from "./fence.js";
-import { noteFirstSettings } from "./first_settings.js";
-import { localeArguments, NOT_ASKED, newLocale } from "./letters.js";
+import { recordInitialSettings } from "./first_settings.js";
+import { chooseLocale, LOCALE_UNCONFIRMED, localeArguments } from "./letters.js";
 
 export interface InitdbOptions {
   readonly binaries: Binaries;
@@ -42,25 +42,25 @@ export async function initdb(options: InitdbOptions): Promise<void> {
   const dataDir = resolve(options.dataDir);
   const parent = dirname(dataDir);
   await refuseUnlessEmpty(dataDir);
-  const closed = await closedDirectory(options.user, parent);
-  if (closed !== null)
+  const inaccessible = await findInaccessibleDirectory(options.user, parent);
+  if (inaccessible !== null)
     throw new Error(
-      `could not run initdb: user ${options.user.name} cannot access directory ${closed}. Hint: grant execute ` +
+      `could not run initdb: user ${options.user.name} cannot access directory ${inaccessible}. Hint: grant execute ` +
         "permission on it, or choose another data_dir.",
     );
   await removeLeftovers(parent, basename(dataDir));
-  const building = `${dataDir}.initdb-${randomBytes(6).toString("hex")}`;
+  const tempDir = `${dataDir}.initdb-${randomBytes(6).toString("hex")}`;
   try {
-    await mkdir(building, { mode: 0o700 });
-    await giveTo(options.user, building);
-    await runInitdb(options, building);
-    await noteFirstSettings({ ...options, dataDir: building, wanted: options.firstSettings ?? [] });
+    await mkdir(tempDir, { mode: 0o700 });
+    await chownToUser(options.user, tempDir);
+    await runInitdb(options, tempDir);
+    await recordInitialSettings({ ...options, dataDir: tempDir, startArgs: options.firstSettings ?? [] });
     await refuseUnlessEmpty(dataDir);
     // rename(2) replaces only an empty directory, so data that appeared in the meantime is safe.
-    await rename(building, dataDir);
+    await rename(tempDir, dataDir);
     await syncDirectory(parent);
   } finally {
-    await rm(building, { recursive: true, force: true });
+    await rm(tempDir, { recursive: true, force: true });
   }
 }
 
@@ -102,7 +102,7 @@ function initdbArguments(options: InitdbOptions, directory: string): string[] {
     "--auth-local=peer",
     "--auth-host=reject",
     `--encoding=${options.encoding ?? "UTF8"}`,
-    ...localeArguments(major, options.locale ?? newLocale(major, NOT_ASKED).locale),
+    ...localeArguments(major, options.locale ?? chooseLocale(major, LOCALE_UNCONFIRMED).locale),
     `--wal-segsize=${options.walSegmentSizeMb ?? 16}`,
     // Checksums are the default from 18 on, and only those versions have --no-data-checksums.
     ...((options.dataChecksums ?? true)
@@ -120,7 +120,7 @@ function runInitdb(options: InitdbOptions, directory: string): Promise<void> {
     const child = spawn(join(options.binaries.binDir, "initdb"), initdbArguments(options, directory), {
       ...spawnIdentity(options.user),
       cwd: directory,
-      env: programEnvironment(process.env),
+      env: childEnvironment(process.env),
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";

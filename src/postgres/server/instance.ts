@@ -1,19 +1,19 @@
 import { EventEmitter } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { explain, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { isDying, isRunning, type ProcessId } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { Entrance, HOME_DATABASE } from "../session/entrance.js";
+import { LocalConnector, MAIN_DATABASE } from "../session/entrance.js";
 import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { fence, stopFast } from "./fence.js";
 import type { Running } from "./safe_start.js";
 import { safeStart } from "./safe_start.js";
 import type { SafeStartOptions } from "./start_options.js";
-import { placesOf } from "./start_options.js";
+import { serverPaths } from "./start_options.js";
 
 export interface InstanceOptions {
   readonly start: SafeStartOptions;
@@ -28,7 +28,7 @@ const SESSION_GRACE_MS = 50;
 const REOPEN_MS = 1_000;
 
 /** Error codes of a server that is shutting down or has removed its socket. */
-const IS_ENDING = ["57P03", "ECONNREFUSED", "ENOENT"];
+const SHUTDOWN_ERROR_CODES = ["57P03", "ECONNREFUSED", "ENOENT"];
 
 type Purpose = "operations" | "looking";
 
@@ -47,20 +47,20 @@ const LOCK_TIMEOUTS_MS: Readonly<Record<Purpose, number>> = {
 export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }> {
   readonly running: Running;
   private readonly options: InstanceOptions;
-  readonly entrance: Entrance;
+  readonly connector: LocalConnector;
   private readonly sessions: Record<Purpose, Session>;
   private identifier: string | null = null;
-  private ending = false;
-  private over: string | null = null;
+  private closing = false;
+  private lostReason: string | null = null;
 
-  private constructor(options: InstanceOptions, running: Running, { entrance, ...sessions }: Entered) {
+  private constructor(options: InstanceOptions, running: Running, { connector, ...sessions }: OpenedSessions) {
     super();
     this.options = options;
     this.running = running;
-    this.entrance = entrance;
+    this.connector = connector;
     this.sessions = sessions;
     void running.child?.exited.then((status) =>
-      this.lose(`the postmaster exited (${status.signal ?? `exit code ${status.code}`})`),
+      this.markLost(`the postmaster exited (${status.signal ?? `exit code ${status.code}`})`),
     );
     this.watch("operations");
     this.watch("looking");
@@ -70,7 +70,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   static async start(options: InstanceOptions): Promise<Instance> {
     const running = await safeStart(options.start);
     try {
-      return new Instance(options, running, await enter(options, running.socketDir));
+      return new Instance(options, running, await openSessions(options, running.socketDir));
     } catch (error) {
       await fence({ dataDir: options.start.dataDir });
       throw error;
@@ -80,20 +80,20 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   /** Opens the sessions on a server started by a previous sidecar. On failure the server keeps running. */
   static async attach(options: InstanceOptions, process: ProcessId): Promise<Instance> {
     const { start } = options;
-    const socketDir = (await holdSocket(start)) ?? (await olderSocketDir(start));
-    const running = { child: null, process, pid: process.pid, ...placesOf(start.stateDir), socketDir };
-    return new Instance(options, running, await enter(options, socketDir));
+    const socketDir = (await holdSocket(start)) ?? (await legacySocketDir(start));
+    const running = { child: null, process, pid: process.pid, ...serverPaths(start.stateDir), socketDir };
+    return new Instance(options, running, await openSessions(options, socketDir));
   }
 
   /** Closes the sessions and leaves PostgreSQL running for the next sidecar. */
-  async leave(): Promise<void> {
-    this.ending = true;
+  async detach(): Promise<void> {
+    this.closing = true;
     await this.closeSessions();
   }
 
   /** Why the server is down, or null while it runs. */
   get lost(): string | null {
-    return this.over;
+    return this.lostReason;
   }
 
   get start(): SafeStartOptions {
@@ -120,12 +120,15 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
 
   /** Opens an additional session, which is not reconnected if lost. The caller closes it. */
   open(): Promise<Session> {
-    return openFor("operations", this.entrance);
+    return openFor("operations", this.connector);
   }
 
   /** Runs `use` on a temporary session. */
-  async fresh<T>(use: (session: Session) => Promise<T>, how: Parameters<Entrance["open"]>[0] = {}): Promise<T> {
-    const session = await this.entrance.open(how);
+  async withSession<T>(
+    use: (session: Session) => Promise<T>,
+    sessionOptions: Parameters<LocalConnector["open"]>[0] = {},
+  ): Promise<T> {
+    const session = await this.connector.open(sessionOptions);
     try {
       return await use(session);
     } finally {
@@ -134,31 +137,31 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   }
 
   /** Moves the sessions from the fallback database back to the main one, once that accepts connections again. */
-  async goHome(): Promise<void> {
+  async returnToMainDatabase(): Promise<void> {
     for (const purpose of ["operations", "looking"] as const) {
-      const away = this.sessions[purpose];
-      if (away.database === HOME_DATABASE || !away.alive) continue;
-      const session = await openFor(purpose, this.entrance);
-      if (session.database !== HOME_DATABASE || this.sessions[purpose] !== away) {
+      const previous = this.sessions[purpose];
+      if (previous.database === MAIN_DATABASE || !previous.alive) continue;
+      const session = await openFor(purpose, this.connector);
+      if (session.database !== MAIN_DATABASE || this.sessions[purpose] !== previous) {
         await session.close();
         continue;
       }
       this.sessions[purpose] = session;
       this.watch(purpose);
-      await away.close();
+      await previous.close();
     }
   }
 
   /** Terminates all processes immediately, without a `gone` event. */
   async fence(graceMs?: number): Promise<void> {
-    this.ending = true;
+    this.closing = true;
     await fence({ dataDir: this.options.start.dataDir, ...(graceMs === undefined ? {} : { graceMs }) });
     await this.closeSessions();
   }
 
   /** Shuts down cleanly, which frees the shared memory. */
   async stop(): Promise<void> {
-    this.ending = true;
+    this.closing = true;
     await this.closeSessions();
     await stopFast({ dataDir: this.options.start.dataDir, deadlineMs: STOP_DEADLINE_MS });
   }
@@ -171,7 +174,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   private watch(purpose: Purpose): void {
     const session = this.sessions[purpose];
     const replace = (cause: Error): void => {
-      if (this.ending || this.over !== null) return;
+      if (this.closing || this.lostReason !== null) return;
       const areBothLost = !this.sessions.operations.alive && !this.sessions.looking.alive;
       if (areBothLost || isDying(this.running.process)) this.emit("heard", false);
       // A server that is not a child process produces no exit event, so a lost session is the only sign of its exit.
@@ -185,53 +188,53 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   private async replace(purpose: Purpose, cause: Error): Promise<void> {
     const deadline = deadlineAfter(REOPEN_MS);
     for (;;) {
-      if (this.ending || this.over !== null) return;
-      if (!isRunning(this.running.process)) return this.lose("the postmaster is not running");
+      if (this.closing || this.lostReason !== null) return;
+      if (!isRunning(this.running.process)) return this.markLost("the postmaster is not running");
       try {
-        this.sessions[purpose] = await openFor(purpose, this.entrance);
+        this.sessions[purpose] = await openFor(purpose, this.connector);
         // The sidecar detached from the server in the meantime.
-        if (this.ending) return await this.closeSessions();
+        if (this.closing) return await this.closeSessions();
         this.emit("heard", true);
         return this.watch(purpose);
       } catch (error) {
-        const ends = error instanceof Error && hasCode(error.cause, ...IS_ENDING);
-        if (ends || deadline.hasPassed())
-          return this.lose(
+        const isShuttingDown = error instanceof Error && hasCode(error.cause, ...SHUTDOWN_ERROR_CODES);
+        if (isShuttingDown || deadline.hasPassed())
+          return this.markLost(
             `could not reconnect to PostgreSQL after losing the sidecar's session (${cause.message}): ` +
-              `${explain(error)}`,
+              `${errorMessage(error)}`,
           );
       }
       await delay(SESSION_GRACE_MS);
     }
   }
 
-  private lose(reason: string): void {
-    if (this.ending || this.over !== null) return;
-    this.over = reason;
+  private markLost(reason: string): void {
+    if (this.closing || this.lostReason !== null) return;
+    this.lostReason = reason;
     this.emit("gone", reason);
   }
 }
 
 /** Older sidecars put the socket in the temporary directory if the state directory's path was too long. */
-async function olderSocketDir({ dataDir, stateDir, user }: SafeStartOptions): Promise<string> {
-  const path = (await readPostmasterPid(dataDir))?.socketDir ?? placesOf(stateDir).socketDir;
+async function legacySocketDir({ dataDir, stateDir, user }: SafeStartOptions): Promise<string> {
+  const path = (await readPostmasterPid(dataDir))?.socketDir ?? serverPaths(stateDir).socketDir;
   await checkSocketDir(path, user);
   return path;
 }
 
-type Entered = Record<Purpose, Session> & { readonly entrance: Entrance };
+type OpenedSessions = Record<Purpose, Session> & { readonly connector: LocalConnector };
 
-async function enter({ start, superuser, warn }: InstanceOptions, socketDir: string): Promise<Entered> {
-  const entrance = new Entrance({ socketDir, port: start.port, major: start.binaries.major, superuser, warn });
-  const operations = await openFor("operations", entrance);
+async function openSessions({ start, superuser, warn }: InstanceOptions, socketDir: string): Promise<OpenedSessions> {
+  const connector = new LocalConnector({ socketDir, port: start.port, major: start.binaries.major, superuser, warn });
+  const operations = await openFor("operations", connector);
   try {
-    return { entrance, operations, looking: await openFor("looking", entrance) };
+    return { connector, operations, looking: await openFor("looking", connector) };
   } catch (error) {
     await operations.close();
     throw error;
   }
 }
 
-function openFor(purpose: Purpose, entrance: Entrance): Promise<Session> {
-  return entrance.open({ lockTimeoutMs: LOCK_TIMEOUTS_MS[purpose] });
+function openFor(purpose: Purpose, connector: LocalConnector): Promise<Session> {
+  return connector.open({ lockTimeoutMs: LOCK_TIMEOUTS_MS[purpose] });
 }

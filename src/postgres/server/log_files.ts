@@ -7,64 +7,64 @@
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
-import { explain, hasCode } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 
 /** The current log plus its rotated files, of which `.1` is the newest. */
 export const LOG_FILES = 4;
 export const LOG_KEEP_BYTES = 64 * 2 ** 20;
-const LOOK_EVERY_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 const CHUNK_BYTES = 2 ** 20;
 const TAIL_BYTES = 64 * 1024;
 /** If PostgreSQL writes faster than the sidecar copies, the copy stops at the combined size of all rotated files. */
-const OLDER_PARTS = LOG_FILES - 1;
+const ROTATED_FILES = LOG_FILES - 1;
 
-export interface LogKeeperOptions {
+export interface LogRotatorOptions {
   readonly logFile: string;
   /** Total size of all files. The log is rotated at a quarter of it. */
   readonly logKeepBytes?: number | undefined;
   readonly warn: (text: string, cause: unknown) => void;
   /** Aborted when the sidecar shuts down. An interrupted copy is repeated later. */
-  readonly ending: AbortSignal;
+  readonly shutdownSignal: AbortSignal;
 }
 
 /** Rotates the log while the sidecar runs, even if a previous sidecar started the server. */
-export class LogKeeper {
-  private looking = false;
-  private trouble = "";
+export class LogRotator {
+  private checking = false;
+  private failure = "";
 
-  constructor(private readonly options: LogKeeperOptions) {
-    const timer = setInterval(() => void this.look(), LOOK_EVERY_MS);
+  constructor(private readonly options: LogRotatorOptions) {
+    const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
     timer.unref();
-    options.ending.addEventListener("abort", () => clearInterval(timer), { once: true });
+    options.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
 
-  private async look(): Promise<void> {
+  private async check(): Promise<void> {
     // Do not pile up checks on a hung disk.
-    if (this.looking) return;
-    this.looking = true;
+    if (this.checking) return;
+    this.checking = true;
     const { logFile, logKeepBytes = LOG_KEEP_BYTES, warn } = this.options;
     try {
-      await keepSmall(logFile, Math.ceil(logKeepBytes / LOG_FILES));
-      this.trouble = "";
+      await rotateIfNeeded(logFile, Math.ceil(logKeepBytes / LOG_FILES));
+      this.failure = "";
     } catch (error) {
-      const trouble = explain(error);
-      if (trouble !== this.trouble) warn(`could not rotate the PostgreSQL log: ${trouble}`, error);
-      this.trouble = trouble;
+      const failure = errorMessage(error);
+      if (failure !== this.failure) warn(`could not rotate the PostgreSQL log: ${failure}`, error);
+      this.failure = failure;
     } finally {
-      this.looking = false;
+      this.checking = false;
     }
   }
 }
 
 /** Rotates the log if it exceeds `fileBytes`, and returns whether it did. */
-export async function keepSmall(logFile: string, fileBytes: number): Promise<boolean> {
+export async function rotateIfNeeded(logFile: string, fileBytes: number): Promise<boolean> {
   if ((await logSize(logFile)) <= fileBytes) return false;
   const copy = `${logFile}.copy`;
   // A copy left by a crashed sidecar may be the only remaining record of these lines.
   if ((await logSize(copy)) > 0) await shift(logFile, copy);
   const log = await open(logFile, "r+");
   try {
-    await copyEnd(log, copy, fileBytes).catch(async (error: unknown) => {
+    await copyTail(log, copy, fileBytes).catch(async (error: unknown) => {
       await rm(copy, { force: true });
       // On a full disk, freeing space matters more than keeping old lines.
       if (!hasCode(error, "ENOSPC", "EDQUOT")) throw error;
@@ -75,45 +75,45 @@ export async function keepSmall(logFile: string, fileBytes: number): Promise<boo
     await log.close();
   }
   await shift(logFile, copy);
-  await dropBeyond(logFile, fileBytes * OLDER_PARTS);
+  await removeExcessFiles(logFile, fileBytes * ROTATED_FILES);
   return true;
 }
 
 /** Removes the oldest files beyond the size limit. A file can be oversized if PostgreSQL wrote much during the copy. */
-async function dropBeyond(logFile: string, bytes: number): Promise<void> {
-  let left = bytes;
+async function removeExcessFiles(logFile: string, bytes: number): Promise<void> {
+  let remaining = bytes;
   for (let part = 1; part < LOG_FILES; part++) {
-    left -= await logSize(`${logFile}.${part}`);
-    if (left < 0) await rm(`${logFile}.${part}`, { force: true });
+    remaining -= await logSize(`${logFile}.${part}`);
+    if (remaining < 0) await rm(`${logFile}.${part}`, { force: true });
   }
 }
 
 async function shift(logFile: string, copy: string): Promise<void> {
-  for (let part = LOG_FILES - 1; part > 1; part--) await moveIfThere(`${logFile}.${part - 1}`, `${logFile}.${part}`);
-  await moveIfThere(copy, `${logFile}.1`);
+  for (let part = LOG_FILES - 1; part > 1; part--) await renameIfExists(`${logFile}.${part - 1}`, `${logFile}.${part}`);
+  await renameIfExists(copy, `${logFile}.1`);
 }
 
 /** Copies the last `bytes`, plus whatever PostgreSQL appends meanwhile. */
-async function copyEnd(log: FileHandle, to: string, bytes: number): Promise<void> {
+async function copyTail(log: FileHandle, to: string, bytes: number): Promise<void> {
   const { O_WRONLY, O_CREAT, O_TRUNC, O_NOFOLLOW } = constants;
   const part = await open(to, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0o600);
   try {
-    let at = Math.max(0, (await log.stat()).size - bytes);
+    let offset = Math.max(0, (await log.stat()).size - bytes);
     const chunk = Buffer.alloc(CHUNK_BYTES);
-    const enough = at + bytes * OLDER_PARTS;
-    while (at < enough) {
-      const { bytesRead } = await log.read(chunk, 0, CHUNK_BYTES, at);
+    const limit = offset + bytes * ROTATED_FILES;
+    while (offset < limit) {
+      const { bytesRead } = await log.read(chunk, 0, CHUNK_BYTES, offset);
       if (bytesRead === 0) return;
-      const taken = Math.min(bytesRead, enough - at);
+      const taken = Math.min(bytesRead, limit - offset);
       await part.appendFile(chunk.subarray(0, taken));
-      at += taken;
+      offset += taken;
     }
   } finally {
     await part.close();
   }
 }
 
-async function moveIfThere(from: string, to: string): Promise<void> {
+async function renameIfExists(from: string, to: string): Promise<void> {
   await rename(from, to).catch((error: unknown) => {
     if (!hasCode(error, "ENOENT")) throw error;
   });
@@ -129,7 +129,7 @@ export async function logSize(logFile: string): Promise<number> {
 }
 
 /** Returns the errors logged after offset `from`, or the last lines if there are none. */
-export async function complaintSince(logFile: string, from: number): Promise<string> {
+export async function readLogErrorsSince(logFile: string, from: number): Promise<string> {
   const handle = await open(logFile, "r");
   try {
     const { size } = await handle.stat();
@@ -138,8 +138,8 @@ export async function complaintSince(logFile: string, from: number): Promise<str
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(size - begin), 0, size - begin, begin);
     const lines = buffer.subarray(0, bytesRead).toString("utf8").trim().split("\n");
     // PostgreSQL names an invalid parameter at level LOG. The FATAL message only reports that the file has errors.
-    const bad = lines.filter((line) => /(FATAL|PANIC|ERROR|HINT|DETAIL):|LOG: .* parameter "/.test(line));
-    return `${(bad.length > 0 ? bad : lines).slice(-4).join(" | ")} (${logFile})`;
+    const errorLines = lines.filter((line) => /(FATAL|PANIC|ERROR|HINT|DETAIL):|LOG: .* parameter "/.test(line));
+    return `${(errorLines.length > 0 ? errorLines : lines).slice(-4).join(" | ")} (${logFile})`;
   } finally {
     await handle.close();
   }

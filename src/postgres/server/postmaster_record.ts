@@ -21,7 +21,7 @@ interface PostmasterRecord {
   readonly started_with: string;
 }
 
-function pathOf(stateDir: string): string {
+function recordPath(stateDir: string): string {
   return join(stateDir, "postgres", "postmaster.json");
 }
 
@@ -36,14 +36,14 @@ export async function recordPostmaster(options: SafeStartOptions, { pid, startTi
     started_with: digest(options),
   };
   const content = `${JSON.stringify(record)}\n`;
-  await writeFileDurably({ path: pathOf(options.stateDir), content, user: options.user, sync: "none" });
+  await writeFileDurably({ path: recordPath(options.stateDir), content, user: options.user, sync: "none" });
 }
 
 /**
  * Returns the running postmaster if it is the recorded one, is ready, and no orphans of an earlier one exist. Otherwise
  * returns the reason why it cannot be adopted, or null if no process is running.
  */
-export async function findOurPostmaster(options: SafeStartOptions): Promise<ProcessId | string | null> {
+export async function findAdoptablePostmaster(options: SafeStartOptions): Promise<ProcessId | string | null> {
   const running = listByDataDir(options.dataDir);
   if (running.length === 0) return null;
   const postmaster = await findPostmaster(options.dataDir);
@@ -56,7 +56,7 @@ export async function findOurPostmaster(options: SafeStartOptions): Promise<Proc
   if (record === null || !same || record.boot_id !== (await bootId()))
     return "the server was not started by this node's sidecar";
   rememberPostmaster(options.dataDir, postmaster);
-  if (record.started_with !== digest(options) && record.started_with !== digestWithLines(options))
+  if (record.started_with !== digest(options) && record.started_with !== legacyDigest(options))
     return "the configuration or the PostgreSQL version has changed since the server started";
   const file = await readPostmasterPid(options.dataDir);
   return file?.status === "ready" ? postmaster : "the server is not ready";
@@ -74,7 +74,7 @@ export async function wasStartedHere(
 
 async function readRecord(stateDir: string): Promise<PostmasterRecord | null> {
   try {
-    const value: unknown = JSON.parse(await readFile(pathOf(stateDir), "utf8"));
+    const value: unknown = JSON.parse(await readFile(recordPath(stateDir), "utf8"));
     return typeof value === "object" && value !== null ? (value as PostmasterRecord) : null;
   } catch (error) {
     // A missing or corrupt record identifies no process, so the caller stops the server.
@@ -100,12 +100,12 @@ function digest({ binaries, port, listenAddresses, hba, userSettings }: SafeStar
 }
 
 /** The digest of older sidecars. Without it, upgrading Quorate would restart PostgreSQL. */
-function digestWithLines({ binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions): string {
+function legacyDigest({ binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions): string {
   return hash({ version: binaries.version, port, listenAddresses, hba, archives: archiveCommandOf(userSettings) });
 }
 
-function hash(said: object): string {
-  return createHash("sha256").update(JSON.stringify(said)).digest("hex");
+function hash(value: object): string {
+  return createHash("sha256").update(JSON.stringify(value)).digest("hex");
 }
 
 /**

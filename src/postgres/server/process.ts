@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import type { OsUser } from "../../platform/os_user.js";
-import { giveTo, spawnIdentity } from "../../platform/os_user.js";
+import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
 import { postgresEnvironment } from "../../platform/program_environment.js";
 import type { Binaries } from "../programs/binaries.js";
 
@@ -36,19 +36,19 @@ export interface PostgresChild {
 export async function spawnPostgres(options: SpawnPostgresOptions): Promise<PostgresChild> {
   const log = await open(options.logFile, "a", 0o600);
   try {
-    await giveTo(options.user, options.logFile);
-    const program = join(options.binaries.binDir, "postgres");
-    return await watch(spawnPrivately(program, options, log.fd), program);
+    await chownToUser(options.user, options.logFile);
+    const binary = join(options.binaries.binDir, "postgres");
+    return await watch(spawnPrivately(binary, options, log.fd), binary);
   } finally {
     await log.close();
   }
 }
 
-function spawnPrivately(program: string, options: SpawnPostgresOptions, logFd: number): ChildProcess {
+function spawnPrivately(binary: string, options: SpawnPostgresOptions, logFd: number): ChildProcess {
   // The child inherits the umask and spawn has no option for it, so change it for this call only.
   const umaskBefore = process.umask(0o077);
   try {
-    return spawn(program, ["-D", options.dataDir, ...options.args], {
+    return spawn(binary, ["-D", options.dataDir, ...options.args], {
       ...spawnIdentity(options.user),
       // In its own session, PostgreSQL outlives the sidecar and does not receive Ctrl-C from the terminal.
       detached: true,
@@ -61,7 +61,7 @@ function spawnPrivately(program: string, options: SpawnPostgresOptions, logFd: n
   }
 }
 
-function watch(child: ChildProcess, program: string): Promise<PostgresChild> {
+function watch(child: ChildProcess, binary: string): Promise<PostgresChild> {
   let status: ExitStatus | null = null;
   const exited = new Promise<ExitStatus>((done) => {
     child.once("exit", (code, signal) => {
@@ -73,14 +73,14 @@ function watch(child: ChildProcess, program: string): Promise<PostgresChild> {
   return new Promise((done, fail) => {
     child.once("error", (cause) =>
       fail(
-        new Error(`could not run ${program}. Hint: check that PostgreSQL's OS user has permission to execute it.`, {
+        new Error(`could not run ${binary}. Hint: check that PostgreSQL's OS user has permission to execute it.`, {
           cause,
         }),
       ),
     );
     child.once("spawn", () => {
       const { pid } = child;
-      if (pid === undefined) fail(new Error(`could not run ${program}: no process ID was returned`));
+      if (pid === undefined) fail(new Error(`could not run ${binary}: no process ID was returned`));
       else done({ pid, exited, exitStatus: () => status });
     });
   });

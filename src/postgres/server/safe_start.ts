@@ -4,11 +4,11 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
-import { closedDirectory, giveTo, type OsUser } from "../../platform/os_user.js";
+import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import { identify, listChildren, type ProcessId, title } from "../../platform/proc_table.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
-import { makeMissingTablespace, refuseMissingDisks } from "../data_directory/missing_disks.js";
+import { checkDisksMounted, createMissingTablespaceDir } from "../data_directory/missing_disks.js";
 import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
@@ -18,13 +18,13 @@ import { probe } from "../session/startup_probe.js";
 import { NOT_ARCHIVING } from "./archiving.js";
 import { writeHba } from "./doors.js";
 import { fence, sweepOrphans } from "./fence.js";
-import { complaintSince, logSize } from "./log_files.js";
-import { portTaken } from "./port_taken.js";
+import { logSize, readLogErrorsSince } from "./log_files.js";
+import { findPortConflict } from "./port_taken.js";
 import { recordPostmaster } from "./postmaster_record.js";
 import { type PostgresChild, spawnPostgres } from "./process.js";
-import { inFile, NAMES_NOBODY } from "./settings.js";
+import { fileSettings, NO_SYNC_STANDBY } from "./settings.js";
 import { startArguments, writeSettingsFile } from "./settings_file.js";
-import { makeFolder, type Places, placesOf, type SafeStartOptions } from "./start_options.js";
+import { makeServerDir, type SafeStartOptions, type ServerPaths, serverPaths } from "./start_options.js";
 import { standbyTimeouts } from "./timeouts.js";
 
 const CHECK_MS = 1_000;
@@ -104,45 +104,45 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
       `could not start PostgreSQL: a rewind of ${dataDir} was interrupted. Hint: replace the data directory with ` +
         "a new clone.",
     );
-  const closed = await closedDirectory(options.user, dataDir);
-  if (closed !== null)
+  const inaccessible = await findInaccessibleDirectory(options.user, dataDir);
+  if (inaccessible !== null)
     throw new Error(
-      `user ${options.user.name} cannot access directory ${closed}. Hint: grant execute permission on it, or ` +
+      `user ${options.user.name} cannot access directory ${inaccessible}. Hint: grant execute permission on it, or ` +
         "choose another data_dir.",
     );
-  await refuseMissingDisks(dataDir);
+  await checkDisksMounted(dataDir);
   await sweepOrphans({ dataDir });
-  const places = await preparePlaces(options);
-  await makeMissingTablespace(places.logFile, options.user);
-  await writeHba(places.hbaFile, { ...options.hba, door: "shut" }, options.user);
-  await makeStandby(dataDir, options.user);
+  const paths = await preparePaths(options);
+  await createMissingTablespaceDir(paths.logFile, options.user);
+  await writeHba(paths.hbaFile, { ...options.hba, clientAccess: "shut" }, options.user);
+  await writeStandbySignal(dataDir, options.user);
   const settings = {
-    ...standbySettings(options.synchronousStandbyNames ?? NAMES_NOBODY),
+    ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
     ...standbyTimeouts(options.userSettings),
   };
   await writeSettingsFile(options);
   // Quorate's configuration takes precedence, so remove ALTER SYSTEM values for the same parameters.
-  const ours = Object.fromEntries(Object.keys(inFile(options.userSettings)).map((name) => [name, null]));
-  await writeAutoConf(dataDir, { ...ours, ...settings, ...options.receive }, options.user);
+  const overridden = Object.fromEntries(Object.keys(fileSettings(options.userSettings)).map((name) => [name, null]));
+  await writeAutoConf(dataDir, { ...overridden, ...settings, ...options.receive }, options.user);
   const normalized = await normalize(dataDir);
-  const taken = await portTaken(options.listenAddresses, options.port);
-  if (taken !== null) throw new Error(taken);
+  const portConflict = await findPortConflict(options.listenAddresses, options.port);
+  if (portConflict !== null) throw new Error(portConflict);
   const noCheckpoint = await checkpointDamage(dataDir).catch(undiagnosed);
-  const logFrom = await logSize(places.logFile);
+  const logFrom = await logSize(paths.logFile);
   const args = await startArguments(options);
   const child = await spawnPostgres({
     binaries: options.binaries,
     user: options.user,
     dataDir,
     args,
-    logFile: places.logFile,
+    logFile: paths.logFile,
   });
   const identity = identify(child.pid);
   if (identity !== null) await recordPostmaster(options, identity);
   let socketDir: string;
   try {
     const deadlineMs = noCheckpoint === null ? (options.deadlineMs ?? DEADLINE_MS) : NO_CHECKPOINT_DEADLINE_MS;
-    socketDir = await untilReady({ ...options, child, dataDir, places, logFrom, deadlineMs });
+    socketDir = await waitUntilReady({ ...options, child, dataDir, paths, logFrom, deadlineMs });
   } catch (error) {
     await fence({ dataDir });
     const damage = noCheckpoint ?? (await recoveryRangeDamage(dataDir).catch(undiagnosed));
@@ -152,7 +152,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     child,
     process: identity ?? { pid: child.pid, startTicks: null },
     pid: child.pid,
-    ...places,
+    ...paths,
     socketDir,
     normalized,
     startedMs: performance.now() - startedAt,
@@ -183,17 +183,17 @@ async function checkVersion(dataDir: string, binaries: Binaries): Promise<void> 
   );
 }
 
-async function preparePlaces({ stateDir, user, port }: SafeStartOptions): Promise<Places> {
-  await makeFolder(stateDir, user);
+async function preparePaths({ stateDir, user, port }: SafeStartOptions): Promise<ServerPaths> {
+  await makeServerDir(stateDir, user);
   await makeSocketDir(stateDir, user);
   await clearSockets(stateDir, port);
-  return placesOf(stateDir);
+  return serverPaths(stateDir);
 }
 
 /**
  * Without standby.signal, a server that crashed during promotion restarts writable: docs/development/postgres.md#trap-5
  */
-async function makeStandby(dataDir: string, user: OsUser): Promise<void> {
+async function writeStandbySignal(dataDir: string, user: OsUser): Promise<void> {
   const path = join(dataDir, "standby.signal");
   const handle = await open(path, "a", 0o600);
   try {
@@ -201,7 +201,7 @@ async function makeStandby(dataDir: string, user: OsUser): Promise<void> {
   } finally {
     await handle.close();
   }
-  await giveTo(user, path);
+  await chownToUser(user, path);
   await syncDirectory(dataDir);
 }
 
@@ -218,10 +218,10 @@ function standbySettings(names: string): AutoConfChanges {
   };
 }
 
-interface UntilReady extends SocketOwner {
+interface WaitOptions extends SocketOwner {
   readonly child: PostgresChild;
   readonly dataDir: string;
-  readonly places: Places;
+  readonly paths: ServerPaths;
   readonly logFrom: number;
   readonly deadlineMs: number;
 }
@@ -229,33 +229,31 @@ interface UntilReady extends SocketOwner {
 /**
  * Waits until PostgreSQL is consistent, accepts connections and rejects the probe. Returns the socket directory to use.
  */
-async function untilReady(options: UntilReady): Promise<string> {
-  const { child, places } = options;
+async function waitUntilReady(options: WaitOptions): Promise<string> {
+  const { child, paths } = options;
   const deadline = StartDeadline.of(child.pid, options.deadlineMs);
-  let seen = "starting";
+  let lastState = "starting";
   for (;;) {
     const exit = child.exitStatus();
     if (exit !== null)
       throw new Error(
         `PostgreSQL exited during startup (${exit.signal ?? `exit code ${exit.code}`}): ` +
-          `${await complaintSince(places.logFile, options.logFrom)}`,
+          `${await readLogErrorsSince(paths.logFile, options.logFrom)}`,
       );
     // Poll postmaster.pid rather than connecting, since each connection costs a fork during recovery.
     const file = await readPostmasterPid(options.dataDir);
     if (file?.pid === child.pid && file.status === "ready") {
-      const host = (await holdSocket(options)) ?? places.socketDir;
-      const answer = await probe({ host, port: options.port }, PROBE_TIMEOUT_MS);
-      if (answer.kind === "shut") return host;
-      if (answer.kind === "open")
-        throw new Error(
-          `PostgreSQL was stopped because it accepted clients at startup. Hint: check ${places.hbaFile}.`,
-        );
-      seen = answer.reason;
+      const host = (await holdSocket(options)) ?? paths.socketDir;
+      const probeResult = await probe({ host, port: options.port }, PROBE_TIMEOUT_MS);
+      if (probeResult.kind === "shut") return host;
+      if (probeResult.kind === "open")
+        throw new Error(`PostgreSQL was stopped because it accepted clients at startup. Hint: check ${paths.hbaFile}.`);
+      lastState = probeResult.reason;
     }
     if (deadline.hasPassed()) {
       throw new Error(
-        `PostgreSQL was stopped because it was not ready after ${options.deadlineMs} ms (${seen}): ` +
-          `${await complaintSince(places.logFile, options.logFrom)}`,
+        `PostgreSQL was stopped because it was not ready after ${options.deadlineMs} ms (${lastState}): ` +
+          `${await readLogErrorsSince(paths.logFile, options.logFrom)}`,
       );
     }
     await delay(POLL_MS);

@@ -5,8 +5,8 @@
 
 import { release } from "node:os";
 import { lookUp } from "../../core/look_up.js";
-import { AS_HIGH_AS_THE_PRIMARY } from "../../core/messages/postgres_facts.js";
-import { refuseSetting } from "../managed_settings.js";
+import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
+import { checkSetting } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";
 
 /**
@@ -19,7 +19,7 @@ export const SLOT_TIMEOUT = "idle_replication_slot_timeout";
  * A value that no follower satisfies. synchronous_standby_names must never be empty:
  * docs/development/postgres.md#trap-16
  */
-export const NAMES_NOBODY = 'ANY 1 ("quorate_nobody")';
+export const NO_SYNC_STANDBY = 'ANY 1 ("quorate_nobody")';
 
 export interface CommandLineOptions {
   /** PostgreSQL major version. */
@@ -48,18 +48,18 @@ export interface CommandLineOptions {
 /** Parameters that affect durability or that a standby needs to start. In a file, ALTER SYSTEM could override them. */
 const ON_COMMAND_LINE: ReadonlySet<string> = new Set([
   ...["fsync", "full_page_writes", "synchronous_commit", "wal_level", "max_replication_slots"],
-  ...["superuser_reserved_connections", ...AS_HIGH_AS_THE_PRIMARY],
+  ...["superuser_reserved_connections", ...HOT_STANDBY_SETTINGS],
 ]);
 
 /**
  * Returns the user's parameters that belong in the generated postgresql.conf. `archiving.ts` sets `archive_command`.
  */
-export function inFile(userSettings: CommandLineOptions["userSettings"]): Record<string, string> {
+export function fileSettings(userSettings: CommandLineOptions["userSettings"]): Record<string, string> {
   const entries = Object.entries(userSettings ?? {}).map(([name, value]) => [name.toLowerCase(), value] as const);
   return Object.fromEntries(
     entries.filter(
       ([name, value]) =>
-        name !== "archive_command" && !ON_COMMAND_LINE.has(name) && refuseSetting(name, value, 0) === undefined,
+        name !== "archive_command" && !ON_COMMAND_LINE.has(name) && checkSetting(name, value, 0) === undefined,
     ),
   );
 }
@@ -72,16 +72,16 @@ export function synchronizesSlots(major: number, userSettings: Readonly<Record<s
 
 /** Returns the server's `-c name=value` arguments, without `-D`. */
 export function commandLine(options: CommandLineOptions): string[] {
-  const filed = inFile(options.userSettings);
+  const inConfigFile = fileSettings(options.userSettings);
   const chosen = Object.fromEntries(
-    Object.entries(overridable(options)).filter(([name]) => !Object.hasOwn(filed, name)),
+    Object.entries(overridable(options)).filter(([name]) => !Object.hasOwn(inConfigFile, name)),
   );
   for (const [name, value] of Object.entries(options.userSettings ?? {})) {
     const key = name.toLowerCase();
     // Values below the minimum are raised below.
-    if (ON_COMMAND_LINE.has(key) && refuseSetting(key, value, 0) === undefined) chosen[key] = value;
+    if (ON_COMMAND_LINE.has(key) && checkSetting(key, value, 0) === undefined) chosen[key] = value;
   }
-  for (const [name, floor] of [...Object.entries(AT_LEAST), ...Object.entries(options.floors ?? {})]) {
+  for (const [name, floor] of [...Object.entries(MINIMUMS), ...Object.entries(options.floors ?? {})]) {
     chosen[name] = atLeast(lookUp(chosen, name), floor);
   }
   // Managed parameters come last, so that they take precedence.
@@ -156,7 +156,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     logging_collector: "off",
     log_destination: "stderr",
     lc_messages: "C",
-    ...(syncfsTellsOfErrors(options) ? { recovery_init_sync_method: "syncfs" } : {}),
+    ...(syncfsReportsErrors(options) ? { recovery_init_sync_method: "syncfs" } : {}),
     ...(options.major >= 17 ? { allow_alter_system: "off" } : {}),
     ...(options.major >= 18 ? { [SLOT_TIMEOUT]: "0" } : {}),
   };
@@ -166,13 +166,13 @@ function managed(options: CommandLineOptions): Record<string, string> {
  * Before Linux 5.8, syncfs does not report write errors, so PostgreSQL could start on data that is not on disk.
  * https://www.postgresql.org/docs/current/runtime-config-error-handling.html#GUC-RECOVERY-INIT-SYNC-METHOD
  */
-function syncfsTellsOfErrors({ platform = process.platform, kernel = release() }: CommandLineOptions): boolean {
+function syncfsReportsErrors({ platform = process.platform, kernel = release() }: CommandLineOptions): boolean {
   const [major = 0, minor = 0] = kernel.split(".").map((part) => Number.parseInt(part, 10));
   return platform === "linux" && (major > 5 || (major === 5 && minor >= 8));
 }
 
 /** Lower values would leave followers and clones without walsenders or slots, and the sidecar without connections. */
-const AT_LEAST: Readonly<Record<string, number>> = {
+const MINIMUMS: Readonly<Record<string, number>> = {
   max_wal_senders: 10,
   max_replication_slots: 16,
   superuser_reserved_connections: 5,
@@ -180,7 +180,7 @@ const AT_LEAST: Readonly<Record<string, number>> = {
 
 /** Whether the value is below Quorate's minimum and is therefore raised. */
 export function isRaised(name: string, value: string): boolean {
-  return Number(value) < (lookUp(AT_LEAST, name) ?? 0);
+  return Number(value) < (lookUp(MINIMUMS, name) ?? 0);
 }
 
 /** Raises a value to the minimum. A non-numeric value is kept, so that PostgreSQL reports the error. */

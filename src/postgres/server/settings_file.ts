@@ -9,8 +9,8 @@ import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { commandLine, inFile } from "./settings.js";
-import { placesOf, type SafeStartOptions } from "./start_options.js";
+import { commandLine, fileSettings } from "./settings.js";
+import { type SafeStartOptions, serverPaths } from "./start_options.js";
 
 export interface SettingsFileOptions {
   readonly dataDir: string;
@@ -21,18 +21,21 @@ export interface SettingsFileOptions {
    * The valid lines of the data directory's postgresql.conf. They are copied because a single unknown parameter in any
    * file makes PostgreSQL ignore a reload. If omitted, the file is included as is.
    */
-  readonly ownLines?: readonly string[];
+  readonly dataDirConfLines?: readonly string[];
 }
 
-export function settingsFileOf(stateDir: string): string {
+export function settingsFilePath(stateDir: string): string {
   return join(resolve(stateDir), "postgres", "postgresql.conf");
 }
 
 /** Writes the file if its content has changed, and returns whether it did. */
 export async function writeSettingsFile(options: SettingsFileOptions): Promise<boolean> {
-  const path = settingsFileOf(options.stateDir);
-  const own = join(resolve(options.dataDir), "postgresql.conf");
-  const content = settingsText(options.ownLines ?? [`include_if_exists = ${quoted(own)}`], options.userSettings);
+  const path = settingsFilePath(options.stateDir);
+  const dataDirConf = join(resolve(options.dataDir), "postgresql.conf");
+  const content = settingsText(
+    options.dataDirConfLines ?? [`include_if_exists = ${quoted(dataDirConf)}`],
+    options.userSettings,
+  );
   const before = await readFile(path, "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return null;
     throw error;
@@ -44,11 +47,14 @@ export async function writeSettingsFile(options: SettingsFileOptions): Promise<b
 }
 
 /** https://www.postgresql.org/docs/current/config-setting.html#CONFIG-SETTING-CONFIGURATION-FILE */
-export function settingsText(ownLines: readonly string[], userSettings: SettingsFileOptions["userSettings"]): string {
-  const lines = Object.entries(inFile(userSettings)).map(([name, value]) => `${name} = ${quoted(value)}`);
+export function settingsText(
+  dataDirConfLines: readonly string[],
+  userSettings: SettingsFileOptions["userSettings"],
+): string {
+  const lines = Object.entries(fileSettings(userSettings)).map(([name, value]) => `${name} = ${quoted(value)}`);
   return [
     "# Written by Quorate: the directory's own postgresql.conf, then postgres.settings of the configuration.",
-    ...ownLines,
+    ...dataDirConfLines,
     ...lines,
     "",
   ].join("\n");
@@ -59,7 +65,7 @@ function quoted(value: string): string {
 }
 
 /** Parses the parameters in postmaster.opts, where each argument is double-quoted. */
-export function commandLineIn(opts: string): Map<string, string> {
+export function parsePostmasterOpts(opts: string): Map<string, string> {
   const from = opts.indexOf(' "');
   const args =
     from < 0
@@ -68,17 +74,17 @@ export function commandLineIn(opts: string): Map<string, string> {
           .slice(from + 2)
           .replace(/"\s*$/, "")
           .split('" "');
-  const said = args.filter((_, index) => args[index - 1] === "-c");
-  return new Map(said.map((arg) => [arg.slice(0, arg.indexOf("=")), arg.slice(arg.indexOf("=") + 1)]));
+  const assignments = args.filter((_, index) => args[index - 1] === "-c");
+  return new Map(assignments.map((arg) => [arg.slice(0, arg.indexOf("=")), arg.slice(arg.indexOf("=") + 1)]));
 }
 
 /** Returns the command line parameters of the last start, or an empty map if postmaster.opts is missing. */
-export async function startedWith(dataDir: string): Promise<Map<string, string>> {
+export async function readStartParameters(dataDir: string): Promise<Map<string, string>> {
   const opts = await readFile(join(dataDir, "postmaster.opts"), "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return "";
     throw error;
   });
-  return commandLineIn(opts);
+  return parsePostmasterOpts(opts);
 }
 
 /** Returns the arguments for the next start, without `-D`. Reads a standby's minimum values from pg_control. */
@@ -86,8 +92,8 @@ export async function startArguments(options: SafeStartOptions, configFile?: str
   const { stateDir, binaries } = options;
   return commandLine({
     ...options,
-    ...placesOf(stateDir),
-    configFile: configFile ?? settingsFileOf(stateDir),
+    ...serverPaths(stateDir),
+    configFile: configFile ?? settingsFilePath(stateDir),
     major: binaries.major,
     floors: (await readControlData(resolve(options.dataDir))).primarySettings,
   });

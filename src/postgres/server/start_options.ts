@@ -1,6 +1,6 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { closedDirectory, giveTo, type OsUser } from "../../platform/os_user.js";
+import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import type { Binaries } from "../programs/binaries.js";
 import { socketDirFor } from "../session/socket_dir.js";
 import type { HbaOptions } from "./doors.js";
@@ -13,10 +13,10 @@ export interface SafeStartOptions {
   readonly stateDir: string;
   readonly port: number;
   readonly listenAddresses: readonly string[];
-  readonly hba: Omit<HbaOptions, "door">;
+  readonly hba: Omit<HbaOptions, "clientAccess">;
   readonly userSettings?: Readonly<Record<string, string>>;
   /** The valid lines of the data directory's postgresql.conf. By default the file is included as is. */
-  readonly ownLines?: readonly string[];
+  readonly dataDirConfLines?: readonly string[];
   /** Only for the first start after a rewind: parameters with which PostgreSQL streams until it is consistent. */
   readonly receive?: Readonly<Record<string, string>>;
   /** Never empty. The default is a value that no follower satisfies. */
@@ -28,33 +28,33 @@ export interface SafeStartOptions {
   readonly deadlineMs?: number;
 }
 
-export interface Places {
+export interface ServerPaths {
   readonly socketDir: string;
   readonly hbaFile: string;
   readonly logFile: string;
 }
 
 /** Returns the paths of the server's files under the state directory. */
-export function placesOf(stateDir: string): Places {
-  const ours = join(resolve(stateDir), "postgres");
-  return { socketDir: socketDirFor(stateDir), hbaFile: join(ours, "pg_hba.conf"), logFile: join(ours, "postgres.log") };
+export function serverPaths(stateDir: string): ServerPaths {
+  const dir = join(resolve(stateDir), "postgres");
+  return { socketDir: socketDirFor(stateDir), hbaFile: join(dir, "pg_hba.conf"), logFile: join(dir, "postgres.log") };
 }
 
 /** Creates the directory for the server's files under the state directory, owned by PostgreSQL's OS user. */
-export async function makeFolder(directory: string, user: OsUser): Promise<string> {
+export async function makeServerDir(directory: string, user: OsUser): Promise<string> {
   const stateDir = resolve(directory);
   await mkdir(stateDir, { recursive: true, mode: 0o711 });
   // PostgreSQL's OS user must be able to traverse this directory. The sidecar's files in it have mode 0600.
-  if ((await closedDirectory(user, stateDir)) === stateDir)
+  if ((await findInaccessibleDirectory(user, stateDir)) === stateDir)
     await chmod(stateDir, ((await stat(stateDir)).mode & 0o777) | 0o111);
-  const closed = await closedDirectory(user, stateDir);
-  if (closed !== null)
+  const inaccessible = await findInaccessibleDirectory(user, stateDir);
+  if (inaccessible !== null)
     throw new Error(
-      `user ${user.name} cannot access directory ${closed}. Hint: grant execute permission on it, or choose ` +
+      `user ${user.name} cannot access directory ${inaccessible}. Hint: grant execute permission on it, or choose ` +
         "another data_dir.",
     );
-  const folder = join(stateDir, "postgres");
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await giveTo(user, folder);
-  return folder;
+  const serverDir = join(stateDir, "postgres");
+  await mkdir(serverDir, { recursive: true, mode: 0o700 });
+  await chownToUser(user, serverDir);
+  return serverDir;
 }

@@ -18,7 +18,7 @@ const WALSENDER: Settings = {
 };
 
 /** PostgreSQL uses the same connection string for slot synchronization, in a separate session that is mostly idle. */
-const SLOTS_LOOK: Settings = { statement_timeout: "0", idle_session_timeout: "0" };
+const SLOT_SYNC: Settings = { statement_timeout: "0", idle_session_timeout: "0" };
 
 /** For the primary's end of a clone's connection. The clone's disk may stall for a long time. */
 const BACKUP: Settings = {
@@ -41,16 +41,16 @@ const STANDBY: Settings = {
 
 /** Returns the `options` of a follower's connection, which the walsender applies as session parameters. */
 export function walsenderOptions(userSettings?: Settings): string {
-  return optionsOf({ ...unlessChosen(WALSENDER, userSettings), ...SLOTS_LOOK });
+  return formatOptions({ ...withoutUserSettings(WALSENDER, userSettings), ...SLOT_SYNC });
 }
 
 export function backupOptions(): string {
-  return optionsOf(BACKUP);
+  return formatOptions(BACKUP);
 }
 
 /** Written to `postgresql.auto.conf` at every start. */
 export function standbyTimeouts(userSettings?: Settings): Record<string, string> {
-  return unlessChosen(STANDBY, userSettings);
+  return withoutUserSettings(STANDBY, userSettings);
 }
 
 /** Removes the standby timeouts from `postgresql.auto.conf` after a promotion. */
@@ -59,12 +59,12 @@ export const LEADER_TIMEOUTS: Readonly<Record<string, null>> = {
   wal_retrieve_retry_interval: null,
 };
 
-function unlessChosen(settings: Settings, userSettings: Settings = {}): Record<string, string> {
-  const chosen = new Set(Object.keys(userSettings).map((name) => name.toLowerCase()));
-  return Object.fromEntries(Object.entries(settings).filter(([name]) => !chosen.has(name)));
+function withoutUserSettings(settings: Settings, userSettings: Settings = {}): Record<string, string> {
+  const configured = new Set(Object.keys(userSettings).map((name) => name.toLowerCase()));
+  return Object.fromEntries(Object.entries(settings).filter(([name]) => !configured.has(name)));
 }
 
-function optionsOf(settings: Settings): string {
+function formatOptions(settings: Settings): string {
   return Object.entries(settings)
     .map(([name, value]) => `-c ${name}=${value}`)
     .join(" ");

@@ -1,13 +1,13 @@
 import { open } from "node:fs/promises";
 import { isAbsolute } from "node:path";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 
 /**
  * Detects a failed host while a connection is being established; afterwards the walreceiver's own timeout applies.
  * `tcp_user_timeout` is in milliseconds, the other durations in seconds.
  * https://www.postgresql.org/docs/current/libpq-connect.html
  */
-export const NOTICED_WHEN_GONE = {
+export const TCP_KEEPALIVES = {
   keepalives_idle: "5",
   keepalives_interval: "2",
   keepalives_count: "3",
@@ -15,7 +15,7 @@ export const NOTICED_WHEN_GONE = {
 };
 
 /** Returns one value of a libpq connection string, or null if the key is absent. */
-export function settingOf(text: string, key: string): string | null {
+export function conninfoValue(text: string, key: string): string | null {
   const match = new RegExp(`(?:^|\\s)${key}\\s*=\\s*(?:'((?:[^'\\\\]|\\\\.)*)'|(\\S+))`).exec(text);
   const value = match?.[1] ?? match?.[2];
   return value === undefined ? null : value.replace(/\\(.)/g, "$1");
@@ -30,36 +30,36 @@ export function conninfo(settings: Readonly<Record<string, string>>): string {
 
 /** Patterns for the password file in a connection string: https://www.postgresql.org/docs/current/libpq-pgpass.html */
 
-const IN_URI = /[?&]passfile=([^&]*)/;
-const IN_WORDS = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;
-const FOR_OTHERS = 0o077;
+const PASSFILE_IN_URI = /[?&]passfile=([^&]*)/;
+const PASSFILE_KEYWORD = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;
+const GROUP_OR_WORLD_BITS = 0o077;
 
 /** Returns the `passfile`, or null. @param conninfo a URI or a string such as `host=db1 passfile=/root/pgpass`. */
 export function passwordFileOf(conninfo: string): string | null {
   if (/^\w+:\/\//.test(conninfo)) {
-    const named = IN_URI.exec(conninfo)?.[1];
-    return named === undefined ? null : decodeURIComponent(named);
+    const encoded = PASSFILE_IN_URI.exec(conninfo)?.[1];
+    return encoded === undefined ? null : decodeURIComponent(encoded);
   }
-  const [, quoted, plain] = IN_WORDS.exec(conninfo) ?? [];
-  return quoted?.replace(/\\(.)/g, "$1") ?? plain ?? null;
+  const [, quoted, unquoted] = PASSFILE_KEYWORD.exec(conninfo) ?? [];
+  return quoted?.replace(/\\(.)/g, "$1") ?? unquoted ?? null;
 }
 
 /**
  * Returns why libpq, running as this user, would ignore the password file, or null. libpq itself reports little about
  * it.
  */
-export async function whyNotRead(path: string): Promise<string | null> {
+export async function checkPasswordFile(path: string): Promise<string | null> {
   if (!isAbsolute(path)) return "the path must be absolute, because PostgreSQL resolves it from its data directory";
   try {
     const file = await open(path, "r");
     try {
       const info = await file.stat();
       if (!info.isFile()) return "not a regular file";
-      return (info.mode & FOR_OTHERS) === 0 ? null : "the file has group or world access";
+      return (info.mode & GROUP_OR_WORLD_BITS) === 0 ? null : "the file has group or world access";
     } finally {
       await file.close();
     }
   } catch (error) {
-    return explain(error);
+    return errorMessage(error);
   }
 }

@@ -7,104 +7,110 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { explain, hasCode } from "../../platform/errors.js";
-import { makeRoom } from "./make_room.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { terminateIdleSessions } from "./make_room.js";
 import { ScramRequired } from "./scram_client.js";
 import { Session, type SessionOptions } from "./session.js";
-import { type ProbeAnswer, probe } from "./startup_probe.js";
+import { type ProbeResponse, probe } from "./startup_probe.js";
 
 /** The superuser for the sidecar's sessions. It has no password. */
 export const SIDECAR_ROLE = "quorate_sidecar";
 /** The database that contains the sidecar's tables. */
-export const HOME_DATABASE = "postgres";
+export const MAIN_DATABASE = "postgres";
 /** Exists in every cluster, and lets the sidecar repair the main database. */
-export const SPARE_DATABASE = "template1";
+export const FALLBACK_DATABASE = "template1";
 
-export interface Way {
+export interface LoginTarget {
   readonly role: string;
   readonly database: string;
 }
 
-export interface EntranceOptions extends Pick<SessionOptions, "socketDir" | "port" | "major"> {
+export interface LocalConnectorOptions extends Pick<SessionOptions, "socketDir" | "port" | "major"> {
   readonly superuser: string;
   readonly warn: (text: string, cause: unknown) => void;
 }
 
 const PROBE_TIMEOUT_MS = 1_000;
-const ROOM_ATTEMPTS_MAX = 10;
+const FREE_SLOT_ATTEMPTS_MAX = 10;
 /** A terminated session frees its connection slot within this time. */
-const ROOM_PAUSE_MS = 10;
+const FREE_SLOT_WAIT_MS = 10;
 
-export class Entrance {
-  private readonly options: EntranceOptions;
-  private ways: readonly Way[];
+export class LocalConnector {
+  private readonly options: LocalConnectorOptions;
+  private targets: readonly LoginTarget[];
 
-  constructor(options: EntranceOptions) {
+  constructor(options: LocalConnectorOptions) {
     this.options = options;
     const roles = [...new Set([SIDECAR_ROLE, options.superuser])];
-    this.ways = [HOME_DATABASE, SPARE_DATABASE].flatMap((database) => roles.map((role) => ({ role, database })));
+    this.targets = [MAIN_DATABASE, FALLBACK_DATABASE].flatMap((database) => roles.map((role) => ({ role, database })));
   }
 
   /** Opens a session. If all connection slots are in use, the longest-idle client sessions are terminated. */
-  async open(more: Pick<SessionOptions, "lockTimeoutMs" | "synchronousCommit" | "database"> = {}): Promise<Session> {
+  async open(
+    overrides: Pick<SessionOptions, "lockTimeoutMs" | "synchronousCommit" | "database"> = {},
+  ): Promise<Session> {
     const { socketDir, port, major } = this.options;
     const open = () =>
-      this.enter(({ role, database }) => Session.open({ socketDir, port, major, superuser: role, database, ...more }));
+      this.tryLogins(({ role, database }) =>
+        Session.open({ socketDir, port, major, superuser: role, database, ...overrides }),
+      );
     for (let attempt = 1; ; attempt++) {
       try {
         return await open();
       } catch (error) {
-        if (!isFull(error) || attempt > ROOM_ATTEMPTS_MAX) throw error;
-        await this.makeRoom(attempt);
-        await delay(ROOM_PAUSE_MS);
+        if (!isFull(error) || attempt > FREE_SLOT_ATTEMPTS_MAX) throw error;
+        await this.freeConnectionSlots(attempt);
+        await delay(FREE_SLOT_WAIT_MS);
       }
     }
   }
 
   /** Logs in as a non-superuser. SET ROLE would not be enough, since code running in the session can undo it. */
-  openUnprivileged(role: string, more: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
+  openUnprivileged(role: string, overrides: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
     const { socketDir, port, major } = this.options;
-    return Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...more });
+    return Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...overrides });
   }
 
   /**
    * Probes client access. If all connection slots are in use, the result is inconclusive, so an idle session is
    * terminated first.
    */
-  async probe(): Promise<ProbeAnswer> {
+  async probe(): Promise<ProbeResponse> {
     const { socketDir, port } = this.options;
     for (let attempt = 1; ; attempt++) {
-      const answer = await probe({ host: socketDir, port }, PROBE_TIMEOUT_MS);
-      const full = answer.kind === "unknown" && answer.code === TOO_MANY;
-      if (!full || attempt > ROOM_ATTEMPTS_MAX) return answer;
-      await this.makeRoom(attempt);
-      await delay(ROOM_PAUSE_MS);
+      const probeResult = await probe({ host: socketDir, port }, PROBE_TIMEOUT_MS);
+      const full = probeResult.kind === "unknown" && probeResult.code === TOO_MANY_CONNECTIONS;
+      if (!full || attempt > FREE_SLOT_ATTEMPTS_MAX) return probeResult;
+      await this.freeConnectionSlots(attempt);
+      await delay(FREE_SLOT_WAIT_MS);
     }
   }
 
   /** Terminates this many idle client sessions from a walsender, which does not count against max_connections. */
-  private async makeRoom(sessions: number): Promise<void> {
+  private async freeConnectionSlots(sessions: number): Promise<void> {
     const { socketDir, port, warn } = this.options;
-    const ended = await this.enter(({ role, database }) => makeRoom({ socketDir, port, role, database, sessions }));
-    for (const client of ended)
+    const terminated = await this.tryLogins(({ role, database }) =>
+      terminateIdleSessions({ socketDir, port, role, database, sessions }),
+    );
+    for (const client of terminated)
       warn(`all connection slots were in use, including reserved ones; terminated ${client}`, client);
   }
 
   /** Tries each role and database until a login succeeds, and tries that combination first next time. */
-  async enter<T>(attempt: (way: Way) => Promise<T>): Promise<T> {
+  async tryLogins<T>(attempt: (target: LoginTarget) => Promise<T>): Promise<T> {
     const refusals: string[] = [];
-    let ways = this.ways;
-    for (let way = ways[0]; way !== undefined; way = ways[0]) {
-      const { role, database } = way;
+    let targets = this.targets;
+    for (let target = targets[0]; target !== undefined; target = targets[0]) {
+      const { role, database } = target;
       try {
-        const entered = await attempt(way);
-        this.ways = [way, ...this.ways.filter((other) => other !== way)].sort(byDatabase);
-        return entered;
+        const result = await attempt(target);
+        this.targets = [target, ...this.targets.filter((other) => other !== target)].sort(byDatabase);
+        return result;
       } catch (error) {
-        const refused = refusedFor(error);
+        const refused = rejectedPart(error);
         if (refused === null) throw error;
-        ways = ways.filter((other) => (refused === "role" ? other.role !== role : other.database !== database));
-        refusals.push(explain(error));
+        targets = targets.filter((other) => (refused === "role" ? other.role !== role : other.database !== database));
+        refusals.push(errorMessage(error));
       }
     }
     throw new Error(
@@ -114,22 +120,22 @@ export class Entrance {
 }
 
 /** Always try the main database first, since the fallback has none of the sidecar's tables. */
-function byDatabase(a: Way, b: Way): number {
-  return Number(a.database !== HOME_DATABASE) - Number(b.database !== HOME_DATABASE);
+function byDatabase(a: LoginTarget, b: LoginTarget): number {
+  return Number(a.database !== MAIN_DATABASE) - Number(b.database !== MAIN_DATABASE);
 }
 
 const ROLE_REFUSED = ["28000", "28P01", "42501"];
 /** The database does not exist or does not allow connections. */
 export const DATABASE_REFUSED = ["3D000", "55000"];
-const TOO_MANY = "53300";
+const TOO_MANY_CONNECTIONS = "53300";
 
 /** Returns whether the role or the database was rejected, or null if any other login would fail too. */
-function refusedFor(error: unknown): keyof Way | null {
+function rejectedPart(error: unknown): keyof LoginTarget | null {
   const cause = causeOf(error);
   if (hasCode(cause, ...DATABASE_REFUSED)) return "database";
   if (hasCode(cause, ...ROLE_REFUSED)) return "role";
   // Per-role and per-database limits apply only to a role that is no longer a superuser.
-  if (hasCode(cause, TOO_MANY)) return /for (role|database)/.test(explain(cause)) ? "role" : null;
+  if (hasCode(cause, TOO_MANY_CONNECTIONS)) return /for (role|database)/.test(errorMessage(cause)) ? "role" : null;
   if (cause instanceof ScramRequired) return "role";
   // `pg` itself fails when a password is required, with an error that has no code.
   return cause instanceof Error && !("code" in cause) && /password/.test(cause.message) ? "role" : null;
@@ -137,7 +143,7 @@ function refusedFor(error: unknown): keyof Way | null {
 
 /** Whether even the superuser connection slots are exhausted. */
 function isFull(error: unknown): boolean {
-  return hasCode(causeOf(error), TOO_MANY);
+  return hasCode(causeOf(error), TOO_MANY_CONNECTIONS);
 }
 
 function causeOf(error: unknown): unknown {

@@ -1,6 +1,6 @@
 import type { Credentials } from "../../runtime/ports.js";
-import { type Place, samePlace } from "./place.js";
-import { reach } from "./reach.js";
+import { type ServerAddress, sameServerAddress } from "./place.js";
+import { connectRemote } from "./reach.js";
 import { ScramClient } from "./scram_client.js";
 import { roleOptions } from "./startup_options.js";
 
@@ -17,13 +17,17 @@ const TIMEOUT_MS = 5_000;
  * that logs connections. A leader admits it only while client access is open, which implies that it is established.
  */
 export class LeaderSession {
-  private open: { readonly client: ScramClient; readonly place: Place } | null = null;
+  private open: { readonly client: ScramClient; readonly address: ServerAddress } | null = null;
 
   constructor(private readonly options: LeaderSessionOptions) {}
 
   /** Returns the first row. @throws if the query fails or returns no row. */
-  async ask<Row extends Record<string, unknown>>(place: Place, text: string, values: readonly unknown[]): Promise<Row> {
-    const client = await this.client(place);
+  async queryRow<Row extends Record<string, unknown>>(
+    address: ServerAddress,
+    text: string,
+    values: readonly unknown[],
+  ): Promise<Row> {
+    const client = await this.client(address);
     try {
       const { rows } = await client.query<Row>(text, [...values]);
       const [row] = rows;
@@ -41,15 +45,15 @@ export class LeaderSession {
     await open?.client.end().catch(() => undefined);
   }
 
-  private async client(place: Place): Promise<ScramClient> {
+  private async client(address: ServerAddress): Promise<ScramClient> {
     const { open } = this;
-    if (open !== null && samePlace(open.place, place)) return open.client;
+    if (open !== null && sameServerAddress(open.address, address)) return open.client;
     await this.close();
     const { replicationUser, credentials, name } = this.options;
     const known = credentials();
     if (known === null) throw new Error("this node has not received the replication password yet");
-    const { client } = await reach(
-      place,
+    const { client } = await connectRemote(
+      address,
       (target) =>
         new ScramClient({
           ...target,
@@ -66,7 +70,7 @@ export class LeaderSession {
     client.on("error", () => {
       if (this.open?.client === client) this.open = null;
     });
-    this.open = { client, place };
+    this.open = { client, address };
     return client;
   }
 }

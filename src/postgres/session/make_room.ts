@@ -3,7 +3,7 @@ import { walsenderOptions } from "./startup_options.js";
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
-export interface RoomOptions {
+export interface TerminateIdleOptions {
   readonly socketDir: string;
   readonly port: number;
   readonly role: string;
@@ -15,9 +15,9 @@ export interface RoomOptions {
 /**
  * Terminates the longest-idle client sessions. Sessions that are idle in a transaction come after plain idle ones, and
  * those with `track_activities = off` come last. The limit is inlined because a walsender accepts no query parameters.
- * For MATERIALIZED, see `END_CLIENTS` in `promote.ts`.
+ * For MATERIALIZED, see `TERMINATE_CLIENTS` in `promote.ts`.
  */
-function endIdlest(sessions: number): string {
+function terminateIdleSql(sessions: number): string {
   return `
   with idlest as materialized (
     select pid, usename::text, application_name
@@ -34,7 +34,13 @@ function endIdlest(sessions: number): string {
  * Terminates the longest-idle sessions and returns a description of each. Uses a `replication=database` connection,
  * which can run SQL and does not count against `max_connections`.
  */
-export async function makeRoom({ socketDir, port, role, database, sessions }: RoomOptions): Promise<string[]> {
+export async function terminateIdleSessions({
+  socketDir,
+  port,
+  role,
+  database,
+  sessions,
+}: TerminateIdleOptions): Promise<string[]> {
   const config: ClientConfig & { replication: string } = {
     host: socketDir,
     port,
@@ -51,7 +57,7 @@ export async function makeRoom({ socketDir, port, role, database, sessions }: Ro
   try {
     await client.connect();
     const { rows } = await client.query<{ pid: number; usename: string; application_name: string }>(
-      endIdlest(sessions),
+      terminateIdleSql(sessions),
     );
     return rows.map(
       ({ pid, usename, application_name }) => `session ${pid} of ${usename} (${application_name || "unnamed"})`,

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 
 /** The address of a node's PostgreSQL server. */
-export interface Place {
+export interface ServerAddress {
   /** TLS verifies this name, even when connecting to the known IP address. */
   readonly host: string;
   readonly port: number;
@@ -17,15 +17,15 @@ export interface KnownAddress {
 }
 
 /** Returns the address with DNS taking precedence. The known IP address remains as a fallback. */
-export function byName(place: Place): Place {
-  return place.known == null ? place : { ...place, known: { ...place.known, current: false } };
+export function preferDns(address: ServerAddress): ServerAddress {
+  return address.known == null ? address : { ...address, known: { ...address.known, current: false } };
 }
 
-export function isName(host: string): boolean {
+export function isHostName(host: string): boolean {
   return isIP(host) === 0;
 }
 
-export function samePlace(a: Place, b: Place): boolean {
+export function sameServerAddress(a: ServerAddress, b: ServerAddress): boolean {
   return a.host === b.host && a.port === b.port && a.known?.ip === b.known?.ip;
 }
 
@@ -34,17 +34,17 @@ export function samePlace(a: Place, b: Place): boolean {
  * entries of a list in turn, and resolves the name where `hostaddr` is empty.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS
  */
-export function libpqTarget({ host, port, known }: Place): Readonly<Record<string, string>> {
-  const at = { host, port: String(port) };
-  if (known == null) return at;
-  if (known.current) return { ...at, hostaddr: known.ip };
-  return { ...at, host: `${host},${host}`, hostaddr: `,${known.ip}` };
+export function libpqTarget({ host, port, known }: ServerAddress): Readonly<Record<string, string>> {
+  const base = { host, port: String(port) };
+  if (known == null) return base;
+  if (known.current) return { ...base, hostaddr: known.ip };
+  return { ...base, host: `${host},${host}`, hostaddr: `,${known.ip}` };
 }
 
 /** Returns the first name in a libpq `host` list. */
-export function hostIn(value: string): string {
+export function firstHost(value: string): string {
   return value.split(",")[0] ?? "";
 }
 
 /** Hint for a host name that cannot be resolved. */
-export const MEND_NAMES = "fix the DNS server, or add the host name to /etc/hosts";
+export const DNS_HINT = "fix the DNS server, or add the host name to /etc/hosts";

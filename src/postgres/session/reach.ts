@@ -2,7 +2,7 @@
 import { lookup } from "node:dns";
 import { isIP, type LookupFunction, Socket } from "node:net";
 import { type Client, type ClientConfig, DatabaseError } from "pg";
-import { byName, type KnownAddress, type Place } from "./place.js";
+import { type KnownAddress, preferDns, type ServerAddress } from "./place.js";
 
 /** The `pg` options for connecting to an address. */
 export interface Target extends Pick<ClientConfig, "stream"> {
@@ -11,38 +11,38 @@ export interface Target extends Pick<ClientConfig, "stream"> {
 }
 
 /** @param make creates an unconnected client. */
-export async function reach<C extends Client>(
-  place: Place,
-  make: (target: Target) => C,
-): Promise<{ readonly client: C; readonly place: Place }> {
+export async function connectRemote<C extends Client>(
+  address: ServerAddress,
+  createClient: (target: Target) => C,
+): Promise<{ readonly client: C; readonly address: ServerAddress }> {
   try {
-    return await connected(place, make);
+    return await connectOnce(address, createClient);
   } catch (error) {
     // A name may have several IP addresses, and PostgreSQL may be unreachable at the one where the sidecar responds.
-    if (place.known?.current !== true || error instanceof DatabaseError) throw error;
-    return connected(byName(place), make);
+    if (address.known?.current !== true || error instanceof DatabaseError) throw error;
+    return connectOnce(preferDns(address), createClient);
   }
 }
 
-async function connected<C extends Client>(place: Place, make: (target: Target) => C) {
-  const client = make(targetOf(place));
+async function connectOnce<C extends Client>(address: ServerAddress, createClient: (target: Target) => C) {
+  const client = createClient(targetOf(address));
   // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
   client.on("error", () => undefined);
   try {
     await client.connect();
-    return { client, place };
+    return { client, address };
   } catch (error) {
     await client.end().catch(() => undefined);
     throw error;
   }
 }
 
-function targetOf({ host, port, known }: Place): Target {
-  return known == null ? { host, port } : { host, port, stream: () => new KnownWay(known) };
+function targetOf({ host, port, known }: ServerAddress): Target {
+  return known == null ? { host, port } : { host, port, stream: () => new KnownAddressSocket(known) };
 }
 
 /** A socket that resolves the host name with the known IP address. `pg` keeps the name for TLS verification. */
-class KnownWay extends Socket {
+class KnownAddressSocket extends Socket {
   constructor(private readonly known: KnownAddress) {
     super();
   }
@@ -65,8 +65,8 @@ export function lookupWith({ ip, current }: KnownAddress): LookupFunction {
       setImmediate(useKnown);
       return;
     }
-    lookup(host, options, (error, ...found) => {
-      if (error === null) done(null, ...found);
+    lookup(host, options, (error, ...resolved) => {
+      if (error === null) done(null, ...resolved);
       else useKnown();
     });
   };

@@ -4,7 +4,7 @@ import { Client } from "pg";
  * Internals of `pg` that its type declarations omit. It calls the two methods below for cleartext and MD5
  * authentication.
  */
-interface Asked {
+interface ClientInternals {
   readonly connection: { emit(event: "error", error: Error): void };
 }
 
@@ -21,11 +21,11 @@ export class ScramClient extends Client {
     this.#refuse("MD5");
   }
 
-  #refuse(what: string): void {
+  #refuse(method: string): void {
     const reason =
-      `the server requested ${what} authentication, but only SCRAM is allowed. Hint: check the address, or use ` +
+      `the server requested ${method} authentication, but only SCRAM is allowed. Hint: check the address, or use ` +
       "scram-sha-256 in the server's pg_hba.conf.";
-    (this as unknown as Asked).connection.emit("error", new ScramRequired(reason));
+    (this as unknown as ClientInternals).connection.emit("error", new ScramRequired(reason));
   }
 }
 

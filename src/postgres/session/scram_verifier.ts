@@ -22,7 +22,7 @@ const DROPPED = /\p{Default_Ignorable_Code_Point}/gu;
  * log.
  */
 export function scramVerifier(password: string, iterations: number, salt: Buffer = randomBytes(SALT_BYTES)): string {
-  const salted = pbkdf2Sync(prepared(password), salt, iterations, HASH_BYTES, "sha256");
+  const salted = pbkdf2Sync(saslPrep(password), salt, iterations, HASH_BYTES, "sha256");
   const storedKey = createHash("sha256").update(hmac(salted, "Client Key")).digest("base64");
   const serverKey = hmac(salted, "Server Key").toString("base64");
   return `SCRAM-SHA-256$${iterations}:${salt.toString("base64")}$${storedKey}:${serverKey}`;
@@ -32,18 +32,18 @@ export function scramVerifier(password: string, iterations: number, salt: Buffer
  * Caches the last matching password per verifier, since the leader checks every second and 4096 iterations take
  * milliseconds.
  */
-const fitted = new Map<string | null, string>();
+const matchCache = new Map<string | null, string>();
 /** More than the number of roles that a leader checks. */
-const FITTED_MAX = 8;
+const MATCH_CACHE_MAX = 8;
 
 /** Whether the password matches the stored verifier. */
-export function verifies(verifier: string | null, password: string): boolean {
-  if (fitted.get(verifier) === password) return true;
+export function passwordMatches(verifier: string | null, password: string): boolean {
+  if (matchCache.get(verifier) === password) return true;
   const [, iterations, salt] = VERIFIER.exec(verifier ?? "") ?? [];
   if (iterations === undefined || salt === undefined || Number(iterations) > ITERATIONS_MAX) return false;
   if (scramVerifier(password, Number(iterations), Buffer.from(salt, "base64")) !== verifier) return false;
-  if (fitted.size >= FITTED_MAX) fitted.clear();
-  fitted.set(verifier, password);
+  if (matchCache.size >= MATCH_CACHE_MAX) matchCache.clear();
+  matchCache.set(verifier, password);
   return true;
 }
 
@@ -51,14 +51,14 @@ export function verifies(verifier: string | null, password: string): boolean {
  * Whether PostgreSQL would certainly reject the password. False for verifiers in another format or with too many
  * iterations.
  */
-export function refutes(verifier: string | null, password: string): boolean {
+export function passwordCertainlyWrong(verifier: string | null, password: string): boolean {
   if (verifier === null) return true;
   const [, iterations] = VERIFIER.exec(verifier) ?? [];
-  return iterations !== undefined && Number(iterations) <= ITERATIONS_MAX && !verifies(verifier, password);
+  return iterations !== undefined && Number(iterations) <= ITERATIONS_MAX && !passwordMatches(verifier, password);
 }
 
 /** Normalizes the password as libpq does (SASLprep). */
-function prepared(password: string): string {
+function saslPrep(password: string): string {
   if (PRINTABLE_ASCII.test(password)) return password;
   return password.replace(SPACES, " ").replace(DROPPED, "").normalize("NFKC");
 }

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { Client } from "pg";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { SETTINGS_LOAD } from "../sql/configuration.js";
 import {
   IN_RECOVERY,
@@ -11,7 +11,7 @@ import {
 } from "../sql/replication.js";
 import { ROLE_FACTS } from "../sql/roles.js";
 import { SCHEMA_STATE } from "../sql/ruleset_schema.js";
-import { SLOTS_OURS } from "../sql/slots.js";
+import { SIDECAR_SLOTS } from "../sql/slots.js";
 import { ScramClient } from "./scram_client.js";
 import { roleOptions, sqlOptions } from "./startup_options.js";
 
@@ -28,7 +28,7 @@ export const PREPARED: ReadonlyMap<string, string> = new Map([
   [ROLE_FACTS, "role_facts"],
   [SCHEMA_STATE, "schema_state"],
   [SETTINGS_LOAD, "settings_load"],
-  [SLOTS_OURS, "slots_ours"],
+  [SIDECAR_SLOTS, "slots_ours"],
   [WALSENDERS_COUNTED, "walsenders_counted"],
 ]);
 
@@ -74,13 +74,13 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
   static async open(options: SessionOptions): Promise<Session> {
     const database = options.database ?? "postgres";
     // The sidecar's own server requires no password. Any other server could be an impostor.
-    const Way = options.password === undefined ? Client : ScramClient;
+    const ClientClass = options.password === undefined ? Client : ScramClient;
     const settings = {
       lock_timeout: String(options.lockTimeoutMs ?? 0),
       synchronous_commit: options.synchronousCommit ?? "on",
       default_transaction_read_only: "off",
     };
-    const client = new Way({
+    const client = new ClientClass({
       host: options.socketDir,
       port: options.port,
       user: options.superuser,
@@ -101,7 +101,7 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
       return session;
     } catch (cause) {
       await client.end().catch(ignore);
-      const reason = explain(cause);
+      const reason = errorMessage(cause);
       throw new Error(
         `could not connect to PostgreSQL on ${options.socketDir} port ${options.port} as ${options.superuser}, ` +
           `database ${database}: ${reason}`,
@@ -121,9 +121,9 @@ export class Session extends EventEmitter<{ lost: [Error] }> {
     // Serialize queries, since `pg` warns about concurrent ones.
     const name = PREPARED.get(text);
     const run = () => this.#client.query<Row>({ ...(name === undefined ? {} : { name }), text, values: [...values] });
-    const answered = this.#last.then(run, run);
-    this.#last = answered.catch(() => undefined);
-    const results = [await answered].flat();
+    const pending = this.#last.then(run, run);
+    this.#last = pending.catch(() => undefined);
+    const results = [await pending].flat();
     return results.at(-1)?.rows ?? [];
   }
 

@@ -12,17 +12,17 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
-import { giveTo, type OsUser } from "../../platform/os_user.js";
+import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { directoryKey } from "../data_directory/other_postgres.js";
 
 /** sun_path has 104 bytes on macOS and 108 on Linux, including the terminating NUL. */
 const SOCKET_PATH_BYTES_MAX = 103;
 const SOCKET_FILE_LONGEST = "/.s.PGSQL.65535.lock";
-const SOCKET_FOLDER = "socket";
+const SOCKET_DIR = "socket";
 /** Holds the second link to the socket. Like the socket directory, it has mode 0700. */
-const SPARE_FOLDER = "postgres";
+const SPARE_LINK_DIR = "postgres";
 /** Errors from file systems that do not support hard links to sockets. */
-const NO_LINKS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
+const HARD_LINKS_UNSUPPORTED = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
 
 export interface SocketOwner {
   readonly stateDir: string;
@@ -35,20 +35,20 @@ export interface SocketOwner {
  * unusable.
  */
 export function socketDirFor(stateDir: string): string {
-  const inside = folderOf(stateDir);
+  const realDir = realSocketDir(stateDir);
   // PostgreSQL and libpq treat a comma as a list separator.
-  const isOne = !inside.includes(",");
-  if (isOne && Buffer.byteLength(inside + SOCKET_FILE_LONGEST) <= SOCKET_PATH_BYTES_MAX) return inside;
+  const hasNoComma = !realDir.includes(",");
+  if (hasNoComma && Buffer.byteLength(realDir + SOCKET_FILE_LONGEST) <= SOCKET_PATH_BYTES_MAX) return realDir;
   const name = createHash("sha256").update(resolve(stateDir)).digest("hex").slice(0, 16);
   return join(tmpdir(), `quorate-${name}`);
 }
 
-function folderOf(stateDir: string): string {
-  return join(resolve(stateDir), SOCKET_FOLDER);
+function realSocketDir(stateDir: string): string {
+  return join(resolve(stateDir), SOCKET_DIR);
 }
 
-export function socketFile(folder: string, port: number): string {
-  return join(folder, `.s.PGSQL.${port}`);
+export function socketFile(dir: string, port: number): string {
+  return join(dir, `.s.PGSQL.${port}`);
 }
 
 /**
@@ -57,17 +57,17 @@ export function socketFile(folder: string, port: number): string {
  * directory.
  */
 export async function makeSocketDir(stateDir: string, user: OsUser): Promise<string> {
-  const folder = folderOf(stateDir);
-  await makePrivate(folder, user);
+  const dir = realSocketDir(stateDir);
+  await makePrivate(dir, user);
   const address = socketDirFor(stateDir);
-  if (address !== folder) await makeLink(address, folder, user);
-  return folder;
+  if (address !== dir) await makeLink(address, dir, user);
+  return dir;
 }
 
 async function makePrivate(path: string, user: OsUser): Promise<void> {
   try {
     await mkdir(path, { mode: 0o700 });
-    return await giveTo(user, path);
+    return await chownToUser(user, path);
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
       throw new Error(`could not create socket directory ${path}. Hint: check the owner of its parent directory.`, {
@@ -75,27 +75,27 @@ async function makePrivate(path: string, user: OsUser): Promise<void> {
       });
   }
   const info = await lstat(path);
-  const closed = info.isDirectory() && (info.mode & 0o077) === 0;
-  if (closed && info.uid === user.uid) return;
-  if (!closed || info.uid !== process.geteuid?.()) throw notPrivate(path, user);
+  const isPrivate = info.isDirectory() && (info.mode & 0o077) === 0;
+  if (isPrivate && info.uid === user.uid) return;
+  if (!isPrivate || info.uid !== process.geteuid?.()) throw notPrivateError(path, user);
   // A sidecar running as root was killed before it changed the owner. No other user can have had access.
-  await giveTo(user, path);
+  await chownToUser(user, path);
 }
 
-async function makeLink(address: string, folder: string, user: OsUser): Promise<void> {
+async function makeLink(address: string, dir: string, user: OsUser): Promise<void> {
   if (await exists(address)) {
     const info = await lstat(address);
     if (info.uid !== user.uid && info.uid !== process.geteuid?.())
       throw new CodedError(
         "socket_link_not_owned",
-        `${address} is owned by another user, but must be a symbolic link to ${folder} owned by ${user.name}. ` +
+        `${address} is owned by another user, but must be a symbolic link to ${dir} owned by ${user.name}. ` +
           "Hint: remove it.",
       );
-    if (info.isSymbolicLink() && (await readlink(address)) === folder) return;
+    if (info.isSymbolicLink() && (await readlink(address)) === dir) return;
     // An older sidecar kept the socket itself there. It is not in use, since PostgreSQL is about to be started.
     await rm(address, { recursive: true });
   }
-  await symlink(folder, address);
+  await symlink(dir, address);
 }
 
 /**
@@ -105,20 +105,20 @@ async function makeLink(address: string, folder: string, user: OsUser): Promise<
  */
 export async function holdSocket({ stateDir, user, port }: SocketOwner): Promise<string | null> {
   const state = resolve(stateDir);
-  const folder = folderOf(state);
-  const [socket, spare] = [socketFile(folder, port), socketFile(join(state, SPARE_FOLDER), port)];
-  const [isThere, isSpared] = [await exists(socket), await exists(spare)];
-  if (!isThere && !isSpared) return null;
-  await makePrivate(folder, user);
-  let by = SPARE_FOLDER;
+  const dir = realSocketDir(state);
+  const [socket, spare] = [socketFile(dir, port), socketFile(join(state, SPARE_LINK_DIR), port)];
+  const [socketExists, spareExists] = [await exists(socket), await exists(spare)];
+  if (!socketExists && !spareExists) return null;
+  await makePrivate(dir, user);
+  let subdirectory = SPARE_LINK_DIR;
   try {
-    if (!isThere) await link(spare, socket);
-    if (!isSpared) await link(socket, spare);
+    if (!socketExists) await link(spare, socket);
+    if (!spareExists) await link(socket, spare);
   } catch (error) {
-    if (!hasCode(error, ...NO_LINKS)) throw error;
-    by = SOCKET_FOLDER;
+    if (!hasCode(error, ...HARD_LINKS_UNSUPPORTED)) throw error;
+    subdirectory = SOCKET_DIR;
   }
-  return shortPath(state, by, SOCKET_PATH_BYTES_MAX - SOCKET_FILE_LONGEST.length) ?? socketDirFor(state);
+  return shortPath(state, subdirectory, SOCKET_PATH_BYTES_MAX - SOCKET_FILE_LONGEST.length) ?? socketDirFor(state);
 }
 
 /**
@@ -128,10 +128,10 @@ export async function holdSocket({ stateDir, user, port }: SocketOwner): Promise
  */
 export async function checkSocketDir(path: string, user: OsUser): Promise<void> {
   const info = await lstat(path);
-  if (!info.isDirectory() || (info.mode & 0o077) !== 0 || info.uid !== user.uid) throw notPrivate(path, user);
+  if (!info.isDirectory() || (info.mode & 0o077) !== 0 || info.uid !== user.uid) throw notPrivateError(path, user);
 }
 
-function notPrivate(path: string, user: OsUser): Error {
+function notPrivateError(path: string, user: OsUser): Error {
   return new CodedError(
     "socket_directory_not_private",
     `socket directory ${path} must be a directory owned by user ${user.name} with mode 0700. Hint: remove it.`,
@@ -141,41 +141,41 @@ function notPrivate(path: string, user: OsUser): Error {
 /** Removes the socket files, directory and link after a clean shutdown. */
 export async function removeSocketDir({ stateDir, port }: Pick<SocketOwner, "stateDir" | "port">): Promise<void> {
   await clearSockets(stateDir, port);
-  for (const path of new Set([socketDirFor(stateDir), folderOf(stateDir)]))
+  for (const path of new Set([socketDirFor(stateDir), realSocketDir(stateDir)]))
     await rm(path, { recursive: true, force: true });
 }
 
 /** Removes a killed server's socket files. A stale lock file blocks the next start if its PID has been reused. */
 export async function clearSockets(stateDir: string, port: number): Promise<void> {
-  const socket = socketFile(folderOf(stateDir), port);
-  for (const path of [socket, `${socket}.lock`, socketFile(join(resolve(stateDir), SPARE_FOLDER), port)])
+  const socket = socketFile(realSocketDir(stateDir), port);
+  for (const path of [socket, `${socket}.lock`, socketFile(join(resolve(stateDir), SPARE_LINK_DIR), port)])
     await rm(path, { force: true });
 }
 
-const OWN_FILES = "/proc/self/fd";
+const PROC_SELF_FD = "/proc/self/fd";
 
 /** File descriptors of the directories that this process keeps open, by path. */
-const held = new Map<string, number>();
+const openDirectories = new Map<string, number>();
 
 /**
  * Returns a path to a subdirectory within the length limit. If the real path is too long, it goes through
  * /proc/self/fd, which no other process can redirect.
  * @returns null if /proc is unavailable.
  */
-function shortPath(directory: string, folder: string, bytesMax: number): string | null {
-  const path = join(directory, folder);
+function shortPath(directory: string, dir: string, bytesMax: number): string | null {
+  const path = join(directory, dir);
   if (Buffer.byteLength(path) <= bytesMax) return path;
-  if (!existsSync(OWN_FILES)) return null;
-  return join(OWN_FILES, String(hold(directory)), folder);
+  if (!existsSync(PROC_SELF_FD)) return null;
+  return join(PROC_SELF_FD, String(directoryFd(directory)), dir);
 }
 
-function hold(directory: string): number {
-  const before = held.get(directory);
+function directoryFd(directory: string): number {
+  const before = openDirectories.get(directory);
   if (before !== undefined) {
     if (directoryKey(fstatSync(before)) === directoryKey(statSync(directory))) return before;
     closeSync(before);
   }
   const opened = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-  held.set(directory, opened);
+  openDirectories.set(directory, opened);
   return opened;
 }

@@ -1,11 +1,11 @@
 import type { Term } from "../../core/log/position.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import type { Credentials } from "../../runtime/ports.js";
-import type { Place } from "./place.js";
+import type { ServerAddress } from "./place.js";
 
 /** Another node's server, as the source of a clone or a rewind. */
 export interface Source {
-  readonly place: Place;
+  readonly address: ServerAddress;
   readonly credentials: Credentials;
   readonly replicationUser: string;
   /** The application name. */
@@ -15,12 +15,12 @@ export interface Source {
 export interface SourcesOptions {
   readonly self: NodeId;
   readonly replicationUser: string;
-  readonly placeOf: (node: NodeId) => Place | null;
+  readonly placeOf: (node: NodeId) => ServerAddress | null;
   readonly credentials: () => Credentials | null;
 }
 
 /** The source defaults to the leader. */
-interface CopyOrder {
+interface CopyRequest {
   readonly leader: NodeId;
   readonly source?: NodeId;
   readonly term: Term;
@@ -34,17 +34,17 @@ export class Sources {
    * The application name differs from a follower's, so the connection never counts toward a quorum. @throws if the
    * address or password is unknown.
    */
-  of({ leader, source = leader, term }: CopyOrder, what: "clone" | "rewind"): Source {
+  of({ leader, source = leader, term }: CopyRequest, purpose: "clone" | "rewind"): Source {
     const { self, replicationUser } = this.options;
     const credentials = this.credentials();
-    return { place: this.place(source), credentials, replicationUser, name: `${self}-${what}@${term}` };
+    return { address: this.address(source), credentials, replicationUser, name: `${self}-${purpose}@${term}` };
   }
 
-  place(node: NodeId): Place {
-    const place = this.options.placeOf(node);
-    if (place === null)
+  address(node: NodeId): ServerAddress {
+    const address = this.options.placeOf(node);
+    if (address === null)
       throw new Error(`no address is known for node ${node}. Hint: add the node to the configuration.`);
-    return place;
+    return address;
   }
 
   credentials(): Credentials {

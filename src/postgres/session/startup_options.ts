@@ -4,7 +4,7 @@
  */
 
 /** Overrides parameters that could lock the sidecar out or reduce its privileges. */
-const TO_GET_IN: Readonly<Record<string, string>> = {
+const LOGIN_PARAMETERS: Readonly<Record<string, string>> = {
   // A missing library would terminate every new session.
   session_preload_libraries: "",
   local_preload_libraries: "",
@@ -16,10 +16,10 @@ const TO_GET_IN: Readonly<Record<string, string>> = {
  * A database owner can set the search path of all its sessions. A user's object could then shadow a built-in one and
  * run with the session's privileges.
  */
-const NAMES_OF_POSTGRES: Readonly<Record<string, string>> = { search_path: "pg_catalog" };
+const SAFE_SEARCH_PATH: Readonly<Record<string, string>> = { search_path: "pg_catalog" };
 
 /** Overrides parameters that could change the meaning of a statement, make it fail, or log every poll. */
-const TO_WORK: Readonly<Record<string, string>> = {
+const STATEMENT_PARAMETERS: Readonly<Record<string, string>> = {
   session_replication_role: "replica",
   default_transaction_read_only: "off",
   default_transaction_isolation: "read\\ committed",
@@ -46,34 +46,34 @@ const TO_WORK: Readonly<Record<string, string>> = {
 };
 
 /** Returns `options` for a superuser's SQL connection. */
-export function sqlOptions(major: number, more: Readonly<Record<string, string>>): string {
+export function sqlOptions(major: number, overrides: Readonly<Record<string, string>>): string {
   const newer = major >= 17 ? { transaction_timeout: "0", event_triggers: "off" } : {};
-  return written({ ...TO_GET_IN, ...NAMES_OF_POSTGRES, ...TO_WORK, ...newer, ...more });
+  return formatOptions({ ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH, ...STATEMENT_PARAMETERS, ...newer, ...overrides });
 }
 
 /** Returns `options` for a replication connection, which can also run SQL if it names a database. */
 export function walsenderOptions(): string {
-  return written({ ...TO_GET_IN, ...NAMES_OF_POSTGRES });
+  return formatOptions({ ...LOGIN_PARAMETERS, ...SAFE_SEARCH_PATH });
 }
 
 /** Disables timeouts that the server or database may set. Any role can set these. */
-const TO_STAY: Readonly<Record<string, string>> = {
+const NO_TIMEOUTS: Readonly<Record<string, string>> = {
   statement_timeout: "0",
   lock_timeout: "0",
   idle_session_timeout: "0",
 };
 
 /** Returns `options` for a non-superuser, who cannot set the other parameters. */
-export function roleOptions(more: Readonly<Record<string, string>> = {}): string {
-  return written({ ...NAMES_OF_POSTGRES, ...TO_STAY, ...more });
+export function roleOptions(overrides: Readonly<Record<string, string>> = {}): string {
+  return formatOptions({ ...SAFE_SEARCH_PATH, ...NO_TIMEOUTS, ...overrides });
 }
 
 /** Returns `options` for an unmanaged server of any version. */
 export function foreignOptions(): string {
-  return written(NAMES_OF_POSTGRES);
+  return formatOptions(SAFE_SEARCH_PATH);
 }
 
-function written(settings: Readonly<Record<string, string>>): string {
+function formatOptions(settings: Readonly<Record<string, string>>): string {
   return Object.entries(settings)
     .map(([name, value]) => `-c ${name}=${value}`)
     .join(" ");

@@ -15,7 +15,7 @@ export interface ProbeTarget {
  * `shut`: rejected by pg_hba.conf (28000). `open`: the server requested a password. `unknown`: anything else, such as a
  * server that is starting up, has too many connections or does not respond.
  */
-export type ProbeAnswer =
+export type ProbeResponse =
   | { readonly kind: "shut" }
   | { readonly kind: "open" }
   | {
@@ -33,10 +33,10 @@ const PROTOCOL_3 = 196608;
 const REFUSED_BY_HBA = "28000";
 const AUTHENTICATION_SASL = 10;
 /** Far larger than an ErrorResponse with detail and hint. */
-const ANSWER_BYTES_MAX = 16_384;
+const RESPONSE_BYTES_MAX = 16_384;
 
 /** Never rejects. Failures yield `unknown`. */
-export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeAnswer> {
+export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeResponse> {
   return new Promise((done) => {
     const socket = target.host.startsWith("/")
       ? connect({ path: socketFile(target.host, target.port) })
@@ -45,17 +45,17 @@ export function probe(target: ProbeTarget, timeoutMs: number): Promise<ProbeAnsw
       () => finish({ kind: "unknown", reason: `no response within ${timeoutMs} ms`, timedOut: true }),
       timeoutMs,
     );
-    const finish = (answer: ProbeAnswer): void => {
+    const finish = (response: ProbeResponse): void => {
       clearTimeout(deadline);
       socket.destroy();
-      done(answer);
+      done(response);
     };
     let received = Buffer.alloc(0);
     socket.on("connect", () => socket.write(startupPacket()));
     socket.on("data", (chunk) => {
       received = Buffer.concat([received, chunk]);
-      const answer = readAnswer(received);
-      if (answer !== null) finish(answer);
+      const response = parseProbeResponse(received);
+      if (response !== null) finish(response);
     });
     socket.on("error", (error) => finish(unknown(error.message)));
     socket.on("close", () => finish(unknown("connection closed without a response")));
@@ -71,11 +71,11 @@ export function startupPacket(): Buffer {
 }
 
 /** Parses the bytes received so far. Returns null while the first message is incomplete. */
-export function readAnswer(received: Buffer): ProbeAnswer | null {
+export function parseProbeResponse(received: Buffer): ProbeResponse | null {
   if (received.length < 5) return null;
   const kind = String.fromCharCode(received.readUInt8(0));
   const length = received.readInt32BE(1);
-  if (length < 4 || length > ANSWER_BYTES_MAX) return unknown("the response is not from a PostgreSQL server");
+  if (length < 4 || length > RESPONSE_BYTES_MAX) return unknown("the response is not from a PostgreSQL server");
   if (received.length < 1 + length) return null;
   const body = received.subarray(5, 1 + length);
   if (kind === "R" && body.length >= 4) {
@@ -90,6 +90,6 @@ export function readAnswer(received: Buffer): ProbeAnswer | null {
   return { kind: "unknown", reason: `${code ?? "no SQLSTATE"}: ${message ?? "no message"}`, code };
 }
 
-function unknown(reason: string): ProbeAnswer {
+function unknown(reason: string): ProbeResponse {
   return { kind: "unknown", reason };
 }

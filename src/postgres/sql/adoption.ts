@@ -66,22 +66,22 @@ export type PlanFactsRow = {
  * A CTE with the last line for each parameter in the configuration files. `pg_settings` hides that value if the role,
  * database or session overrides it, as the sidecar's sessions often do.
  */
-export const FILED_SETTINGS = `
+export const FILE_SETTINGS_CTE = `
   filed as (
     select distinct on (lower(name)) lower(name) as name, setting, sourcefile
       from pg_file_settings where error is null
      order by lower(name), seqno desc)`;
 
 /** Sources that override the server-wide value in this session. */
-export const OF_SESSIONS = `('global', 'database', 'user', 'database user', 'client', 'session')`;
+export const SESSION_SOURCES = `('global', 'database', 'user', 'database user', 'client', 'session')`;
 
 /** All non-default server parameters, with units, in configuration file syntax. */
 export const PLAN_SETTINGS = `
-  with ${FILED_SETTINGS}
-  select s.name, case when s.source in ${OF_SESSIONS} then f.setting else current_setting(s.name) end as value
+  with ${FILE_SETTINGS_CTE}
+  select s.name, case when s.source in ${SESSION_SOURCES} then f.setting else current_setting(s.name) end as value
     from pg_settings s left join filed f on f.name = lower(s.name)
    where s.source in ('configuration file', 'command line', 'environment variable') or s.name = 'ident_file'
-      or (s.source in ${OF_SESSIONS} and f.name is not null)
+      or (s.source in ${SESSION_SOURCES} and f.name is not null)
    order by s.name`;
 
 export type PlanSettingRow = { name: string; value: string };

@@ -1,4 +1,4 @@
-export type SettingWaitingRow = {
+export type PendingSettingRow = {
   name: string;
   /** The value in the parameter's base unit, as in pg_settings. `boot` is the default in the same unit. */
   raw: string;
@@ -19,7 +19,7 @@ export type SettingWaitingRow = {
  * line parameter that a file sets differently, although a restart would not change it. For hba_file and other paths,
  * the source is then `override`; Patroni leaves such a line in its file.
  */
-export const SETTINGS_WAITING = `
+export const PENDING_SETTINGS = `
   with filed as materialized (
     select distinct on (lower(name)) lower(name) as name, setting, sourcefile, error
       from pg_file_settings where name is not null order by lower(name), seqno desc)
@@ -34,20 +34,20 @@ export const SETTINGS_WAITING = `
 
 export type SettingsLoadRow = { loaded_at: string };
 
-/** When PostgreSQL last loaded its configuration. The result of `SETTINGS_WAITING` changes only with this time. */
+/** When PostgreSQL last loaded its configuration. The result of `PENDING_SETTINGS` changes only with this time. */
 export const SETTINGS_LOAD = "select pg_conf_load_time()::text as loaded_at";
 
-export type HbaRefusedRow = { line: number; file: string | null; error: string };
+export type HbaErrorRow = { line: number; file: string | null; error: string };
 
 /** The errors in the current pg_hba.conf. The view parses the file without applying it. */
-export function hbaRefused(major: number): string {
+export function hbaErrorsQuery(major: number): string {
   // A line that can never match, such as hostssl without TLS, is still loaded and has a type.
   return `select line_number as line, ${major >= 16 ? "file_name" : "null::text"} as file, error
             from pg_hba_file_rules where error is not null and type is null order by line_number`;
 }
 
-export type IdentRefusedRow = { line: number; error: string };
+export type IdentErrorRow = { line: number; error: string };
 
 /** The errors in the current pg_ident.conf. With any error, the next start loads no user name maps. */
-export const IDENT_REFUSED = `
+export const IDENT_ERRORS = `
   select line_number as line, error from pg_ident_file_mappings where error is not null order by line_number`;

@@ -1,14 +1,14 @@
 /** The database in which `quorate move` stores the migration state. */
-export const MOVE_DATABASE = "quorate_move";
+export const MIGRATION_DATABASE = "quorate_move";
 
-export type MoveOwnerRow = { owner: string; superuser: boolean; replication: boolean };
+export type MigrationOwnerRow = { owner: string; superuser: boolean; replication: boolean };
 
 /** Any role with CREATEDB can create a database with this name. Returns no row if it does not exist. */
-export const MOVE_OWNER = `
+export const MIGRATION_OWNER = `
   select rolname::text as owner, rolsuper as superuser, rolreplication as replication
-    from pg_database join pg_roles r on r.oid = datdba where datname = '${MOVE_DATABASE}'`;
+    from pg_database join pg_roles r on r.oid = datdba where datname = '${MIGRATION_DATABASE}'`;
 
-export type MoveTrustRow = { untrusted: string | null; ready: boolean };
+export type MigrationTrustRow = { untrusted: string | null; ready: boolean };
 
 /**
  * Must run in the migration database before any other statement, and reads only catalogs. `untrusted` describes the
@@ -18,7 +18,7 @@ export type MoveTrustRow = { untrusted: string | null; ready: boolean };
  * Superusers, the login role and its default role are trusted. `current_user` is not, because the database owner can
  * choose it with ALTER DATABASE SET role.
  */
-export const MOVE_TRUST = `
+export const MIGRATION_TRUST = `
   with trusted as (
     select r.oid from pg_roles r
      where rolsuper or rolname = session_user or exists (
@@ -46,7 +46,7 @@ export const MOVE_TRUST = `
   select (select reason from untrusted order by rank, reason limit 1) as untrusted,
          exists (select from relations where relname = 'clients') as ready`;
 
-export type MoveNotesRow = {
+export type MigrationStateRow = {
   state: "open" | "shut" | "follows" | "ended" | "left";
   turn: number;
   attempt: string | null;
@@ -54,17 +54,17 @@ export type MoveNotesRow = {
   near: boolean;
 };
 
-export const MOVE_NOTES = `
+export const MIGRATION_STATE = `
   select state, turn, c.attempt, c.said, c.until is not null as near
     from quorate_move.door left join quorate_move.clients c on c.until > pg_catalog.clock_timestamp()`;
 
-export const SAY_OF_CLIENTS = "update quorate_move.clients set said = $1 where attempt = $2";
+export const REPORT_CLIENT_STATE = "update quorate_move.clients set said = $1 where attempt = $2";
 
 /**
  * On the cluster that serves clients: for how many seconds the retained WAL covers a subscriber outage. Null if
  * unlimited.
  */
-export const MOVE_LOG_LASTS = `
+export const MIGRATION_WAL_HEADROOM = `
   select (min(safe_wal_size) / greatest(1, (
            select wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)) from pg_catalog.pg_stat_wal)))::float8 as seconds
     from pg_catalog.pg_replication_slots where slot_name ~ '^quorate_move_[0-9]+$'`;

@@ -96,7 +96,7 @@ export const FLUSH_LSN = "select pg_current_wal_flush_lsn()::text as flush_lsn";
  * other queries on the session, and the setting lasts until its commit. The commit flushes because the message has a
  * transaction ID.
  */
-export const WAL_MARK = `
+export const WRITE_WAL_RECORD = `
   select pg_logical_emit_message(set_config('synchronous_commit', 'local', true) = 'local', 'quorate', 'mark')`;
 
 export type SyncNamesRow = { names: string };

@@ -23,7 +23,7 @@ export const SLOTS_ADVANCE = `
 export type SlotRow = { slot_name: string; active_pid: number | null; lost: boolean; pins_rows: boolean };
 
 /** Escapes `_`, a LIKE wildcard, so that a user's slot cannot match. */
-export const SLOTS_OURS = `
+export const SIDECAR_SLOTS = `
   select slot_name, active_pid, wal_status is not distinct from 'lost' as lost,
          xmin is not null or catalog_xmin is not null as pins_rows
     from pg_replication_slots

@@ -1,15 +1,15 @@
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
-import type { Trouble } from "../../core/messages/postgres_facts.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { REJECT_ALL } from "../server/doors.js";
 import type { Instance } from "../server/instance.js";
-import { type HbaRefusedRow, hbaRefused } from "../sql/configuration.js";
+import { type HbaErrorRow, hbaErrorsQuery } from "../sql/configuration.js";
 
 export interface AcceptedHbaOptions {
   readonly path: string;
-  readonly tell: (troubles: readonly Trouble[]) => void;
+  readonly reportProblems: (problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
 }
 
@@ -37,7 +37,7 @@ const TRIED = "# Quorate tries the lines below; nobody gets as far as that.";
  */
 export class AcceptedHba {
   private known: Outcome | null | undefined;
-  private told = "";
+  private lastReported = "";
 
   constructor(private readonly options: AcceptedHbaOptions) {}
 
@@ -45,30 +45,34 @@ export class AcceptedHba {
    * Returns the lines to use while client access is open. The running server first validates new lines without applying
    * them.
    */
-  async settle(instance: Instance, wanted: readonly string[]): Promise<readonly string[]> {
+  async validate(instance: Instance, desired: readonly string[]): Promise<readonly string[]> {
     const { version } = instance.start.binaries;
     this.known ??= await this.read();
     const before = this.known;
-    const same = before !== null && before.version === version && sameLines(before.wanted, wanted);
+    const same = before !== null && before.version === version && sameLines(before.wanted, desired);
     // Referenced files may have changed.
     const outcome =
-      same && !wanted.some(refersToFile)
+      same && !desired.some(refersToFile)
         ? before
-        : { version, wanted, ...(await choose(wanted, before?.lines ?? null, (lines) => tryLines(instance, lines))) };
+        : {
+            version,
+            wanted: desired,
+            ...(await chooseHbaLines(desired, before?.lines ?? null, (lines) => validateLines(instance, lines))),
+          };
     // Clients are waiting, so skip the write on a first start without lines.
-    if (before === null && wanted.length === 0) this.known = outcome;
+    if (before === null && desired.length === 0) this.known = outcome;
     else if (outcome !== before) await this.write(outcome, instance);
-    this.tell(outcome);
+    this.reportProblems(outcome);
     return outcome.lines;
   }
 
-  private tell({ wanted, lines, refused }: Outcome): void {
-    const troubles = refused.slice(0, 1).map((first) => hbaTrouble(first, wanted, lines));
-    const text = JSON.stringify(troubles);
-    if (text === this.told) return;
-    this.told = text;
-    for (const trouble of troubles) this.options.warn(`${trouble.text}. Hint: ${trouble.next}`, trouble.code);
-    this.options.tell(troubles);
+  private reportProblems({ wanted: desired, lines, refused }: Outcome): void {
+    const problems = refused.slice(0, 1).map((first) => hbaProblem(first, desired, lines));
+    const text = JSON.stringify(problems);
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    for (const problem of problems) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+    this.options.reportProblems(problems);
   }
 
   private async read(): Promise<Outcome | null> {
@@ -91,22 +95,22 @@ export class AcceptedHba {
  * If PostgreSQL rejects a line, the last working lines are kept. If there are none, only the lines above the rejected
  * one are used, since it may have been a `reject` rule.
  */
-export async function choose(
-  wanted: readonly string[],
+export async function chooseHbaLines(
+  desired: readonly string[],
   worked: readonly string[] | null,
   attempt: (lines: readonly string[]) => Promise<readonly RefusedLine[]>,
 ): Promise<Pick<Outcome, "lines" | "refused">> {
-  if (wanted.length === 0) return { lines: wanted, refused: [] };
-  const refused = await attempt(wanted);
+  if (desired.length === 0) return { lines: desired, refused: [] };
+  const refused = await attempt(desired);
   const [first] = refused;
-  if (first === undefined) return { lines: wanted, refused };
+  if (first === undefined) return { lines: desired, refused };
   if (worked !== null && (await attempt(worked)).length === 0) return { lines: worked, refused };
   // The comment keeps the list from being empty, which would select the default rules.
-  return { lines: [...wanted.slice(0, first.index), `${REFUSED}line ${first.index + 1} of postgres.hba`], refused };
+  return { lines: [...desired.slice(0, first.index), `${REFUSED}line ${first.index + 1} of postgres.hba`], refused };
 }
 
 /** Appends the lines below rules that reject everyone, has PostgreSQL parse the file, and restores it. */
-async function tryLines(instance: Instance, lines: readonly string[]): Promise<readonly RefusedLine[]> {
+async function validateLines(instance: Instance, lines: readonly string[]): Promise<readonly RefusedLine[]> {
   const { user, session, start } = instance;
   const path = instance.running.hbaFile;
   const [present = ""] = (await readFile(path, "utf8")).split(TRIED);
@@ -114,7 +118,7 @@ async function tryLines(instance: Instance, lines: readonly string[]): Promise<r
   const write = (content: string) => writeFileDurably({ path, content, user, sync: "none" });
   try {
     await write(`${above}${lines.join("\n")}\n`);
-    const rows = await session.query<HbaRefusedRow>(hbaRefused(start.binaries.major));
+    const rows = await session.query<HbaErrorRow>(hbaErrorsQuery(start.binaries.major));
     const offset = above.split("\n").length;
     return rows.map((row) => ({ index: indexOf(row, path, offset, lines), error: row.error }));
   } finally {
@@ -122,10 +126,10 @@ async function tryLines(instance: Instance, lines: readonly string[]): Promise<r
   }
 }
 
-function indexOf({ line, file }: HbaRefusedRow, path: string, offset: number, lines: readonly string[]): number {
+function indexOf({ line, file }: HbaErrorRow, path: string, offset: number, lines: readonly string[]): number {
   if (file === null || file === path) return Math.max(0, line - offset);
-  const by = lines.findIndex((text) => refersToFile(text) && text.includes(basename(file)));
-  return Math.max(0, by === -1 ? lines.findIndex(refersToFile) : by);
+  const includingIndex = lines.findIndex((text) => refersToFile(text) && text.includes(basename(file)));
+  return Math.max(0, includingIndex === -1 ? lines.findIndex(refersToFile) : includingIndex);
 }
 
 function refersToFile(line: string): boolean {
@@ -136,13 +140,13 @@ function sameLines(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((line, index) => line === b[index]);
 }
 
-export function hbaTrouble(
+export function hbaProblem(
   { index, error }: RefusedLine,
-  wanted: readonly string[],
+  desired: readonly string[],
   lines?: readonly string[],
-): Trouble {
+): Problem {
   const above = lines?.at(-1)?.startsWith(REFUSED) === true;
-  const instead =
+  const fallback =
     lines === undefined
       ? ""
       : above
@@ -151,8 +155,8 @@ export function hbaTrouble(
   return {
     code: "hba_refused",
     text:
-      `PostgreSQL rejects line ${index + 1} of postgres.hba, ${JSON.stringify(wanted[index] ?? "")}: ` +
-      `${error}${instead}`,
+      `PostgreSQL rejects line ${index + 1} of postgres.hba, ${JSON.stringify(desired[index] ?? "")}: ` +
+      `${error}${fallback}`,
     next: "correct the line in the configuration, and restart the sidecar",
   };
 }

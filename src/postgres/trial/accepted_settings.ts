@@ -1,33 +1,33 @@
 import { join, resolve } from "node:path";
-import type { Trouble } from "../../core/messages/postgres_facts.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
 import { sameItems } from "../../core/same_items.js";
-import { explain } from "../../platform/errors.js";
-import { setRefusedLines } from "../data_directory/auto_conf.js";
+import { errorMessage } from "../../platform/errors.js";
+import { setRejectedLines } from "../data_directory/auto_conf.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance } from "../server/instance.js";
-import { makeFolder, type SafeStartOptions } from "../server/start_options.js";
-import { dryStart, ownLinesOf, removeTrials, settingsOf } from "./dry_start.js";
-import { type Attempt, familyOf, findRefused, NothingHelps, type Refused } from "./find_refused.js";
-import { digestOf, filesNamed, looksOf, type Part, partsOf } from "./parts.js";
-import { AcceptedFile, type Stored } from "./stored.js";
-import { keepTls, keptTls } from "./tls_copies.js";
-import { troubleOf, wouldNotStart } from "./troubles.js";
+import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
+import { dataDirConfLinesOf, dryStart, removeValidationDirs, settingsOf } from "./dry_start.js";
+import { type Attempt, BaselineStartFailed, familyOf, findRefused, type Refused } from "./find_refused.js";
+import { digestOf, fingerprintFiles, type Part, readConfigParts, referencedFiles } from "./parts.js";
+import { AcceptedFile, type StoredValidation } from "./stored.js";
+import { savedTlsSettings, saveTlsFiles } from "./tls_copies.js";
+import { rejectedSettingProblem, wouldNotStartProblem } from "./troubles.js";
 
 export interface AcceptedSettingsOptions {
-  readonly tell: (troubles: readonly Trouble[]) => void;
+  readonly reportProblems: (problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
   /** Called after removing a line that may have made the running server ignore reloads. */
-  readonly mended: () => void;
+  readonly onLinesChanged: () => void;
 }
 
-interface Seen {
+interface CachedResult {
   readonly wanted: SafeStartOptions;
   /** Directory and version of the PostgreSQL binaries. */
-  readonly programs: string;
+  readonly binaryVersion: string;
   /** All files and directories on which the outcome depends. */
   readonly paths: readonly string[];
   /** Their fingerprint, taken before they were read. */
-  readonly looks: string;
+  readonly fingerprint: string;
   readonly outcome: SafeStartOptions;
 }
 
@@ -44,18 +44,18 @@ export class AcceptedSettings {
   private readonly file: AcceptedFile;
   private last: Promise<unknown> = Promise.resolve();
   /** The settings of the start in progress. */
-  private starting: Stored | null = null;
+  private starting: StoredValidation | null = null;
   /** Digest of the last inconclusive validation, which is not repeated immediately. */
-  private untried = "";
-  private settled = false;
-  private told = "";
+  private inconclusiveDigest = "";
+  private validatedOnce = false;
+  private lastReported = "";
   /** Cached result of the last check. */
-  private seen: Seen | null = null;
+  private cached: CachedResult | null = null;
 
-  constructor(wanted: SafeStartOptions, options: AcceptedSettingsOptions) {
+  constructor(desired: SafeStartOptions, options: AcceptedSettingsOptions) {
     this.options = options;
-    this.folder = join(resolve(wanted.stateDir), "postgres");
-    this.file = new AcceptedFile(join(this.folder, "accepted.json"), wanted.user);
+    this.folder = join(resolve(desired.stateDir), "postgres");
+    this.file = new AcceptedFile(join(this.folder, "accepted.json"), desired.user);
   }
 
   /**
@@ -64,32 +64,32 @@ export class AcceptedSettings {
    *
    * @param again validates even if no known input has changed, since a library may have been removed.
    */
-  settle(wanted: SafeStartOptions, again = false): Promise<SafeStartOptions> {
-    return this.inTurn(() => this.settleNow(wanted, again));
+  validate(desired: SafeStartOptions, force = false): Promise<SafeStartOptions> {
+    return this.serialized(() => this.validateIfChanged(desired, force));
   }
 
   /** Returns the settings for a start: the validated ones if they are current, otherwise all configured ones. */
-  begin(wanted: SafeStartOptions): Promise<SafeStartOptions> {
-    return this.inTurn(async () => {
-      const { parts, digest } = await this.look(wanted);
+  begin(desired: SafeStartOptions): Promise<SafeStartOptions> {
+    return this.serialized(async () => {
+      const { parts, digest } = await this.readInputs(desired);
       const stored = await this.file.read();
       if (stored?.digest === digest) this.starting = stored;
       else {
         this.starting = { digest, accepted: parts, refused: [], worked: stored?.worked ?? null };
         // Previously rejected ALTER SYSTEM values are retried in this start.
-        await putAside(wanted, []);
+        await disableRejectedLines(desired, []);
       }
-      return withParts(wanted, this.starting.accepted);
+      return withParts(desired, this.starting.accepted);
     });
   }
 
   /** Records that the last start succeeded. */
-  async worked(wanted: SafeStartOptions): Promise<void> {
-    await this.inTurn(async () => {
+  async worked(desired: SafeStartOptions): Promise<void> {
+    await this.serialized(async () => {
       const { starting } = this;
       if (starting === null) return;
-      await this.take(wanted, { ...starting, worked: starting.accepted });
-      await keepTls(wanted, starting.accepted);
+      await this.applyOutcome(desired, { ...starting, worked: starting.accepted });
+      await saveTlsFiles(desired, starting.accepted);
     });
   }
 
@@ -97,132 +97,146 @@ export class AcceptedSettings {
    * Called when the last start has failed. Returns the settings to retry with: the accepted ones, or if these just
    * failed, those of the last successful start. Returns null if the settings are not the cause.
    */
-  async instead(wanted: SafeStartOptions, said: string): Promise<SafeStartOptions | null> {
+  async fallback(desired: SafeStartOptions, output: string): Promise<SafeStartOptions | null> {
     const tried = this.starting;
     if (tried === null) return null;
-    await this.settle(wanted, true);
-    return this.inTurn(async () => {
+    await this.validate(desired, true);
+    return this.serialized(async () => {
       const stored = await this.file.read();
       if (stored === null) return null;
       this.starting = stored;
-      if (!sameParts(stored.accepted, tried.accepted)) return withParts(wanted, stored.accepted);
+      if (!sameParts(stored.accepted, tried.accepted)) return withParts(desired, stored.accepted);
       const { worked } = stored;
       if (worked === null || sameParts(worked, tried.accepted)) return null;
       const parts = stored.accepted.filter((part) => !worked.some((other) => isSame(part, other)));
-      const refused = [...stored.refused, { parts, said }];
+      const refused = [...stored.refused, { parts, said: output }];
       this.starting = { ...stored, accepted: worked, refused };
-      await putAside(wanted, refused);
-      return withParts(wanted, worked);
+      await disableRejectedLines(desired, refused);
+      return withParts(desired, worked);
     });
   }
 
-  private inTurn<T>(run: () => Promise<T>): Promise<T> {
+  private serialized<T>(run: () => Promise<T>): Promise<T> {
     const done = this.last.then(run, run);
     this.last = done.catch(() => undefined);
     return done;
   }
 
-  private async look(wanted: SafeStartOptions) {
-    const paths = [join(resolve(wanted.dataDir), "postgresql.auto.conf"), resolve(wanted.stateDir), this.folder];
-    const parts = await partsOf(wanted.dataDir, wanted.userSettings, (path) => paths.push(path));
-    return { parts, digest: await digestOf(wanted, parts), paths: [...paths, ...filesNamed(wanted, parts)] };
+  private async readInputs(desired: SafeStartOptions) {
+    const paths = [join(resolve(desired.dataDir), "postgresql.auto.conf"), resolve(desired.stateDir), this.folder];
+    const parts = await readConfigParts(desired.dataDir, desired.userSettings, (path) => paths.push(path));
+    return { parts, digest: await digestOf(desired, parts), paths: [...paths, ...referencedFiles(desired, parts)] };
   }
 
   /**
    * Runs every two seconds. Reading the files takes about thirty system calls, so a few parallel stats first check for
    * changes.
    */
-  private async settleNow(wanted: SafeStartOptions, again: boolean): Promise<SafeStartOptions> {
-    const { seen } = this;
-    const programs = `${wanted.binaries.binDir} ${wanted.binaries.version}`;
-    const looks = seen === null ? "" : await looksOf(seen.paths);
-    if (!again && seen?.looks === looks && seen.wanted === wanted && seen.programs === programs) return seen.outcome;
-    await makeFolder(wanted.stateDir, wanted.user);
-    const found = await this.look(wanted);
-    const outcome = await this.settleAnew(wanted, found, again);
+  private async validateIfChanged(desired: SafeStartOptions, force: boolean): Promise<SafeStartOptions> {
+    const { cached } = this;
+    const binaryVersion = `${desired.binaries.binDir} ${desired.binaries.version}`;
+    const fingerprint = cached === null ? "" : await fingerprintFiles(cached.paths);
+    if (
+      !force &&
+      cached?.fingerprint === fingerprint &&
+      cached.wanted === desired &&
+      cached.binaryVersion === binaryVersion
+    )
+      return cached.outcome;
+    await makeServerDir(desired.stateDir, desired.user);
+    const inputs = await this.readInputs(desired);
+    const outcome = await this.validateParts(desired, inputs, force);
     // The fingerprint is valid only if the same files were known before reading, or one could have changed unnoticed.
-    const complete = seen !== null && sameItems(seen.paths, found.paths);
-    this.seen = { wanted, programs, paths: found.paths, looks: complete ? looks : "", outcome };
+    const complete = cached !== null && sameItems(cached.paths, inputs.paths);
+    this.cached = {
+      wanted: desired,
+      binaryVersion,
+      paths: inputs.paths,
+      fingerprint: complete ? fingerprint : "",
+      outcome,
+    };
     return outcome;
   }
 
-  private async settleAnew(
-    wanted: SafeStartOptions,
-    { parts, digest }: Pick<Stored, "digest"> & { readonly parts: readonly Part[] },
-    again: boolean,
+  private async validateParts(
+    desired: SafeStartOptions,
+    { parts, digest }: Pick<StoredValidation, "digest"> & { readonly parts: readonly Part[] },
+    force: boolean,
   ): Promise<SafeStartOptions> {
     const stored = await this.file.read();
     // Revalidate after a sidecar restart, since the operator may have fixed the cause.
-    const mended = !this.settled && (stored?.refused ?? []).length > 0;
-    this.settled = true;
-    if (!again && !mended && stored?.digest === digest) return this.take(wanted, stored);
-    const known = stored === null ? wanted : withParts(wanted, stored.accepted);
-    if (!again && this.untried === digest) return known;
-    await removeTrials(this.folder);
-    const attempt: Attempt = (tried) => dryStart(wanted, tried, this.folder);
+    const mayBeFixed = !this.validatedOnce && (stored?.refused ?? []).length > 0;
+    this.validatedOnce = true;
+    if (!force && !mayBeFixed && stored?.digest === digest) return this.applyOutcome(desired, stored);
+    const known = stored === null ? desired : withParts(desired, stored.accepted);
+    if (!force && this.inconclusiveDigest === digest) return known;
+    await removeValidationDirs(this.folder);
+    const attempt: Attempt = (tried) => dryStart(desired, tried, this.folder);
     const worked = stored?.worked ?? null;
     try {
       const { accepted, refused } = await findRefused(parts, attempt);
-      const kept = await lastValues(accepted, refused, worked ?? [], attempt, () => keptTls(wanted, worked ?? []));
-      this.untried = "";
-      return await this.take(wanted, { digest, accepted: kept, refused, worked });
+      const kept = await withLastWorkingValues(accepted, refused, worked ?? [], attempt, () =>
+        savedTlsSettings(desired, worked ?? []),
+      );
+      this.inconclusiveDigest = "";
+      return await this.applyOutcome(desired, { digest, accepted: kept, refused, worked });
     } catch (error) {
-      if (error instanceof NothingHelps) this.tell([wouldNotStart(error.message)]);
-      else this.options.warn(`could not validate the PostgreSQL settings: ${explain(error)}`, error);
-      this.untried = digest;
+      if (error instanceof BaselineStartFailed) this.reportProblems([wouldNotStartProblem(error.message)]);
+      else this.options.warn(`could not validate the PostgreSQL settings: ${errorMessage(error)}`, error);
+      this.inconclusiveDigest = digest;
       return known;
     }
   }
 
-  private async take(wanted: SafeStartOptions, outcome: Stored): Promise<SafeStartOptions> {
+  private async applyOutcome(desired: SafeStartOptions, outcome: StoredValidation): Promise<SafeStartOptions> {
     const { accepted, refused } = outcome;
-    this.seen = null;
-    if (await putAside(wanted, refused)) this.options.mended();
+    this.cached = null;
+    if (await disableRejectedLines(desired, refused)) this.options.onLinesChanged();
     await this.file.write(outcome);
-    this.tell(refused.map((each) => troubleOf(each, accepted)));
-    return withParts(wanted, inMemory(outcome));
+    this.reportProblems(refused.map((each) => rejectedSettingProblem(each, accepted)));
+    return withParts(desired, withLoadedValues(outcome));
   }
 
-  private tell(troubles: readonly Trouble[]): void {
-    const text = JSON.stringify(troubles);
-    if (text === this.told) return;
-    this.told = text;
-    for (const trouble of troubles) this.options.warn(`${trouble.text}. Hint: ${trouble.next}`, trouble.code);
-    this.options.tell(troubles);
+  private reportProblems(problems: readonly Problem[]): void {
+    const text = JSON.stringify(problems);
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    for (const problem of problems) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+    this.options.reportProblems(problems);
   }
 }
 
 /** Disables the rejected lines in postgresql.auto.conf. Returns whether any line changed. */
-function putAside({ dataDir, user }: SafeStartOptions, refused: readonly Refused[]): Promise<boolean> {
+function disableRejectedLines({ dataDir, user }: SafeStartOptions, refused: readonly Refused[]): Promise<boolean> {
   const altered = refused.flatMap(({ parts }) => parts.filter(({ from }) => from === "altered"));
-  return setRefusedLines(
+  return setRejectedLines(
     dataDir,
     altered.map(({ text }) => text),
     user,
   );
 }
 
-function withParts(wanted: SafeStartOptions, parts: readonly Part[]): SafeStartOptions {
-  return { ...wanted, userSettings: settingsOf(parts), ownLines: ownLinesOf(parts) };
+function withParts(desired: SafeStartOptions, parts: readonly Part[]): SafeStartOptions {
+  return { ...desired, userSettings: settingsOf(parts), dataDirConfLines: dataDirConfLinesOf(parts) };
 }
 
 /**
  * Includes values that the running server has loaded but could not start with again. A certificate keeps working after
  * its file is damaged, and a reload without it would reject all TLS clients.
  */
-function inMemory({ accepted, refused, worked }: Stored): readonly Part[] {
-  const wrong = refused.flatMap(({ parts }) => parts);
+function withLoadedValues({ accepted, refused, worked }: StoredValidation): readonly Part[] {
+  const rejected = refused.flatMap(({ parts }) => parts);
   const kept = (worked ?? []).filter(
     (part) =>
       part.from !== "altered" &&
       !accepted.some(({ name }) => name === part.name) &&
-      wrong.some((other) => isAbout(part, other)),
+      rejected.some((other) => isRelated(part, other)),
   );
   return [...accepted, ...kept];
 }
 
 /** Replaces rejected values with the last working ones, if PostgreSQL still accepts them. */
-async function lastValues(
+async function withLastWorkingValues(
   accepted: readonly Part[],
   refused: readonly Refused[],
   worked: readonly Part[],
@@ -230,15 +244,15 @@ async function lastValues(
   keptFiles: () => Promise<readonly Part[]>,
 ): Promise<readonly Part[]> {
   let parts = accepted;
-  for (const { parts: wrong } of refused) {
+  for (const { parts: rejected } of refused) {
     const before = worked.filter(
-      (part) => wrong.some((other) => isAbout(part, other)) && !parts.some((other) => other.name === part.name),
+      (part) => rejected.some((other) => isRelated(part, other)) && !parts.some((other) => other.name === part.name),
     );
     // The sidecar does not add user values to postgresql.auto.conf, so the value goes into postgresql.conf.
-    const back = before.map((part) => (part.from === "altered" ? { ...part, from: "own" as const } : part));
-    const unchanged = before.every((part) => wrong.some((other) => isSame(part, other)));
-    const files = wrong.some(({ name }) => familyOf(name) === "ssl") ? await keptFiles() : [];
-    for (const more of [unchanged ? [] : back, files]) {
+    const restored = before.map((part) => (part.from === "altered" ? { ...part, from: "own" as const } : part));
+    const unchanged = before.every((part) => rejected.some((other) => isSame(part, other)));
+    const files = rejected.some(({ name }) => familyOf(name) === "ssl") ? await keptFiles() : [];
+    for (const more of [unchanged ? [] : restored, files]) {
       if (more.length === 0 || (await attempt([...parts, ...more])) !== null) continue;
       parts = [...parts, ...more];
       break;
@@ -247,7 +261,7 @@ async function lastValues(
   return parts;
 }
 
-function isAbout(part: Part, other: Part): boolean {
+function isRelated(part: Part, other: Part): boolean {
   return part.name === other.name || (familyOf(part.name) !== null && familyOf(part.name) === familyOf(other.name));
 }
 
@@ -265,23 +279,24 @@ const ATTEMPTS = 3;
 /** Starts PostgreSQL with the configured settings, falling back to those that it accepts. */
 export async function startAccepted(
   accepted: AcceptedSettings,
-  wanted: SafeStartOptions,
+  desired: SafeStartOptions,
   warn: (text: string, cause: unknown) => void,
   closing: AbortSignal,
 ): Promise<Instance> {
-  const { superuser } = wanted.hba;
-  let start = await accepted.begin(wanted);
+  const { superuser } = desired.hba;
+  let start = await accepted.begin(desired);
   for (let attempt = 1; ; attempt++) {
     try {
       const instance = await Instance.start({ start, superuser, warn });
-      await accepted.worked(wanted);
+      await accepted.worked(desired);
       return instance;
     } catch (error) {
       // Do not discard new settings for a failure that they did not cause.
       if (error instanceof DamagedWal) throw error;
-      const instead = closing.aborted || attempt === ATTEMPTS ? null : await accepted.instead(wanted, explain(error));
-      if (instead === null) throw error;
-      start = instead;
+      const fallback =
+        closing.aborted || attempt === ATTEMPTS ? null : await accepted.fallback(desired, errorMessage(error));
+      if (fallback === null) throw error;
+      start = fallback;
     }
   }
 }

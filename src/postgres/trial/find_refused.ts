@@ -17,8 +17,8 @@ export interface Outcome {
 export type Attempt = (parts: readonly Part[]) => Promise<string | null>;
 
 /** PostgreSQL fails to start even without any of the parts. */
-export class NothingHelps extends Error {
-  override readonly name = "NothingHelps";
+export class BaselineStartFailed extends Error {
+  override readonly name = "BaselineStartFailed";
 }
 
 /**
@@ -26,32 +26,32 @@ export class NothingHelps extends Error {
  * error names it, and a bisection otherwise.
  */
 export async function findRefused(parts: readonly Part[], attempt: Attempt): Promise<Outcome> {
-  const said = await attempt(parts);
-  if (said === null) return { accepted: parts, refused: [] };
-  const bare = await attempt([]);
-  if (bare !== null) throw new NothingHelps(bare);
+  const output = await attempt(parts);
+  if (output === null) return { accepted: parts, refused: [] };
+  const baselineError = await attempt([]);
+  if (baselineError !== null) throw new BaselineStartFailed(baselineError);
   const accepted = new Set<Part>();
   const refused: Refused[] = [];
   const inOrder = (more: readonly Part[]) => parts.filter((part) => accepted.has(part) || more.includes(part));
   const add = async (units: readonly Unit[], known: string | null): Promise<void> => {
     const all = units.flat();
     if (all.length === 0) return;
-    const answer = known ?? (await attempt(inOrder(all)));
-    if (answer === null) {
+    const failure = known ?? (await attempt(inOrder(all)));
+    if (failure === null) {
       for (const part of all) accepted.add(part);
       return;
     }
     if (units.length === 1) {
-      refused.push({ parts: blamed(all, answer), said: answer });
+      refused.push({ parts: suspectParts(all, failure), said: failure });
       return;
     }
-    const [first, second] = split(units, answer);
+    const [first, second] = split(units, failure);
     const before = refused.length;
     await add(first, null);
     // If the first half is valid, the next attempt would repeat the one that just failed.
-    await add(second, refused.length === before ? answer : null);
+    await add(second, refused.length === before ? failure : null);
   };
-  await add(unitsOf(parts), said);
+  await add(unitsOf(parts), output);
   return { accepted: inOrder([]), refused };
 }
 
@@ -73,20 +73,20 @@ export function familyOf(name: string): string | null {
 }
 
 /** Puts the units that the error does not mention first, since they are probably valid. Otherwise splits in half. */
-function split(units: readonly Unit[], said: string): readonly [readonly Unit[], readonly Unit[]] {
-  const mentioned = units.filter((unit) => unit.some((part) => mentions(said, part)));
+function split(units: readonly Unit[], output: string): readonly [readonly Unit[], readonly Unit[]] {
+  const mentioned = units.filter((unit) => unit.some((part) => mentions(output, part)));
   if (mentioned.length > 0 && mentioned.length < units.length)
     return [units.filter((unit) => !mentioned.includes(unit)), mentioned];
   const half = Math.ceil(units.length / 2);
   return [units.slice(0, half), units.slice(half)];
 }
 
-function mentions(said: string, { name, text }: Part): boolean {
+function mentions(output: string, { name, text }: Part): boolean {
   const words = [name, ...text.split(/[\s,='"]+/).filter((word) => word.length > 3)];
-  return words.some((word) => word !== "" && said.toLowerCase().includes(`"${word.toLowerCase()}"`));
+  return words.some((word) => word !== "" && output.toLowerCase().includes(`"${word.toLowerCase()}"`));
 }
 
-function blamed(parts: readonly Part[], said: string): readonly Part[] {
-  const mentioned = parts.filter((part) => mentions(said, part));
+function suspectParts(parts: readonly Part[], output: string): readonly Part[] {
+  const mentioned = parts.filter((part) => mentions(output, part));
   return mentioned.length > 0 ? mentioned : parts;
 }

@@ -7,9 +7,9 @@ import { createHash } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { hasCode } from "../../platform/errors.js";
-import { readForeignLines } from "../data_directory/auto_conf.js";
+import { readUserLines } from "../data_directory/auto_conf.js";
 import { commandLine } from "../server/settings.js";
-import { placesOf, type SafeStartOptions } from "../server/start_options.js";
+import { type SafeStartOptions, serverPaths } from "../server/start_options.js";
 
 export interface Part {
   readonly from: "own" | "settings" | "altered";
@@ -27,14 +27,14 @@ const INCLUDE = /^include(?:_if_exists|_dir)?$/;
 const DEPTH_MAX = 10;
 
 /** @param looksAt called with each file and directory that is read. */
-export async function partsOf(
+export async function readConfigParts(
   dataDir: string,
   userSettings: Readonly<Record<string, string>> = {},
-  looksAt: (path: string) => void = () => undefined,
+  onPath: (path: string) => void = () => undefined,
 ): Promise<readonly Part[]> {
-  const own = await ownParts(join(resolve(dataDir), "postgresql.conf"), 0, looksAt);
+  const own = await readConfigFile(join(resolve(dataDir), "postgresql.conf"), 0, onPath);
   const settings = Object.entries(userSettings).map(([name, text]) => part("settings", name.toLowerCase(), text, ""));
-  const altered = (await readForeignLines(dataDir)).map((text) => part("altered", nameIn(text), text, ""));
+  const altered = (await readUserLines(dataDir)).map((text) => part("altered", nameIn(text), text, ""));
   return [...lastOfEach(own), ...settings, ...lastOfEach(altered)];
 }
 
@@ -44,8 +44,8 @@ export function settingValue({ from, text }: Part): string {
 }
 
 function valueIn(line: string): string {
-  const said = LINE.exec(line)?.[2] ?? "";
-  return (/^'((?:[^']|'')*)'/.exec(said)?.[1] ?? said.replace(/\s*#.*$/, "")).replaceAll("''", "'");
+  const output = LINE.exec(line)?.[2] ?? "";
+  return (/^'((?:[^']|'')*)'/.exec(output)?.[1] ?? output.replace(/\s*#.*$/, "")).replaceAll("''", "'");
 }
 
 function part(from: Part["from"], name: string, text: string, at: string): Part {
@@ -63,8 +63,8 @@ function lastOfEach(parts: readonly Part[]): Part[] {
 }
 
 /** Returns the lines of a file and its includes, without comments. */
-async function ownParts(path: string, depth: number, looksAt: (path: string) => void): Promise<readonly Part[]> {
-  looksAt(path);
+async function readConfigFile(path: string, depth: number, onPath: (path: string) => void): Promise<readonly Part[]> {
+  onPath(path);
   const text = await readFile(path, "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT") && depth === 0) return "";
     throw error;
@@ -74,7 +74,7 @@ async function ownParts(path: string, depth: number, looksAt: (path: string) => 
     if (/^\s*(#|$)/.test(line)) continue;
     const name = nameIn(line);
     const at = `${path} line ${index + 1}`;
-    if (INCLUDE.test(name)) parts.push(...(await included(path, line, at, depth, looksAt)));
+    if (INCLUDE.test(name)) parts.push(...(await expandInclude(path, line, at, depth, onPath)));
     else parts.push(part("own", name, line.trim(), at));
   }
   return parts;
@@ -84,20 +84,20 @@ async function ownParts(path: string, depth: number, looksAt: (path: string) => 
  * Expands an include. If it is unreadable, returns the directive with an absolute path, so that PostgreSQL reports the
  * error.
  */
-async function included(
+async function expandInclude(
   path: string,
   line: string,
   at: string,
   depth: number,
-  looksAt: (path: string) => void,
+  onPath: (path: string) => void,
 ): Promise<readonly Part[]> {
   const name = nameIn(line);
   const target = resolve(dirname(path), valueIn(line));
   try {
     if (depth >= DEPTH_MAX) throw new Error("includes are nested too deeply");
-    looksAt(target);
+    onPath(target);
     const files = name === "include_dir" ? await filesOf(target) : [target];
-    return (await Promise.all(files.map((file) => ownParts(file, depth + 1, looksAt)))).flat();
+    return (await Promise.all(files.map((file) => readConfigFile(file, depth + 1, onPath)))).flat();
   } catch {
     return [part("own", name, `${name} '${target.replaceAll("'", "''")}'`, at)];
   }
@@ -115,34 +115,34 @@ const TLS_DEFAULTS = ["server.crt", "server.key"];
 /** Digests all inputs of a validation that are cheap to check. */
 export async function digestOf(start: SafeStartOptions, parts: readonly Part[]): Promise<string> {
   const { binaries, stateDir } = start;
-  const said = {
+  const output = {
     program: [binaries.binDir, binaries.version],
     // The sidecar's own parameters, which may differ between its versions.
     ours: commandLine({
       ...start,
       userSettings: {},
-      ...placesOf(stateDir),
+      ...serverPaths(stateDir),
       configFile: "",
       major: binaries.major,
     }),
     parts: parts.map(({ from, name, text }) => [from, name, text]),
-    files: await Promise.all(filesNamed(start, parts).map(lookAt)),
+    files: await Promise.all(referencedFiles(start, parts).map(statFile)),
   };
-  return createHash("sha256").update(JSON.stringify(said)).digest("hex");
+  return createHash("sha256").update(JSON.stringify(output)).digest("hex");
 }
 
 /** Returns the files that settings refer to, and the default TLS files. */
-export function filesNamed({ dataDir }: SafeStartOptions, parts: readonly Part[]): readonly string[] {
+export function referencedFiles({ dataDir }: SafeStartOptions, parts: readonly Part[]): readonly string[] {
   const files = parts.flatMap((part) => (part.name.endsWith("_file") ? [settingValue(part)] : []));
   return [...TLS_DEFAULTS, ...files].map((file) => resolve(dataDir, file));
 }
 
 /** Changes when one of these files or directories is written, replaced or removed. */
-export async function looksOf(paths: readonly string[]): Promise<string> {
-  return JSON.stringify(await Promise.all(paths.map(lookAt)));
+export async function fingerprintFiles(paths: readonly string[]): Promise<string> {
+  return JSON.stringify(await Promise.all(paths.map(statFile)));
 }
 
-async function lookAt(path: string): Promise<readonly number[] | null> {
+async function statFile(path: string): Promise<readonly number[] | null> {
   return stat(path).then(
     ({ ino, size, mtimeMs, ctimeMs, mode, uid, gid }) => [ino, size, mtimeMs, ctimeMs, mode, uid, gid],
     () => null,

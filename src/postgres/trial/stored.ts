@@ -6,7 +6,7 @@ import type { Refused } from "./find_refused.js";
 import type { Part } from "./parts.js";
 
 /** The result of the last validation. */
-export interface Stored {
+export interface StoredValidation {
   /** Digest of all inputs. */
   readonly digest: string;
   readonly accepted: readonly Part[];
@@ -22,28 +22,30 @@ const FORMAT = 1;
  * values are lost.
  */
 export class AcceptedFile {
-  private known: Stored | null | undefined;
+  private known: StoredValidation | null | undefined;
 
   constructor(
     private readonly path: string,
     private readonly user: OsUser,
   ) {}
 
-  async read(): Promise<Stored | null> {
+  async read(): Promise<StoredValidation | null> {
     this.known ??= await this.readNow();
     return this.known;
   }
 
-  async write(stored: Stored): Promise<void> {
+  async write(stored: StoredValidation): Promise<void> {
     if (JSON.stringify(stored) === JSON.stringify(this.known)) return;
     const content = `${JSON.stringify({ format: FORMAT, ...stored }, null, 1)}\n`;
     await writeFileDurably({ path: this.path, content, user: this.user, sync: "file" });
     this.known = stored;
   }
 
-  private async readNow(): Promise<Stored | null> {
+  private async readNow(): Promise<StoredValidation | null> {
     try {
-      const value = JSON.parse(await readFile(this.path, "utf8")) as (Stored & { readonly format: number }) | null;
+      const value = JSON.parse(await readFile(this.path, "utf8")) as
+        | (StoredValidation & { readonly format: number })
+        | null;
       if (value?.format !== FORMAT || !Array.isArray(value.accepted) || !Array.isArray(value.refused)) return null;
       const { digest, accepted, refused, worked } = value;
       return { digest, accepted, refused, worked };

@@ -6,7 +6,7 @@ import { mkdir, readdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
-import { giveTo } from "../../platform/os_user.js";
+import { chownToUser } from "../../platform/os_user.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { familyOf } from "./find_refused.js";
 import { type Part, settingValue } from "./parts.js";
@@ -19,37 +19,43 @@ const FILES: Readonly<Record<string, string | null>> = {
   ssl_crl_file: null,
 };
 
-function folderOf(stateDir: string): string {
+function tlsCopyDir(stateDir: string): string {
   return join(resolve(stateDir), "postgres", "tls");
 }
 
 /** Called after a successful start with these settings. */
-export async function keepTls({ stateDir, dataDir, user }: SafeStartOptions, parts: readonly Part[]): Promise<void> {
+export async function saveTlsFiles(
+  { stateDir, dataDir, user }: SafeStartOptions,
+  parts: readonly Part[],
+): Promise<void> {
   const values = new Map(parts.map((part) => [part.name, settingValue(part)]));
   if (!/^(on|true|yes|1)$/i.test(values.get("ssl") ?? "")) return;
-  const folder = folderOf(stateDir);
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await giveTo(user, folder);
-  for (const [name, usual] of Object.entries(FILES)) {
-    const file = values.get(name) ?? usual;
-    if (file === null || file === "" || dirname(file) === folder) continue;
+  const dir = tlsCopyDir(stateDir);
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  await chownToUser(user, dir);
+  for (const [name, defaultFile] of Object.entries(FILES)) {
+    const file = values.get(name) ?? defaultFile;
+    if (file === null || file === "" || dirname(file) === dir) continue;
     const content = await readFile(resolve(dataDir, file), "utf8");
-    const path = join(folder, name);
-    if (content !== (await textOf(path))) await writeFileDurably({ path, content, user, sync: "file" });
+    const path = join(dir, name);
+    if (content !== (await readIfExists(path))) await writeFileDurably({ path, content, user, sync: "file" });
   }
 }
 
 /** Returns the last working TLS settings, pointing to the copies. Empty if there are no copies. */
-export async function keptTls({ stateDir }: SafeStartOptions, worked: readonly Part[]): Promise<readonly Part[]> {
-  const folder = folderOf(stateDir);
-  const names = await readdir(folder).catch(() => []);
+export async function savedTlsSettings(
+  { stateDir }: SafeStartOptions,
+  worked: readonly Part[],
+): Promise<readonly Part[]> {
+  const dir = tlsCopyDir(stateDir);
+  const names = await readdir(dir).catch(() => []);
   const copies = names.filter((name) => Object.hasOwn(FILES, name));
   if (copies.length === 0) return [];
   const others = worked.filter(({ name }) => familyOf(name) === "ssl" && !Object.hasOwn(FILES, name));
-  return [...others, ...copies.map((name) => ({ from: "settings" as const, name, text: join(folder, name), at: "" }))];
+  return [...others, ...copies.map((name) => ({ from: "settings" as const, name, text: join(dir, name), at: "" }))];
 }
 
-async function textOf(path: string): Promise<string | null> {
+async function readIfExists(path: string): Promise<string | null> {
   return readFile(path, "utf8").catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return null;
     throw error;

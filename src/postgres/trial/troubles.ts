@@ -1,36 +1,36 @@
 /** Problem messages for rejected parts of the configuration. */
-import type { Trouble } from "../../core/messages/postgres_facts.js";
-import type { IdentRefusedRow } from "../sql/configuration.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { IdentErrorRow } from "../sql/configuration.js";
 import type { Refused } from "./find_refused.js";
 import type { Part } from "./parts.js";
 
-const PLACES: Readonly<Record<Part["from"], string>> = {
+const SOURCE_NAMES: Readonly<Record<Part["from"], string>> = {
   settings: "postgres.settings",
   own: "postgresql.conf",
   altered: "ALTER SYSTEM",
 };
 
 /** @param accepted the parts in effect; omitted if nothing has been applied yet. */
-export function troubleOf({ parts, said }: Refused, accepted?: readonly Part[]): Trouble {
+export function rejectedSettingProblem({ parts, said: output }: Refused, accepted?: readonly Part[]): Problem {
   const names = parts.map(({ name }) => name).join(", ");
   const first = parts[0];
-  const place = first === undefined ? "the configuration" : PLACES[first.from];
-  const still = (accepted ?? []).filter(({ name }) => parts.some((part) => part.name === name));
-  const instead =
+  const source = first === undefined ? "the configuration" : SOURCE_NAMES[first.from];
+  const retained = (accepted ?? []).filter(({ name }) => parts.some((part) => part.name === name));
+  const fallback =
     accepted === undefined
       ? ""
-      : still.length === 0
+      : retained.length === 0
         ? "; the setting is ignored"
         : "; the last working value remains in effect: " +
-          `${still.map(({ name, text, from }) => (from === "settings" ? `${name} = ${text}` : text)).join(", ")}`;
+          `${retained.map(({ name, text, from }) => (from === "settings" ? `${name} = ${text}` : text)).join(", ")}`;
   return {
     code: "setting_refused",
-    text: `PostgreSQL rejects ${names} from ${place}: ${said}${instead}`,
-    next: nextOf(first, names),
+    text: `PostgreSQL rejects ${names} from ${source}: ${output}${fallback}`,
+    next: hintFor(first, names),
   };
 }
 
-function nextOf(first: Part | undefined, names: string): string {
+function hintFor(first: Part | undefined, names: string): string {
   switch (first?.from) {
     case "own":
       return `correct ${first.at}, then reload PostgreSQL`;
@@ -47,15 +47,15 @@ function nextOf(first: Part | undefined, names: string): string {
   }
 }
 
-export function wouldNotStart(said: string): Trouble {
+export function wouldNotStartProblem(output: string): Problem {
   return {
     code: "would_not_start",
-    text: `PostgreSQL on this node would fail to restart, even without any custom settings: ${said}`,
+    text: `PostgreSQL on this node would fail to restart, even without any custom settings: ${output}`,
     next: "fix the reported error before PostgreSQL is restarted",
   };
 }
 
-export function identTrouble({ line, error }: IdentRefusedRow): Trouble {
+export function identProblem({ line, error }: IdentErrorRow): Problem {
   return {
     code: "ident_refused",
     text: `PostgreSQL rejects line ${line} of pg_ident.conf: ${error}; no user name map will work after the next restart`,

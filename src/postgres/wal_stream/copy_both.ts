@@ -22,41 +22,41 @@ export class CopyBothQuery implements Submittable {
   /**
    * Resolves to the next timeline and its switch point when this timeline ends, or to null when the connection closes.
    */
-  readonly over: Promise<readonly string[] | null>;
+  readonly finished: Promise<readonly string[] | null>;
   private settle: { readonly done: (next: readonly string[] | null) => void; readonly fail: (error: unknown) => void };
   private connection: CopyBoth | null = null;
   private next: readonly string[] | null = null;
   /** Whether any message has arrived since this was last reset. */
-  heard = true;
+  hasReceived = true;
 
   constructor(private readonly options: CopyBothOptions) {
-    const none = () => undefined;
-    this.settle = { done: none, fail: none };
-    this.over = new Promise((done, fail) => {
+    const noop = () => undefined;
+    this.settle = { done: noop, fail: noop };
+    this.finished = new Promise((done, fail) => {
       this.settle = { done, fail };
     });
   }
 
   submit(connection: Connection): void {
     this.connection = connection as CopyBoth;
-    const heard = Object.entries({
+    const hasReceived = Object.entries({
       replicationStart: () => this.options.began(),
       copyDone: () => this.connection?.endCopyFrom(),
       end: () => this.settle.done(null),
     });
-    for (const [event, hear] of heard) connection.once(event, hear);
+    for (const [event, listener] of hasReceived) connection.once(event, listener);
     // Remove the listeners: the connection is reused for the next timeline, and a timeline with no WAL to send emits
     // none of these events.
-    const deafen = () => {
-      for (const [event, hear] of heard) connection.off(event, hear);
+    const removeListeners = () => {
+      for (const [event, listener] of hasReceived) connection.off(event, listener);
     };
-    this.over.then(deafen, deafen);
+    this.finished.then(removeListeners, removeListeners);
     connection.query(this.options.command);
   }
 
   handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
     const [kind] = chunk;
-    this.heard = true;
+    this.hasReceived = true;
     if (kind === 0x77 /* w: WAL */) this.options.wal(chunk.readBigUInt64BE(1), chunk.subarray(WAL_HEADER_BYTES));
     else if (kind === 0x6b /* k: keepalive, whose last byte requests a reply */ && chunk.at(-1) === 1) this.report();
   }
@@ -65,7 +65,7 @@ export class CopyBothQuery implements Submittable {
    * Sends a standby status update with the flush LSN, which commits wait for.
    * @param asks whether to request a reply from the leader.
    */
-  report(asks = false): void {
+  report(requestReply = false): void {
     const reply = Buffer.alloc(34);
     reply.write("r");
     // Report the write and flush LSNs but no apply LSN: a `remote_apply` commit must wait for a node on which it is
@@ -73,7 +73,7 @@ export class CopyBothQuery implements Submittable {
     const flushed = this.options.flushed();
     for (const at of [1, 9]) reply.writeBigUInt64BE(flushed, at);
     reply.writeBigInt64BE(BigInt(Date.now()) * 1000n - EPOCH_US, 25);
-    if (asks) reply.writeUInt8(1, 33);
+    if (requestReply) reply.writeUInt8(1, 33);
     this.connection?.sendCopyFromChunk(reply);
   }
 

@@ -4,14 +4,14 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { explain, hasCode } from "../../platform/errors.js";
-import { clientOf, type From, rowOf } from "./leader_client.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { connectToLeader, type LeaderConnectionOptions, queryReplicationRow } from "./leader_client.js";
 import { type PgWalSink, WalNotStored } from "./pg_wal_sink.js";
-import { stream, WAL_REMOVED } from "./stream.js";
+import { streamWal, WAL_REMOVED } from "./stream.js";
 
 const RETRY_MS = 100;
 
-export interface InterimReceiverOptions extends From {
+export interface InterimReceiverOptions extends LeaderConnectionOptions {
   readonly leader: NodeId;
   /** The application name of this node's walreceiver. `slot` is likewise the walreceiver's. */
   readonly name: string;
@@ -22,36 +22,36 @@ export interface InterimReceiverOptions extends From {
 }
 
 export class InterimReceiver {
-  private readonly ending = new AbortController();
-  private readonly over: Promise<void>;
+  private readonly stopping = new AbortController();
+  private readonly finished: Promise<void>;
   streaming = false;
   /** Set if WAL could not be stored, which stops the receiver. */
   failure: WalNotStored | null = null;
 
   constructor(private readonly options: InterimReceiverOptions) {
-    this.over = this.receive();
+    this.finished = this.receive();
   }
 
   /** No acknowledgement is sent after this call. Resolves once no write is in progress. */
   end(): Promise<void> {
-    this.ending.abort();
-    return this.over;
+    this.stopping.abort();
+    return this.finished;
   }
 
   private async receive(): Promise<void> {
     const { leader, sink, warn } = this.options;
-    const { signal } = this.ending;
-    let last: unknown = null;
+    const { signal } = this.stopping;
+    let lastError: unknown = null;
     while (!signal.aborted && this.failure === null) {
-      const error: unknown = await this.connect(hasCode(last, WAL_REMOVED)).then(
+      const error: unknown = await this.connect(hasCode(lastError, WAL_REMOVED)).then(
         () => null,
         (cause: unknown) => cause,
       );
       this.streaming = false;
       if (error instanceof WalNotStored) this.failure = error;
-      else if (error !== null && !signal.aborted && explain(error) !== explain(last))
-        warn(`could not receive WAL from ${leader}: ${explain(error)}`, error);
-      last = error;
+      else if (error !== null && !signal.aborted && errorMessage(error) !== errorMessage(lastError))
+        warn(`could not receive WAL from ${leader}: ${errorMessage(error)}`, error);
+      lastError = error;
       if (!signal.aborted) await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
     await sink.close().catch((error: unknown) => warn("could not close a WAL segment", error));
@@ -63,19 +63,19 @@ export class InterimReceiver {
    */
   private async connect(wasRemoved: boolean): Promise<void> {
     const { leader, name, slot, sink, systemIdentifier } = this.options;
-    const { signal } = this.ending;
-    const client = await clientOf(leader, name, this.options, signal);
+    const { signal } = this.stopping;
+    const client = await connectToLeader(leader, name, this.options, signal);
     try {
-      const found = String((await rowOf(client, "IDENTIFY_SYSTEM")).systemid);
-      if (found !== systemIdentifier)
-        throw new Error(`the leader's system identifier is ${found}, expected ${systemIdentifier}`);
+      const leaderIdentifier = String((await queryReplicationRow(client, "IDENTIFY_SYSTEM")).systemid);
+      if (leaderIdentifier !== systemIdentifier)
+        throw new Error(`the leader's system identifier is ${leaderIdentifier}, expected ${systemIdentifier}`);
       const began = () => {
         this.streaming = !wasRemoved;
       };
       const moved = () => {
         this.streaming = true;
       };
-      await stream({ client, log: sink, slot, signal, began, moved });
+      await streamWal({ client, log: sink, slot, signal, began, moved });
     } finally {
       // After streaming, the connection is closed or unusable.
       client.end().catch(() => undefined);

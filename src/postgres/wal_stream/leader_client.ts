@@ -4,20 +4,20 @@ import type { Client } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { replicationClient } from "../replication/connection.js";
 import { walsenderOptions } from "../server/timeouts.js";
-import type { Place } from "../session/place.js";
-import { reach } from "../session/reach.js";
+import type { ServerAddress } from "../session/place.js";
+import { connectRemote } from "../session/reach.js";
 
 const CONNECT_TIMEOUT_MS = 3_000;
 
-export interface From {
+export interface LeaderConnectionOptions {
   readonly replicationUser: string;
   /** Returns null if the password is not known yet. */
   readonly password: () => string | null;
-  readonly placeOf: (node: NodeId) => Place | null;
+  readonly addressOf: (node: NodeId) => ServerAddress | null;
 }
 
 /** A property of `pg` that is missing from its type declarations. */
-interface Wired {
+interface ClientInternals {
   readonly connection: { readonly stream: Duplex };
 }
 
@@ -25,41 +25,41 @@ interface Wired {
  * @param signal destroys the connection in any state. A frozen leader never responds, and an election may be waiting
  * for this node.
  */
-export async function clientOf(
+export async function connectToLeader(
   leader: NodeId,
   applicationName: string,
-  from: From,
+  options: LeaderConnectionOptions,
   signal: AbortSignal,
 ): Promise<Client> {
-  const place = from.placeOf(leader);
-  if (place === null)
+  const address = options.addressOf(leader);
+  if (address === null)
     throw new Error(`no address is known for node ${leader}. Hint: add the node to the configuration.`);
-  const password = from.password();
+  const password = options.password();
   if (password === null)
     throw new Error("the replication password is not known yet; the leader sends it with its next Follow request");
-  const { client } = await reach(place, (target) => {
+  const { client } = await connectRemote(address, (target) => {
     signal.throwIfAborted();
-    const made = replicationClient({
+    const newClient = replicationClient({
       host: target.host,
       port: target.port,
       ...(target.stream === undefined ? {} : { stream: target.stream }),
-      user: from.replicationUser,
+      user: options.replicationUser,
       password,
       applicationName,
       options: walsenderOptions(),
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
     });
-    const { stream } = (made as unknown as Wired).connection;
+    const { stream } = (newClient as unknown as ClientInternals).connection;
     const end = () => void stream.destroy();
     signal.addEventListener("abort", end, { once: true });
     stream.once("close", () => signal.removeEventListener("abort", end));
-    return made;
+    return newClient;
   });
   return client;
 }
 
 /** Runs a replication command and returns its single row. */
-export async function rowOf(client: Client, command: string): Promise<Readonly<Record<string, unknown>>> {
+export async function queryReplicationRow(client: Client, command: string): Promise<Readonly<Record<string, unknown>>> {
   const { rows } = await client.query<Record<string, unknown>>(command);
   const [row] = rows;
   if (row === undefined) throw new Error(`the leader returned no row for ${command}`);

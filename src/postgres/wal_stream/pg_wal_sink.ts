@@ -9,7 +9,7 @@ import type { History } from "../../core/log/history.js";
 import type { Lsn } from "../../core/log/lsn.js";
 import type { Position, Term } from "../../core/log/position.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -24,12 +24,12 @@ import type { WalSink } from "./stream.js";
 const TEMPORARY = "xlogtemp.quorate_interim";
 
 /** Read as a record length or a page header, these bytes mark the end of WAL. */
-const END_OF_LOG = Buffer.alloc(8);
+const END_OF_WAL = Buffer.alloc(8);
 
 /** After a failed write or sync, the state on disk is unknown. */
 export class WalNotStored extends Error {
   constructor(cause: unknown) {
-    super(`could not write WAL: ${explain(cause)}`, { cause });
+    super(`could not write WAL: ${errorMessage(cause)}`, { cause });
   }
 }
 
@@ -67,19 +67,19 @@ export class PgWalSink implements WalSink {
 
   append(timeline: Term, chunks: readonly Buffer[]): Promise<void> {
     return this.storing(async () => {
-      for (let left of chunks) {
-        while (left.length > 0) {
+      for (let remaining of chunks) {
+        while (remaining.length > 0) {
           const { lsn } = this.end;
           const offset = Number(lsn % BigInt(this.segmentBytes));
           const handle = await this.handleOf(this.segmentAt(timeline, lsn));
-          const bytes = Math.min(left.length, this.segmentBytes - offset);
+          const bytes = Math.min(remaining.length, this.segmentBytes - offset);
           // After a power failure, complete records may follow a hole. Once the hole is filled, replay must not pass
           // the switch point.
           if (timeline !== this.leadersTimeline && offset + bytes < this.segmentBytes)
-            await handle.write(END_OF_LOG, 0, END_OF_LOG.length, offset + bytes);
-          const { bytesWritten } = await handle.write(left, 0, bytes, offset);
+            await handle.write(END_OF_WAL, 0, END_OF_WAL.length, offset + bytes);
+          const { bytesWritten } = await handle.write(remaining, 0, bytes, offset);
           this.end = { timeline, lsn: lsn + BigInt(bytesWritten) };
-          left = left.subarray(bytesWritten);
+          remaining = remaining.subarray(bytesWritten);
           if (offset + bytesWritten === this.segmentBytes) await this.finish(this.segmentAt(timeline, lsn));
         }
       }
@@ -90,13 +90,13 @@ export class PgWalSink implements WalSink {
    * The new timeline's first segment gets its name only when it is complete up to the switch point
    * (docs/development/postgres.md#trap-2, docs/development/postgres.md#trap-3).
    */
-  branch({ timeline }: History, begins: Lsn, file: Buffer): Promise<void> {
+  branch({ timeline }: History, switchPoint: Lsn, file: Buffer): Promise<void> {
     return this.storing(async () => {
       const { dataDir, user } = this;
       const held = this.end.timeline;
-      const before = this.segmentAt(held, begins);
-      const offset = Number(begins % BigInt(this.segmentBytes));
-      await abortPartialRecord({ dataDir, position: { timeline: held, lsn: begins } }, user);
+      const before = this.segmentAt(held, switchPoint);
+      const offset = Number(switchPoint % BigInt(this.segmentBytes));
+      await abortPartialRecord({ dataDir, position: { timeline: held, lsn: switchPoint } }, user);
       const start = offset === 0 ? null : { path: this.path(before), bytes: offset };
       const history = historyFileName(timeline);
       // Run the syncs concurrently, because commits wait for them. A start removes both files if the timeline has no
@@ -109,8 +109,8 @@ export class PgWalSink implements WalSink {
       ]);
       for (const result of written) if (result.status === "rejected") throw result.reason;
       await writePlaceholders({ dataDir, held, term: timeline, user });
-      this.end = { timeline, lsn: begins };
-      this.switchedAt = begins;
+      this.end = { timeline, lsn: switchPoint };
+      this.switchedAt = switchPoint;
     });
   }
 

@@ -10,13 +10,13 @@ import { parseHistoryFile } from "../data_directory/history_file.js";
 import { CopyBothQuery } from "./copy_both.js";
 
 /** A walsender ignores status updates until it has caught up, and closes an unresponsive connection. */
-const REPORT_EVERY_MS = 200;
+const STATUS_INTERVAL_MS = 200;
 /** Equivalent to a standby's `wal_receiver_timeout`, since a connection can be lost without any notification. */
-const SILENT_REPORTS_MAX = 25;
+const MAX_IDLE_INTERVALS = 25;
 /** Reading pauses while this much WAL is waiting to be written. */
-const AHEAD_BYTES_MAX = 2 ** 20;
+const MAX_PENDING_BYTES = 2 ** 20;
 /** What may still arrive after a pause: one 128 kB message and one socket read. */
-const LATE_BYTES = 2 ** 18;
+const OVERRUN_BYTES = 2 ** 18;
 
 /** The SQLSTATE raised when the leader has already removed the requested WAL. */
 export const WAL_REMOVED = "58P01";
@@ -34,7 +34,7 @@ export interface WalSink {
    * Switches to the next timeline in the leader's history. @param file the timeline's history file, as sent by the
    * leader.
    */
-  branch(history: History, begins: Lsn, file: Buffer): Promise<void>;
+  branch(history: History, switchPoint: Lsn, file: Buffer): Promise<void>;
 }
 
 export interface StreamOptions {
@@ -52,28 +52,28 @@ export interface StreamOptions {
  * Resolves when the connection closes or the signal aborts, once all received WAL is flushed. @throws if WAL could not
  * be written.
  */
-export async function stream(options: StreamOptions): Promise<void> {
+export async function streamWal(options: StreamOptions): Promise<void> {
   const { client, log, slot, signal } = options;
   let { timeline, lsn } = await log.resume();
-  const by = slot === null ? "" : `SLOT "${slot}" `;
+  const slotClause = slot === null ? "" : `SLOT "${slot}" `;
   while (!signal.aborted) {
-    const next = await follow(
+    const next = await streamTimeline(
       options,
       timeline,
-      `START_REPLICATION ${by}PHYSICAL ${formatLsn(lsn)} TIMELINE ${timeline}`,
+      `START_REPLICATION ${slotClause}PHYSICAL ${formatLsn(lsn)} TIMELINE ${timeline}`,
     );
-    const [number, begins] = next ?? [];
-    if (number === undefined || begins === undefined) return;
+    const [number, switchPoint] = next ?? [];
+    if (number === undefined || switchPoint === undefined) return;
     const { rows } = await client.query<{ content: string | Buffer }>(`TIMELINE_HISTORY ${Number(number)}`);
     const file = Buffer.from(rows[0]?.content ?? "");
     const read = parseHistoryFile(BigInt(number), file);
     if (read.kind !== "history") throw new Error(`the leader sent no valid history file for timeline ${number}`);
-    await log.branch(read.history, parseLsn(begins), file);
-    [timeline, lsn] = [read.history.timeline, parseLsn(begins)];
+    await log.branch(read.history, parseLsn(switchPoint), file);
+    [timeline, lsn] = [read.history.timeline, parseLsn(switchPoint)];
   }
 }
 
-function follow(options: StreamOptions, timeline: Term, command: string): Promise<readonly string[] | null> {
+function streamTimeline(options: StreamOptions, timeline: Term, command: string): Promise<readonly string[] | null> {
   const { client, log, signal, began, moved } = options;
   const writer = new Writer(log, timeline, () => {
     query.report();
@@ -87,28 +87,28 @@ function follow(options: StreamOptions, timeline: Term, command: string): Promis
       query.report();
     },
     wal: (from, bytes) => {
-      writer.take(from, bytes);
-      if (writer.waitingBytes > AHEAD_BYTES_MAX) query.pause();
+      writer.enqueue(from, bytes);
+      if (writer.waitingBytes > MAX_PENDING_BYTES) query.pause();
     },
   });
   writer.on({ caughtUp: () => query.resume(), failed: () => query.end() });
   const end = () => query.end();
-  let silent = 0;
-  const again = setInterval(() => {
+  let idleIntervals = 0;
+  const statusTimer = setInterval(() => {
     // Nothing is read while writes are pending. Count intervals instead of elapsed time, because this process may
     // itself have been frozen.
-    silent = query.heard || writer.waitingBytes > 0 ? 0 : silent + 1;
-    query.heard = false;
-    if (silent > SILENT_REPORTS_MAX) query.end();
+    idleIntervals = query.hasReceived || writer.waitingBytes > 0 ? 0 : idleIntervals + 1;
+    query.hasReceived = false;
+    if (idleIntervals > MAX_IDLE_INTERVALS) query.end();
     // Request a reply once a second while the leader is idle.
-    else query.report(silent % 5 === 4);
-  }, REPORT_EVERY_MS).unref();
+    else query.report(idleIntervals % 5 === 4);
+  }, STATUS_INTERVAL_MS).unref();
   signal.addEventListener("abort", end, { once: true });
   if (!signal.aborted) client.query(query);
   else end();
-  return query.over
+  return query.finished
     .finally(() => {
-      clearInterval(again);
+      clearInterval(statusTimer);
       signal.removeEventListener("abort", end);
     })
     .then(
@@ -120,7 +120,7 @@ function follow(options: StreamOptions, timeline: Term, command: string): Promis
     );
 }
 
-interface Heard {
+interface WriterListeners {
   readonly caughtUp: () => void;
   readonly failed: () => void;
 }
@@ -128,13 +128,13 @@ interface Heard {
 /** Batches all WAL that arrived during the previous flush into one flush. */
 class Writer {
   /** Double buffering: one buffer fills while the other is written. */
-  private filling = Buffer.allocUnsafeSlow(AHEAD_BYTES_MAX + LATE_BYTES);
-  private other = Buffer.allocUnsafeSlow(AHEAD_BYTES_MAX + LATE_BYTES);
+  private filling = Buffer.allocUnsafeSlow(MAX_PENDING_BYTES + OVERRUN_BYTES);
+  private spare = Buffer.allocUnsafeSlow(MAX_PENDING_BYTES + OVERRUN_BYTES);
   waitingBytes = 0;
   private next: Lsn;
   private working: Promise<void> | null = null;
   private error: unknown = null;
-  private heard: Heard = { caughtUp: () => undefined, failed: () => undefined };
+  private listeners: WriterListeners = { caughtUp: () => undefined, failed: () => undefined };
 
   constructor(
     private readonly log: WalSink,
@@ -144,11 +144,11 @@ class Writer {
     this.next = log.flushedTo;
   }
 
-  on(heard: Heard): void {
-    this.heard = heard;
+  on(listeners: WriterListeners): void {
+    this.listeners = listeners;
   }
 
-  take(from: Lsn, bytes: Buffer): void {
+  enqueue(from: Lsn, bytes: Buffer): void {
     if (this.error !== null) return;
     if (from !== this.next) {
       this.fail(new Error(`the leader sent WAL starting at ${formatLsn(from)}, expected ${formatLsn(this.next)}`));
@@ -172,15 +172,15 @@ class Writer {
     try {
       while (this.waitingBytes > 0 && this.error === null) {
         const bytes = this.filling.subarray(0, this.waitingBytes);
-        [this.filling, this.other, this.waitingBytes] = [this.other, this.filling, 0];
-        this.heard.caughtUp();
+        [this.filling, this.spare, this.waitingBytes] = [this.spare, this.filling, 0];
+        this.listeners.caughtUp();
         // Append at most one segment at a time. After a crash, a witness verifies no more than that for unacknowledged
         // WAL.
         const { segmentBytes } = this.log;
         for (let at = 0; at < bytes.length; at += segmentBytes)
           await this.log.append(this.timeline, [bytes.subarray(at, at + segmentBytes)]);
         this.written();
-        passed(bytes.length);
+        trackBufferGarbage(bytes.length);
       }
     } catch (error) {
       this.fail(error);
@@ -192,7 +192,7 @@ class Writer {
   private fail(error: unknown): void {
     this.error = error;
     this.waitingBytes = 0;
-    this.heard.failed();
+    this.listeners.failed();
   }
 }
 
@@ -202,18 +202,18 @@ class Writer {
  * prevent this, and take well under a millisecond.
  */
 
-const EVERY_BYTES = 2 ** 20;
+const GC_INTERVAL_BYTES = 2 ** 20;
 
 type Collect = (how: { readonly type: "minor" }) => void;
 
 let collect: Collect | null = null;
-let since = 0;
+let bytesSinceGc = 0;
 
 /** Records that this many bytes of buffers have become garbage. */
-export function passed(bytes: number): void {
-  since += bytes;
-  if (since < EVERY_BYTES) return;
-  since = 0;
+export function trackBufferGarbage(bytes: number): void {
+  bytesSinceGc += bytes;
+  if (bytesSinceGc < GC_INTERVAL_BYTES) return;
+  bytesSinceGc = 0;
   if (collect === null) {
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("gc") as Collect;

@@ -18,14 +18,20 @@ export interface ArchiveOptions {
 
 /** Keeps a hung command from blocking the remaining files forever. */
 const DEADLINE_MS = 300_000;
-const COMPLAINT_CHARS_MAX = 300;
+const STDERR_CHARS_MAX = 300;
 
 /**
  * Runs `archive_command` as PostgreSQL's archiver does: in a shell, in the data directory, with `%p` and `%f` replaced.
  * Returns null on success, otherwise the error.
  * https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-ARCHIVE-COMMAND
  */
-export async function archive({ command, dataDir, user, path, signal }: ArchiveOptions): Promise<string | null> {
+export async function runArchiveCommand({
+  command,
+  dataDir,
+  user,
+  path,
+  signal,
+}: ArchiveOptions): Promise<string | null> {
   const values: Readonly<Record<string, string>> = { p: relative(dataDir, path), f: basename(path), "%": "%" };
   const line = command.replace(/%([pf%])/g, (_, letter: string) => lookUp(values, letter) ?? "");
   const child = spawn("/bin/sh", ["-c", line], {
@@ -36,18 +42,18 @@ export async function archive({ command, dataDir, user, path, signal }: ArchiveO
     timeout: DEADLINE_MS,
     ...(signal === undefined ? {} : { signal }),
   });
-  let said = "";
+  let output = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    said = (said + text).slice(0, COMPLAINT_CHARS_MAX);
+    output = (output + text).slice(0, STDERR_CHARS_MAX);
   });
   // Null if the process succeeded.
-  const ended = await new Promise<string | null>((done) => {
+  const failure = await new Promise<string | null>((done) => {
     child.once("error", (error) => done(error.message));
     child.once("close", (code, killedBy) => done(code === 0 ? null : (killedBy ?? `exit code ${code}`)));
   });
-  if (ended === null) return null;
-  const complaint = said.trim().split("\n").slice(0, 2).join(" | ");
-  return complaint === "" ? ended : `${ended}: ${complaint}`;
+  if (failure === null) return null;
+  const excerpt = output.trim().split("\n").slice(0, 2).join(" | ");
+  return excerpt === "" ? failure : `${failure}: ${excerpt}`;
 }
 
 const LOG_TAIL_BYTES = 64 * 1024;
@@ -55,27 +61,27 @@ const LINES_SHOWN = 2;
 const CHARS_SHOWN = 300;
 const FAILED = /archive command (failed|was terminated)/;
 /** Matches PostgreSQL's own log lines. All others are output of the command. */
-const OF_POSTGRES = /\b(?:DEBUG\d|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT): {2}/;
+const SERVER_LOG_LINE = /\b(?:DEBUG\d|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT): {2}/;
 
 /** Returns the output of the last failed `archive_command` from the end of the server log, or null. */
-export async function lastComplaint(logFile: string): Promise<string | null> {
+export async function readLastArchiveError(logFile: string): Promise<string | null> {
   const handle = await open(logFile, "r");
   try {
     const { size } = await handle.stat();
     const length = Math.min(size, LOG_TAIL_BYTES);
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, size - length);
-    return complaintIn(buffer.subarray(0, bytesRead).toString("utf8"));
+    return extractArchiveError(buffer.subarray(0, bytesRead).toString("utf8"));
   } finally {
     await handle.close();
   }
 }
 
 /** The command writes to the server log, but without the log line prefix. */
-export function complaintIn(log: string): string | null {
+export function extractArchiveError(log: string): string | null {
   const lines = log.split("\n");
   const failure = lines.findLastIndex((line) => FAILED.test(line));
   const before = lines.slice(0, Math.max(0, failure));
-  const from = before.findLastIndex((line) => OF_POSTGRES.test(line)) + 1;
-  const said = before.slice(from).filter((line) => line.trim() !== "");
-  return said.length === 0 ? null : said.slice(0, LINES_SHOWN).join(" | ").slice(0, CHARS_SHOWN);
+  const from = before.findLastIndex((line) => SERVER_LOG_LINE.test(line)) + 1;
+  const output = before.slice(from).filter((line) => line.trim() !== "");
+  return output.length === 0 ? null : output.slice(0, LINES_SHOWN).join(" | ").slice(0, CHARS_SHOWN);
 }

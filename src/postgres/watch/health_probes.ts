@@ -12,16 +12,16 @@ import {
   type ProbeKind,
   type ProbeResult,
 } from "../../core/messages/probes.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
 import type { Session } from "../session/session.js";
-import { WAL_MARK } from "../sql/replication.js";
+import { WRITE_WAL_RECORD } from "../sql/replication.js";
 import { connectProbe } from "./connect_probe.js";
 import { readWalDemand, syncProbeFile } from "./flush_probe.js";
 
 /** Connection interval when each attempt appears in the server log, through `log_connections` or as an error. */
-const LOGGED_EVERY_MS = 5_000;
+const LOGGED_INTERVAL_MS = 5_000;
 /** After this many consecutive failures the core has confirmed the fault, unless `timings.detect` is unusually long. */
 const QUICK_FAILURES = 10;
 
@@ -32,7 +32,7 @@ type Task = ProbeKind | "standing_in";
 type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresOptions, "warn">;
 
 /** Probes the running server in the role that the core requests, until `ending` aborts. */
-export function startHealthProbes(options: Options, current: () => Instance | null, ending: AbortSignal): void {
+export function startHealthProbes(options: Options, current: () => Instance | null, shutdownSignal: AbortSignal): void {
   let probes: HealthProbes | null = null;
   const timer = setInterval(() => {
     const instance = current();
@@ -43,12 +43,17 @@ export function startHealthProbes(options: Options, current: () => Instance | nu
     }
     if (probes?.instance !== instance || probes.role !== role) {
       const isCurrent = () => probes === started && current() === instance && options.probedAs() === role;
-      const started: HealthProbes = new HealthProbes(options, instance, role, () => !ending.aborted && isCurrent());
+      const started: HealthProbes = new HealthProbes(
+        options,
+        instance,
+        role,
+        () => !shutdownSignal.aborted && isCurrent(),
+      );
       probes = started;
     }
     void probes.run();
   }, PROBE_EVERY_MS).unref();
-  ending.addEventListener("abort", () => clearInterval(timer), { once: true });
+  shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
 }
 
 /** The probes of one server in one role. At most one probe of each kind runs at a time. */
@@ -72,26 +77,26 @@ export class HealthProbes {
     if (this.role === "standby") {
       await Promise.all([
         connecting?.then((session) => this.close(session)),
-        this.alone("flush", () => this.syncDisks()),
+        this.runExclusive("flush", () => this.syncDisks()),
       ]);
       return;
     }
-    const fresh = await connecting;
+    const newSession = await connecting;
     try {
-      if (fresh === null) await this.alone("standing_in", () => this.flushWithoutNewSession());
-      else await this.alone("flush", () => this.flushIn(fresh));
+      if (newSession === null) await this.runExclusive("standing_in", () => this.flushWithoutNewSession());
+      else await this.runExclusive("flush", () => this.flushIn(newSession));
     } catch (error) {
       // For example, the session was terminated. That is not evidence of a disk fault, and the next probe retries.
-      const text = `could not run the WAL flush probe: ${explain(error)}`;
+      const text = `could not run the WAL flush probe: ${errorMessage(error)}`;
       if (text !== this.warned && this.isCurrent()) this.options.warn(text, error);
       this.warned = text;
       this.report("flush", OK);
     }
-    await this.close(fresh);
+    await this.close(newSession);
   }
 
   private async connect(): Promise<Session | null> {
-    return this.alone("connect", async () => {
+    return this.runExclusive("connect", async () => {
       const startedMs = performance.now();
       const outcome = await this.reportingPending("connect", connectProbe(this.instance));
       this.failures = outcome.kind === "failed" ? this.failures + 1 : 0;
@@ -99,14 +104,14 @@ export class HealthProbes {
         outcome.kind === "failed"
           ? this.failures > QUICK_FAILURES
           : outcome.kind === "rejected" || this.logsConnections;
-      this.nextConnectMs = isLogged ? startedMs + LOGGED_EVERY_MS - PROBE_EVERY_MS / 2 : 0;
+      this.nextConnectMs = isLogged ? startedMs + LOGGED_INTERVAL_MS - PROBE_EVERY_MS / 2 : 0;
       this.report("connect", outcome.kind === "failed" ? outcome : outcome.kind === "unanswered" ? PENDING : OK);
       return outcome.kind === "connected" ? outcome.session : null;
     });
   }
 
   private async flushIn(session: Session): Promise<void> {
-    const probe = async () => ((await this.flushStandsStill(session)) ? session.query(WAL_MARK) : null);
+    const probe = async () => ((await this.isFlushStalled(session)) ? session.query(WRITE_WAL_RECORD) : null);
     await this.reportingPending("flush", probe());
     this.report("flush", OK);
   }
@@ -117,10 +122,12 @@ export class HealthProbes {
    */
   private async flushWithoutNewSession(): Promise<void> {
     const { observer } = this.instance;
-    if (this.running.has("flush") || !(await this.flushStandsStill(observer))) return;
-    await this.alone("flush", async () => {
+    if (this.running.has("flush") || !(await this.isFlushStalled(observer))) return;
+    await this.runExclusive("flush", async () => {
       const opened = this.logsConnections ? await this.connect() : null;
-      await this.reportingPending("flush", (opened ?? observer).query(WAL_MARK)).finally(() => this.close(opened));
+      await this.reportingPending("flush", (opened ?? observer).query(WRITE_WAL_RECORD)).finally(() =>
+        this.close(opened),
+      );
       this.report("flush", OK);
     });
   }
@@ -130,7 +137,7 @@ export class HealthProbes {
    * records of an open transaction, and asynchronous commits wait for the WAL writer. The caller then commits a record,
    * which must be flushed.
    */
-  private async flushStandsStill(session: Session): Promise<boolean> {
+  private async isFlushStalled(session: Session): Promise<boolean> {
     const before = await readWalDemand(session);
     this.logsConnections = before.logsConnections;
     if (!before.pending) return false;
@@ -143,11 +150,11 @@ export class HealthProbes {
   private async syncDisks(): Promise<void> {
     const { stateDir, dataDir } = this.instance.start;
     const synced = syncProbeFile(stateDir).then(() => syncProbeFile(join(dataDir, "pg_wal")));
-    const failed = (error: unknown): ProbeResult => ({ kind: "failed", error: explain(error) });
+    const failed = (error: unknown): ProbeResult => ({ kind: "failed", error: errorMessage(error) });
     this.report("flush", await this.reportingPending("flush", synced).then(() => OK, failed));
   }
 
-  private async alone<T>(task: Task, run: () => Promise<T>): Promise<T | null> {
+  private async runExclusive<T>(task: Task, run: () => Promise<T>): Promise<T | null> {
     if (this.running.has(task)) return null;
     this.running.add(task);
     try {

@@ -2,43 +2,45 @@
  * Checks for removed sockets and binaries, which a running server survives but its next start or promotion would not.
  */
 import { access } from "node:fs/promises";
-import type { Trouble } from "../../core/messages/postgres_facts.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { majorOfData } from "../programs/fitting.js";
+import { readDataMajorVersion } from "../programs/fitting.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { holdSocket, makeSocketDir, socketFile } from "../session/socket_dir.js";
 
-const LOOK_EVERY_MS = 10_000;
+const CHECK_INTERVAL_MS = 10_000;
 
-export class HostLook {
-  private lookedMs = Number.NEGATIVE_INFINITY;
+export class HostMonitor {
+  private checkedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(private readonly options: Pick<LocalPostgresOptions, "self" | "start" | "troubles" | "fitPrograms">) {}
+  constructor(
+    private readonly options: Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "selectBinaries">,
+  ) {}
 
   /** Checks at most every ten seconds. */
-  async look({ running }: Pick<Instance, "running">, as: "leader" | "follower"): Promise<void> {
+  async check({ running }: Pick<Instance, "running">, role: "leader" | "follower"): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - this.lookedMs < LOOK_EVERY_MS) return;
-    this.lookedMs = nowMs;
-    const { self, start, troubles, fitPrograms } = this.options;
-    const command = as === "leader" ? "quorate failover" : `quorate restart ${self}`;
-    troubles("socket", await socketTroubles(start, running.socketDir, command));
+    if (nowMs - this.checkedMs < CHECK_INTERVAL_MS) return;
+    this.checkedMs = nowMs;
+    const { self, start, reportProblems, selectBinaries } = this.options;
+    const command = role === "leader" ? "quorate failover" : `quorate restart ${self}`;
+    reportProblems("socket", await socketProblems(start, running.socketDir, command));
     // The package may be removed or moved while the server runs. This call reports its own problems.
-    await fitPrograms?.(majorOfData(start.dataDir));
+    await selectBinaries?.(readDataMajorVersion(start.dataDir));
   }
 }
 
 /** Restores removed socket files where possible. */
-async function socketTroubles(start: SafeStartOptions, socketDir: string, command: string): Promise<Trouble[]> {
+async function socketProblems(start: SafeStartOptions, socketDir: string, command: string): Promise<Problem[]> {
   if ((await holdSocket(start)) === null) {
     const socket = socketFile(socketDir, start.port);
-    return (await isGone(socket)) ? [removed(socket, command)] : [];
+    return (await isGone(socket)) ? [socketRemovedProblem(socket, command)] : [];
   }
   return makeSocketDir(start.stateDir, start.user).then(
     () => [],
-    (error: unknown) => [unreachable(error)],
+    (error: unknown) => [socketUnreachableProblem(error)],
   );
 }
 
@@ -49,12 +51,12 @@ async function isGone(path: string): Promise<boolean> {
   );
 }
 
-function unreachable(error: unknown): Trouble {
+function socketUnreachableProblem(error: unknown): Problem {
   return {
     code: "socket_unreachable",
     text:
       "local clients cannot reach PostgreSQL through its Unix socket, and the next start will fail: " +
-      `${explain(error)}`,
+      `${errorMessage(error)}`,
     next: "fix the reported error; the sidecar then restores the socket automatically",
   };
 }
@@ -63,7 +65,7 @@ function unreachable(error: unknown): Trouble {
  * Both links to the socket are gone, and PostgreSQL creates it only at startup. A leader cannot switch over without it,
  * since it could not verify that client access is closed.
  */
-function removed(socket: string, command: string): Trouble {
+function socketRemovedProblem(socket: string, command: string): Problem {
   return {
     code: "socket_removed",
     text:

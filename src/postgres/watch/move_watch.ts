@@ -4,90 +4,97 @@
  * access to the source.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { MoveNotes, Trouble } from "../../core/messages/postgres_facts.js";
+import type { MigrationStatus, Problem } from "../../core/messages/postgres_facts.js";
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import {
-  MOVE_DATABASE,
-  MOVE_LOG_LASTS,
-  MOVE_NOTES,
-  MOVE_OWNER,
-  MOVE_TRUST,
-  type MoveNotesRow,
-  type MoveOwnerRow,
-  type MoveTrustRow,
-  SAY_OF_CLIENTS,
+  MIGRATION_DATABASE,
+  MIGRATION_OWNER,
+  MIGRATION_STATE,
+  MIGRATION_TRUST,
+  MIGRATION_WAL_HEADROOM,
+  type MigrationOwnerRow,
+  type MigrationStateRow,
+  type MigrationTrustRow,
+  REPORT_CLIENT_STATE,
 } from "../sql/move_notes.js";
 
-interface MoveWatchOptions {
-  readonly moving?: (notes: MoveNotes | null) => string | null;
-  readonly troubles: (source: string, troubles: readonly Trouble[]) => void;
+interface MigrationMonitorOptions {
+  readonly onMigration?: (notes: MigrationStatus | null) => string | null;
+  readonly reportProblems: (source: string, troubles: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
-  readonly ending: AbortSignal;
+  readonly shutdownSignal: AbortSignal;
 }
 
 /** Poll interval during a cutover, when clients are waiting. */
-const NEAR_MS = 10;
-const LEADER_MS = 250;
+const CUTOVER_POLL_MS = 10;
+const LEADER_POLL_MS = 250;
 /** A follower needs the state only once it becomes leader. */
-const FOLLOWER_MS = 2_000;
+const FOLLOWER_POLL_MS = 2_000;
 /** Refresh interval of the text in `quorate status`. */
-const TELL_EVERY_MS = 60_000;
-const NOT_TOLD = { of: "", atMs: Number.NEGATIVE_INFINITY };
-const TRUSTED: MoveTrustRow = { untrusted: null, ready: true };
+const REPORT_INTERVAL_MS = 60_000;
+const NOT_REPORTED = { key: "", atMs: Number.NEGATIVE_INFINITY };
+const TRUSTED: MigrationTrustRow = { untrusted: null, ready: true };
 
-export class MoveWatch {
-  private as: "leader" | "follower" = "follower";
+export class MigrationMonitor {
+  private role: "leader" | "follower" = "follower";
   private watching = false;
   /** The session is lost whenever client access is closed, and when the migration ends. */
   private failures = 0;
   /** The state last reported for `quorate status`, and when. */
-  private told = NOT_TOLD;
+  private lastReport = NOT_REPORTED;
 
-  constructor(private readonly options: MoveWatchOptions) {}
+  constructor(private readonly options: MigrationMonitorOptions) {}
 
   /** Starts polling in the background, for as long as this cluster takes part in a migration. */
-  look(instance: Instance, as: "leader" | "follower"): void {
-    const { moving, warn, ending } = this.options;
-    this.as = as;
-    if (this.watching || moving === undefined || ending.aborted) return;
+  check(instance: Instance, role: "leader" | "follower"): void {
+    const { onMigration, warn, shutdownSignal } = this.options;
+    this.role = role;
+    if (this.watching || onMigration === undefined || shutdownSignal.aborted) return;
     this.watching = true;
-    this.watch(instance, moving)
+    this.watch(instance, onMigration)
       .catch((error: unknown) => {
         this.failures += 1;
-        if (this.failures === 3 && !ending.aborted) warn("could not read the migration state", error);
+        if (this.failures === 3 && !shutdownSignal.aborted) warn("could not read the migration state", error);
       })
       .finally(() => {
         this.watching = false;
       });
   }
 
-  private async watch(instance: Instance, tell: (notes: MoveNotes | null) => string | null): Promise<void> {
-    const { ending: signal } = this.options;
+  private async watch(instance: Instance, publish: (notes: MigrationStatus | null) => string | null): Promise<void> {
+    const { shutdownSignal: signal } = this.options;
     const ignore = (reason: string | null) => {
-      this.told = NOT_TOLD;
-      this.options.troubles("move", reason === null || this.as === "follower" ? [] : [untrustedMoveDatabase(reason)]);
-      tell(null);
+      this.lastReport = NOT_REPORTED;
+      this.options.reportProblems(
+        "move",
+        reason === null || this.role === "follower" ? [] : [untrustedDatabaseProblem(reason)],
+      );
+      publish(null);
     };
-    const [found] = await instance.observer.query<MoveOwnerRow>(MOVE_OWNER);
-    if (found === undefined) return ignore(null);
-    const { owner, superuser, replication } = found;
+    const [database] = await instance.observer.query<MigrationOwnerRow>(MIGRATION_OWNER);
+    if (database === undefined) return ignore(null);
+    const { owner, superuser, replication } = database;
     // A role that cannot replicate cannot have started a migration.
     if (!superuser && !replication)
       return ignore(`its owner ${JSON.stringify(owner)} is neither a superuser nor a replication role`);
     // The owner can redefine the tables at any time, so the session must have no privileges that the owner lacks.
-    const how = { database: MOVE_DATABASE, synchronousCommit: "local" } as const;
-    const session = await (superuser ? instance.entrance.open(how) : instance.entrance.openUnprivileged(owner, how));
+    const sessionOptions = { database: MIGRATION_DATABASE, synchronousCommit: "local" } as const;
+    const session = await (superuser
+      ? instance.connector.open(sessionOptions)
+      : instance.connector.openUnprivileged(owner, sessionOptions));
     try {
       let near = false;
       while (!signal.aborted) {
         // Skip the check during a cutover, when clients are waiting.
-        const trust: MoveTrustRow = near ? TRUSTED : await oneRow<MoveTrustRow>(session, MOVE_TRUST);
+        const trust: MigrationTrustRow = near ? TRUSTED : await oneRow<MigrationTrustRow>(session, MIGRATION_TRUST);
         if (trust.untrusted !== null) return ignore(trust.untrusted);
-        near = trust.ready && (await this.read(session, tell));
+        near = trust.ready && (await this.read(session, publish));
         this.failures = 0;
-        await delay(near ? NEAR_MS : this.as === "leader" ? LEADER_MS : FOLLOWER_MS, undefined, { signal });
+        await delay(near ? CUTOVER_POLL_MS : this.role === "leader" ? LEADER_POLL_MS : FOLLOWER_POLL_MS, undefined, {
+          signal,
+        });
       }
     } finally {
       await session.close();
@@ -95,25 +102,26 @@ export class MoveWatch {
   }
 
   /** @returns whether a cutover is imminent. */
-  private async read(session: Session, tell: (notes: MoveNotes | null) => string | null): Promise<boolean> {
-    const [row] = await session.query<MoveNotesRow>(MOVE_NOTES);
+  private async read(session: Session, publish: (notes: MigrationStatus | null) => string | null): Promise<boolean> {
+    const [row] = await session.query<MigrationStateRow>(MIGRATION_STATE);
     if (row === undefined) return false;
     const { state, turn, attempt: wish, said, near } = row;
     const notes = { state, turn, wish, near };
-    const answer = tell(notes);
-    if (answer !== null && answer !== said && this.as === "leader") await session.query(SAY_OF_CLIENTS, [answer, wish]);
-    if (!near) await this.tellPeople(session, notes);
+    const response = publish(notes);
+    if (response !== null && response !== said && this.role === "leader")
+      await session.query(REPORT_CLIENT_STATE, [response, wish]);
+    if (!near) await this.reportStatus(session, notes);
     return near;
   }
 
-  private async tellPeople(session: Session, notes: MoveNotes): Promise<void> {
-    const of = `${this.as} ${notes.state} ${notes.turn}`;
+  private async reportStatus(session: Session, notes: MigrationStatus): Promise<void> {
+    const key = `${this.role} ${notes.state} ${notes.turn}`;
     const nowMs = performance.now();
-    if (of === this.told.of && nowMs - this.told.atMs < TELL_EVERY_MS) return;
-    this.told = { of, atMs: nowMs };
-    if (this.as === "follower") return this.options.troubles("move", []);
-    const [log] = await session.query<{ seconds: number | null }>(MOVE_LOG_LASTS);
-    this.options.troubles("move", troublesOfMove(notes, log?.seconds ?? null));
+    if (key === this.lastReport.key && nowMs - this.lastReport.atMs < REPORT_INTERVAL_MS) return;
+    this.lastReport = { key, atMs: nowMs };
+    if (this.role === "follower") return this.options.reportProblems("move", []);
+    const [headroom] = await session.query<{ seconds: number | null }>(MIGRATION_WAL_HEADROOM);
+    this.options.reportProblems("move", migrationProblems(notes, headroom?.seconds ?? null));
   }
 }
 
@@ -122,7 +130,7 @@ export class MoveWatch {
  */
 
 /** @param lastsS the subscriber outage in seconds that the retained WAL covers, or null if unlimited. */
-export function troublesOfMove({ state, turn }: MoveNotes, lastsS: number | null): readonly Trouble[] {
+export function migrationProblems({ state, turn }: MigrationStatus, headroomS: number | null): readonly Problem[] {
   if (state === "left")
     return [
       {
@@ -132,10 +140,10 @@ export function troublesOfMove({ state, turn }: MoveNotes, lastsS: number | null
       },
     ];
   if (state === "follows") return [];
-  const lasts =
-    lastsS === null
+  const headroomText =
+    headroomS === null
       ? ""
-      : `. At the average write rate, the retained WAL covers a subscriber outage of ${roughly(lastsS)}`;
+      : `. At the average write rate, the retained WAL covers a subscriber outage of ${formatCoarseDuration(headroomS)}`;
   // Each cutover increments `turn` on both clusters, and the source is active first.
   const [text, next] =
     turn % 2 === 0
@@ -147,10 +155,10 @@ export function troublesOfMove({ state, turn }: MoveNotes, lastsS: number | null
           "databases have been migrated to this cluster, and a rollback to the source is still possible",
           "run quorate move back to roll back, or quorate move end to detach the source cluster",
         ];
-  return [{ code: "move_under_way", text: `${text}${lasts}`, next }];
+  return [{ code: "move_under_way", text: `${text}${headroomText}`, next }];
 }
 
-function untrustedMoveDatabase(reason: string): Trouble {
+function untrustedDatabaseProblem(reason: string): Problem {
   return {
     code: "move_database_untrusted",
     text: `ignoring database quorate_move: ${reason}`,
@@ -163,7 +171,7 @@ const HOUR_S = 60 * MINUTE_S;
 const DAY_S = 24 * HOUR_S;
 
 /** Rounds down coarsely so that the text rarely changes, since every change is sent to all nodes. */
-function roughly(seconds: number): string {
+function formatCoarseDuration(seconds: number): string {
   if (seconds >= 60 * DAY_S) return "months";
   if (seconds >= 2 * DAY_S) return `${Math.floor(seconds / DAY_S)} days`;
   if (seconds >= 2 * HOUR_S) return `${Math.floor(seconds / HOUR_S)} hours`;

@@ -4,102 +4,108 @@
  */
 import { DatabaseError } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
-import { explain } from "../../platform/errors.js";
+import { errorMessage } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { replicationClient } from "../replication/connection.js";
-import { reach } from "../session/reach.js";
+import { connectRemote } from "../session/reach.js";
 import type { Sources } from "../session/sources.js";
 
-const FIRST_MS = 15_000;
-const EVERY_MS = 60_000;
+const FIRST_CHECK_DELAY_MS = 15_000;
+const CHECK_INTERVAL_MS = 60_000;
 /** A single failure may be a restart or a busy host. */
-const AGAIN_MS = 10_000;
-const TIMES = 3;
+const RETRY_INTERVAL_MS = 10_000;
+const FAILURES_BEFORE_REPORT = 3;
 const CONNECT_MS = 5_000;
 /** Transient errors from a reachable server: starting up, shutting down, too many connections. */
-const PASSES = new Set(["57P01", "57P02", "57P03", "53300"]);
+const TRANSIENT_SQLSTATES = new Set(["57P01", "57P02", "57P03", "53300"]);
 const REJECTED_BY_HBA = "28000";
 
-interface ReachOptions extends Pick<LocalPostgresOptions, "report" | "troubles"> {
+interface ReachabilityOptions extends Pick<LocalPostgresOptions, "report" | "reportProblems"> {
   /** The other nodes whose sidecars report a running server. */
   readonly others: () => readonly NodeId[];
   /** Rejects if this node could not stream from that node. */
-  readonly tryOut: (node: NodeId) => Promise<unknown>;
+  readonly tryConnect: (node: NodeId) => Promise<unknown>;
 }
 
-export class ReachLook {
-  private readonly failed = new Map<NodeId, Refusal & { readonly times: number }>();
-  private told = "";
+export class ReachabilityMonitor {
+  private readonly failed = new Map<NodeId, ConnectFailure & { readonly times: number }>();
+  private lastReported = "";
 
   constructor(
-    private readonly options: ReachOptions,
-    private readonly ending: AbortSignal,
+    private readonly options: ReachabilityOptions,
+    private readonly shutdownSignal: AbortSignal,
   ) {}
 
   /** Checks periodically until the sidecar shuts down. */
-  start(afterMs = FIRST_MS): void {
+  start(afterMs = FIRST_CHECK_DELAY_MS): void {
     setTimeout(() => {
-      void this.look().then(() => {
-        const unsure = [...this.failed.values()].some(({ times }) => times < TIMES);
-        if (!this.ending.aborted) this.start(unsure ? AGAIN_MS : EVERY_MS);
+      void this.check().then(() => {
+        const unsure = [...this.failed.values()].some(({ times }) => times < FAILURES_BEFORE_REPORT);
+        if (!this.shutdownSignal.aborted) this.start(unsure ? RETRY_INTERVAL_MS : CHECK_INTERVAL_MS);
       });
     }, afterMs).unref();
   }
 
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const others = this.options.others();
     for (const node of this.failed.keys()) if (!others.includes(node)) this.failed.delete(node);
     for (const node of others) {
-      if (this.ending.aborted) return;
-      const refusal = await this.options.tryOut(node).then(() => null, whyNot);
+      if (this.shutdownSignal.aborted) return;
+      const failure = await this.options.tryConnect(node).then(() => null, classifyFailure);
       // The other server may have stopped in the meantime.
-      if (refusal === null || !this.options.others().includes(node)) this.failed.delete(node);
-      else this.failed.set(node, { times: (this.failed.get(node)?.times ?? 0) + 1, ...refusal });
+      if (failure === null || !this.options.others().includes(node)) this.failed.delete(node);
+      else this.failed.set(node, { times: (this.failed.get(node)?.times ?? 0) + 1, ...failure });
     }
-    this.tell();
+    this.reportResults();
   }
 
-  private tell(): void {
-    const lasting = [...this.failed].filter(([, { times }]) => times >= TIMES);
-    this.options.troubles(
+  private reportResults(): void {
+    const persistent = [...this.failed].filter(([, { times }]) => times >= FAILURES_BEFORE_REPORT);
+    this.options.reportProblems(
       "reach",
-      lasting.map(([node, { why, byServer }]) => ({
+      persistent.map(([node, { reason, byServer }]) => ({
         code: "could_not_follow",
         text:
           `could not open a replication connection to ${node}, so this node could not follow it after a failover ` +
-          `(${why})`,
+          `(${reason})`,
         next: byServer
           ? `check the PostgreSQL log of ${node} for this error`
           : `allow connections from this host to PostgreSQL on ${node}, in its firewall and pg_hba.conf`,
       })),
     );
-    const unreached = lasting.map(([node]) => node).sort();
-    if (unreached.join() !== this.told) this.options.report({ kind: "reach_seen", unreached });
-    this.told = unreached.join();
+    const unreached = persistent.map(([node]) => node).sort();
+    if (unreached.join() !== this.lastReported) this.options.report({ kind: "reach_seen", unreached });
+    this.lastReported = unreached.join();
   }
 }
 
-interface Refusal {
-  readonly why: string;
+interface ConnectFailure {
+  readonly reason: string;
   /** The server was reached, and pg_hba.conf is not the cause. */
   readonly byServer: boolean;
 }
 
-function whyNot(error: unknown): Refusal | null {
-  if (!(error instanceof DatabaseError)) return { why: explain(error), byServer: false };
-  return PASSES.has(error.code ?? "") ? null : { why: explain(error), byServer: error.code !== REJECTED_BY_HBA };
+function classifyFailure(error: unknown): ConnectFailure | null {
+  if (!(error instanceof DatabaseError)) return { reason: errorMessage(error), byServer: false };
+  return TRANSIENT_SQLSTATES.has(error.code ?? "")
+    ? null
+    : { reason: errorMessage(error), byServer: error.code !== REJECTED_BY_HBA };
 }
 
 /** Opens and closes a replication connection as a follower would. */
-export async function logInAt(node: NodeId, sources: Sources, as: { self: NodeId; user: string }): Promise<void> {
+export async function testReplicationLogin(
+  node: NodeId,
+  sources: Sources,
+  identity: { self: NodeId; user: string },
+): Promise<void> {
   const { replicationPassword } = sources.credentials();
-  const { client } = await reach(sources.place(node), (target) =>
+  const { client } = await connectRemote(sources.address(node), (target) =>
     replicationClient({
       ...target,
-      user: as.user,
+      user: identity.user,
       password: replicationPassword,
       // No follower has this name, so the connection never counts toward a quorum.
-      applicationName: `${as.self}-looks`,
+      applicationName: `${identity.self}-looks`,
       connectTimeoutMs: CONNECT_MS,
     }),
   );

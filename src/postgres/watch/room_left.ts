@@ -1,7 +1,7 @@
 /** Evaluates the free space of the node's disks, for other nodes and for `quorate status`. */
 
-import type { Room, Trouble } from "../../core/messages/postgres_facts.js";
-import { explain, hasCode } from "../../platform/errors.js";
+import type { DiskSpace, Problem } from "../../core/messages/postgres_facts.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { formatMegabytes, MB } from "../../platform/format.js";
 
 /**
@@ -11,57 +11,61 @@ import { formatMegabytes, MB } from "../../platform/format.js";
  */
 const SEGMENTS_NEEDED = 2;
 /** Minimum for clusters with small segments, whose checkpoints write as much as any other's. */
-const NEEDED_AT_LEAST = 32 * MB;
+const MIN_FREE_BYTES = 32 * MB;
 /**
  * Hysteresis factor for recovering from a shortage, so that the files of each checkpoint do not make the state flap.
  */
-const ENOUGH_AGAIN = 2;
+const RECOVERY_FACTOR = 2;
 /** With this multiple of the required space, there is enough for a reserve. */
-const AMPLE = 3;
+const RESERVE_FACTOR = 3;
 
 export interface Disk {
   /** Display name of what the disk holds. */
-  readonly what: string;
+  readonly label: string;
   readonly path: string;
   readonly freeBytes: number;
 }
 
-export interface RoomLeft {
-  readonly room: Room;
+export interface DiskSpaceStatus {
+  readonly room: DiskSpace;
   readonly fullest: Disk;
   /** PostgreSQL may be unable to create its next segment. */
-  readonly none: boolean;
+  readonly exhausted: boolean;
   /** There is enough space to hold a reserve. */
   readonly ample: boolean;
-  readonly trouble: Trouble | null;
+  readonly problem: Problem | null;
 }
 
 /** Returns null if no disk reported its free space. @param lackedBefore whether the previous check found a shortage. */
-export function roomLeft(disks: readonly Disk[], segmentBytes: number, lackedBefore: boolean): RoomLeft | null {
+export function evaluateDiskSpace(
+  disks: readonly Disk[],
+  segmentBytes: number,
+  wasLow: boolean,
+): DiskSpaceStatus | null {
   const [first, ...others] = disks;
   if (first === undefined) return null;
   // Paths on the same disk differ slightly because of concurrent writes. In that case, report the first.
   const fullest = others.reduce((least, disk) => (disk.freeBytes <= least.freeBytes - MB ? disk : least), first);
-  const needed = Math.max(SEGMENTS_NEEDED * segmentBytes, NEEDED_AT_LEAST);
-  const again = needed * ENOUGH_AGAIN;
-  const lacking = fullest.freeBytes < (lackedBefore ? again : needed);
+  const needed = Math.max(SEGMENTS_NEEDED * segmentBytes, MIN_FREE_BYTES);
+  const recoveryBytes = needed * RECOVERY_FACTOR;
+  const lacking = fullest.freeBytes < (wasLow ? recoveryBytes : needed);
   return {
-    room: { freeBytes: inSteps(fullest.freeBytes), lacking },
+    room: { freeBytes: quantizeBytes(fullest.freeBytes), lacking },
     fullest,
-    none: fullest.freeBytes < segmentBytes,
-    ample: fullest.freeBytes >= needed * AMPLE,
-    trouble: lacking ? diskFull(fullest, lackedBefore ? again : needed, again) : null,
+    exhausted: fullest.freeBytes < segmentBytes,
+    ample: fullest.freeBytes >= needed * RESERVE_FACTOR,
+    problem: lacking ? diskFullProblem(fullest, wasLow ? recoveryBytes : needed, recoveryBytes) : null,
   };
 }
 
-function diskFull({ what, path, freeBytes }: Disk, needed: number, again: number): Trouble {
+function diskFullProblem({ label, path, freeBytes }: Disk, needed: number, recoveryBytes: number): Problem {
   return {
     code: "disk_full",
     text:
-      `the disk for ${what} is full: ${megabytes(freeBytes)} free in ${path}, but PostgreSQL needs ` +
+      `the disk for ${label} is full: ${megabytes(freeBytes)} free in ${path}, but PostgreSQL needs ` +
       `${megabytes(needed)} to keep writing`,
     next:
-      `enlarge the disk, or free ${megabytes(again)} by dropping tables or removing files that do not belong to ` +
+      `enlarge the disk, or free ${megabytes(recoveryBytes)} by dropping tables or removing files that do not belong to ` +
       "PostgreSQL; the node then recovers automatically",
   };
 }
@@ -69,38 +73,38 @@ function diskFull({ what, path, freeBytes }: Disk, needed: number, again: number
 /** Out-of-space errors from the kernel, from quotas, and from PostgreSQL (`disk_full`). */
 const NO_SPACE = ["ENOSPC", "EDQUOT", "53100"];
 
-function saysNoSpace(error: unknown): boolean {
+function isNoSpaceError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return hasCode(error, ...NO_SPACE) || /no space left on device/i.test(error.message) || saysNoSpace(error.cause);
+  return hasCode(error, ...NO_SPACE) || /no space left on device/i.test(error.message) || isNoSpaceError(error.cause);
 }
 
 /**
  * Returns an error message if an operation failed for lack of disk space, otherwise null. PostgreSQL may panic in that
  * case, and the operation then only sees a closed session.
  */
-export function whyNoSpace(error: unknown, left: RoomLeft | null): string | null {
-  const said = saysNoSpace(error);
-  if (left !== null && (left.none || (said && left.room.lacking))) {
-    const { path, freeBytes } = left.fullest;
+export function describeNoSpace(error: unknown, diskSpace: DiskSpaceStatus | null): string | null {
+  const isNoSpace = isNoSpaceError(error);
+  if (diskSpace !== null && (diskSpace.exhausted || (isNoSpace && diskSpace.room.lacking))) {
+    const { path, freeBytes } = diskSpace.fullest;
     // Without an explicit out-of-space error, the original error may be the real cause.
-    const seen = said ? "" : ` (original error: ${explain(error)})`;
+    const detail = isNoSpace ? "" : ` (original error: ${errorMessage(error)})`;
     return (
-      `no space left on device: ${megabytes(freeBytes)} free in ${path}${seen}. Hint: enlarge the disk, or remove ` +
+      `no space left on device: ${megabytes(freeBytes)} free in ${path}${detail}. Hint: enlarge the disk, or remove ` +
       "files from it."
     );
   }
-  return said
-    ? `no space left on device at the time of the operation: ${explain(error)}. Hint: find out what is filling the ` +
+  return isNoSpace
+    ? `no space left on device at the time of the operation: ${errorMessage(error)}. Hint: find out what is filling the ` +
         "disk."
     : null;
 }
 
 /** Rounds down to one of eight steps between powers of two, and to whole megabytes. */
-export function inSteps(bytes: number): number {
+export function quantizeBytes(bytes: number): number {
   const step = Math.max(MB, 2 ** (Math.floor(Math.log2(Math.max(bytes, 1))) - 3));
   return Math.floor(bytes / step) * step;
 }
 
 export function megabytes(bytes: number): string {
-  return formatMegabytes(inSteps(bytes), Math.floor);
+  return formatMegabytes(quantizeBytes(bytes), Math.floor);
 }

@@ -3,7 +3,7 @@
 import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 
-export interface Times {
+export interface ServerTimes {
   readonly startedUnixSeconds: number;
   /** Commit time of the last replayed transaction. Null on a primary and before the first one. */
   readonly replayedUnixSeconds: number | null;
@@ -18,9 +18,9 @@ const TIMES = `
          case when pg_is_in_recovery() then extract(epoch from pg_last_xact_replay_timestamp())::float8 end as replayed,
          case when pg_is_in_recovery() then pg_is_wal_replay_paused() else false end as paused`;
 
-export class TimesLook {
+export class ServerTimesReader {
   private readonly instance: () => Instance | null;
-  private asking: Promise<Times> | null = null;
+  private pending: Promise<ServerTimes> | null = null;
   private started: { readonly instance: Instance; readonly unixSeconds: number } | null = null;
 
   constructor(instance: () => Instance | null) {
@@ -32,19 +32,19 @@ export class TimesLook {
     const instance = this.instance();
     if (instance === null) return null;
     if (this.started?.instance === instance) return this.started.unixSeconds;
-    this.ask().catch(() => undefined);
+    this.fetch().catch(() => undefined);
     return null;
   }
 
   /** Concurrent callers share one query. @throws if PostgreSQL is not running or the query fails. */
-  ask(): Promise<Times> {
-    this.asking ??= this.query().finally(() => {
-      this.asking = null;
+  fetch(): Promise<ServerTimes> {
+    this.pending ??= this.query().finally(() => {
+      this.pending = null;
     });
-    return this.asking;
+    return this.pending;
   }
 
-  private async query(): Promise<Times> {
+  private async query(): Promise<ServerTimes> {
     const instance = this.instance();
     if (instance === null) throw new Error("PostgreSQL is not running");
     const { started, replayed, paused } = await oneRow<TimesRow>(instance.observer, TIMES);

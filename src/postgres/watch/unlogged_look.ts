@@ -6,52 +6,52 @@ import type { Instance } from "../server/instance.js";
 import { oneRow } from "../session/runner.js";
 import { DATABASES, type DatabaseRow, UNLOGGED_TABLES, type UnloggedTablesRow } from "../sql/databases.js";
 
-const LOOK_EVERY_MS = 60_000;
+const CHECK_INTERVAL_MS = 60_000;
 /** The init fork of an unlogged relation, which replaces its contents at startup. */
-const EMPTY_COPY = /^\d+_init$/;
+const INIT_FORK = /^\d+_init$/;
 
 /** Counts a leader's non-empty unlogged tables, which every restart empties. */
-export class UnloggedLook {
-  private lookedMs = Number.NEGATIVE_INFINITY;
-  private told = 0;
+export class UnloggedTableMonitor {
+  private checkedMs = Number.NEGATIVE_INFINITY;
+  private lastReported = 0;
 
   constructor(private readonly report: (report: PostgresReport) => void) {}
 
   /** Checks at most once a minute. */
-  async look(instance: Instance): Promise<void> {
+  async check(instance: Instance): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - this.lookedMs < LOOK_EVERY_MS) return;
-    this.lookedMs = nowMs;
+    if (nowMs - this.checkedMs < CHECK_INTERVAL_MS) return;
+    this.checkedMs = nowMs;
     let tables = 0;
     for (const { oid, name } of await instance.observer.query<DatabaseRow>(DATABASES)) {
       // Most databases have none, and checking their files avoids a connection to each.
-      if (await mayHaveSome(instance.start.dataDir, oid)) tables += await countIn(instance, name);
+      if (await mayHaveUnloggedTables(instance.start.dataDir, oid)) tables += await countUnloggedTables(instance, name);
     }
-    if (tables !== this.told) this.report({ kind: "found", findings: { unloggedTables: tables } });
-    this.told = tables;
+    if (tables !== this.lastReported) this.report({ kind: "found", findings: { unloggedTables: tables } });
+    this.lastReported = tables;
   }
 }
 
-function countIn(instance: Instance, database: string): Promise<number> {
-  return instance.fresh(async (session) => (await oneRow<UnloggedTablesRow>(session, UNLOGGED_TABLES)).tables, {
+function countUnloggedTables(instance: Instance, database: string): Promise<number> {
+  return instance.withSession(async (session) => (await oneRow<UnloggedTablesRow>(session, UNLOGGED_TABLES)).tables, {
     database,
   });
 }
 
 /** Whether a database may have unlogged tables, judging by its file names. */
-export async function mayHaveSome(dataDir: string, database: string): Promise<boolean> {
+export async function mayHaveUnloggedTables(dataDir: string, database: string): Promise<boolean> {
   const tablespaces = join(dataDir, "pg_tblspc");
-  const folders = [join(dataDir, "base", database)];
-  for (const oid of await namesIn(tablespaces))
-    for (const version of await namesIn(join(tablespaces, oid)))
-      if (version.startsWith("PG_")) folders.push(join(tablespaces, oid, version, database));
-  for (const folder of folders) if ((await namesIn(folder)).some((name) => EMPTY_COPY.test(name))) return true;
+  const dirs = [join(dataDir, "base", database)];
+  for (const oid of await listDirectory(tablespaces))
+    for (const version of await listDirectory(join(tablespaces, oid)))
+      if (version.startsWith("PG_")) dirs.push(join(tablespaces, oid, version, database));
+  for (const dir of dirs) if ((await listDirectory(dir)).some((name) => INIT_FORK.test(name))) return true;
   return false;
 }
 
-async function namesIn(folder: string): Promise<string[]> {
+async function listDirectory(dir: string): Promise<string[]> {
   try {
-    return await readdir(folder);
+    return await readdir(dir);
   } catch (error) {
     if (hasCode(error, "ENOENT", "ENOTDIR")) return [];
     throw error;

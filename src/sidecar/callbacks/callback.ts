@@ -8,7 +8,7 @@ export type Event = "on_role_change" | "on_start" | "on_stop";
 export type Role = "primary" | "replica";
 
 /** The arguments passed to a callback command. */
-export interface News {
+export interface CallbackNotification {
   readonly event: Event;
   readonly role: Role;
 }
@@ -17,11 +17,11 @@ export interface CallbackOptions {
   /**
    * Returns the current state, or null if there is nothing to report. Consecutive identical values are reported once.
    */
-  readonly news: () => News | null;
+  readonly notification: () => CallbackNotification | null;
   /**
    * Returns the shell command for an event, or null. Event, role and cluster are appended as arguments, as in Patroni.
    */
-  readonly commandOf: (event: Event) => string | null;
+  readonly commandFor: (event: Event) => string | null;
   readonly cluster: string;
   readonly node: string;
   /** Receives the output of the most recent run. */
@@ -32,30 +32,30 @@ export interface CallbackOptions {
   readonly deadlineS?: number;
 }
 
-const LOOK_EVERY_MS = 200;
+const POLL_INTERVAL_MS = 200;
 const DEADLINE_S = 30;
 /** Delay between SIGTERM and SIGKILL. */
 const KILL_AFTER_S = 5;
 /** The exit code of timeout(1). */
 const TIMED_OUT = 124;
-const OUTPUT_SHOWN = 500;
+const OUTPUT_TAIL_LENGTH = 500;
 /** Passwords, and variables that let a process notify systemd on behalf of the sidecar. */
-const KEPT_BACK = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_)/;
+const WITHHELD_VARIABLES = /^(QUORATE_\w*PASSWORD$|NOTIFY_SOCKET$|WATCHDOG_)/;
 
 /** Runs one command at a time. The next run reports the state at that moment; intermediate states are skipped. */
 export class Callback {
   private readonly options: CallbackOptions;
   private timer: NodeJS.Timeout | null = null;
-  private told: News | null = null;
-  private runs = false;
-  private left = false;
+  private lastNotified: CallbackNotification | null = null;
+  private isRunning = false;
+  private isDetached = false;
 
   constructor(options: CallbackOptions) {
     this.options = options;
   }
 
   start(): void {
-    this.timer ??= setInterval(() => this.look(), LOOK_EVERY_MS).unref();
+    this.timer ??= setInterval(() => this.poll(), POLL_INTERVAL_MS).unref();
   }
 
   /** Suspends polling until `start` is called. */
@@ -65,35 +65,40 @@ export class Callback {
   }
 
   /** Disables further runs, because the sidecar is exiting and leaves PostgreSQL running for its successor. */
-  leave(): void {
-    this.left = true;
+  detach(): void {
+    this.isDetached = true;
   }
 
   /** Reports the final state. That run can outlive the sidecar. */
   close(): void {
     this.pause();
-    this.runs = false;
-    this.look();
-    this.left = true;
+    this.isRunning = false;
+    this.poll();
+    this.isDetached = true;
   }
 
-  private look(): void {
-    const news = this.options.news();
-    if (this.left || this.runs || news === null || (news.event === this.told?.event && news.role === this.told.role))
+  private poll(): void {
+    const notification = this.options.notification();
+    if (
+      this.isDetached ||
+      this.isRunning ||
+      notification === null ||
+      (notification.event === this.lastNotified?.event && notification.role === this.lastNotified.role)
+    )
       return;
-    this.told = news;
-    const command = this.options.commandOf(news.event);
+    this.lastNotified = notification;
+    const command = this.options.commandFor(notification.event);
     if (command === null) return;
-    this.runs = true;
-    this.run(command, news).then(
-      (failure) => this.ended(command, news, failure),
-      (error: Error) => this.ended(command, news, error.message),
+    this.isRunning = true;
+    this.run(command, notification).then(
+      (failure) => this.onExit(command, notification, failure),
+      (error: Error) => this.onExit(command, notification, error.message),
     );
   }
 
-  private ended(command: string, { event, role }: News, failure: string | null): void {
+  private onExit(command: string, { event, role }: CallbackNotification, failure: string | null): void {
     const { log } = this.options;
-    this.runs = false;
+    this.isRunning = false;
     if (failure === null) log.info(`callbacks.${event} completed for role ${role}`);
     else
       log.warn(
@@ -107,17 +112,17 @@ export class Callback {
   /**
    * Resolves to the reason for a failure, or null. timeout(1) enforces the deadline even after the sidecar has exited.
    */
-  private async run(command: string, { event, role }: News): Promise<string | null> {
+  private async run(command: string, { event, role }: CallbackNotification): Promise<string | null> {
     const { cluster, node, outputFile, environment, deadlineS = DEADLINE_S } = this.options;
     const limits = [`--kill-after=${KILL_AFTER_S}`, String(deadlineS)];
-    const told = [event, role, cluster];
+    const args = [event, role, cluster];
     const output = openSync(outputFile, "w", 0o600);
     try {
-      const child = spawn("timeout", [...limits, "sh", "-c", `${command} "$@"`, "sh", ...told], {
+      const child = spawn("timeout", [...limits, "sh", "-c", `${command} "$@"`, "sh", ...args], {
         cwd: "/",
         detached: true,
         stdio: ["ignore", output, output],
-        env: { ...allowed(environment), QUORATE_NODE: node },
+        env: { ...filterEnvironment(environment), QUORATE_NODE: node },
       });
       child.unref();
       const code = await new Promise<number | null>((resolve, reject) => {
@@ -125,15 +130,15 @@ export class Callback {
         child.once("exit", resolve);
       });
       if (code === 0) return null;
-      const said = readFileSync(outputFile, "utf8").trim().slice(-OUTPUT_SHOWN);
-      const why = code === TIMED_OUT || code === null ? `timed out after ${deadlineS} s` : `exit code ${code}`;
-      return said === "" ? why : `${why}: ${said}`;
+      const outputTail = readFileSync(outputFile, "utf8").trim().slice(-OUTPUT_TAIL_LENGTH);
+      const reason = code === TIMED_OUT || code === null ? `timed out after ${deadlineS} s` : `exit code ${code}`;
+      return outputTail === "" ? reason : `${reason}: ${outputTail}`;
     } finally {
       closeSync(output);
     }
   }
 }
 
-function allowed(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => !KEPT_BACK.test(name)));
+function filterEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => !WITHHELD_VARIABLES.test(name)));
 }

@@ -2,34 +2,34 @@
 
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { HeardNode, LeaveRefusal } from "../../core/proposal/last_leader.js";
-import { shellWord } from "../../platform/shell_word.js";
-import { usualConfig } from "../../postgres/adoption/usual_config.js";
-import type { PlainFiles } from "../../postgres/leaving/plain_files.js";
-import { letsStandbysIn } from "../../postgres/leaving/plain_text.js";
-import type { Ended } from "../../postgres/leaving/settle_data.js";
+import type { LeaveRefusal, ReachableNode } from "../../core/proposal/last_leader.js";
+import { shellQuote } from "../../platform/shell_word.js";
+import { findConfigLocation } from "../../postgres/adoption/usual_config.js";
+import type { StandaloneFiles } from "../../postgres/leaving/plain_files.js";
+import { allowsReplication } from "../../postgres/leaving/plain_text.js";
+import type { FinalizeResult } from "../../postgres/leaving/settle_data.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 
-export interface LeaveOrder {
+export interface LeaveRequest {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   /** The node's new role. `conninfo` becomes primary_conninfo; if it is null, the administrator sets that. */
   readonly as:
-    | { readonly kind: "primary"; readonly heard: readonly HeardNode[] }
+    | { readonly kind: "primary"; readonly heard: readonly ReachableNode[] }
     | { readonly kind: "standby"; readonly conninfo: string | null };
   /** Only checks the preconditions. */
   readonly dryRun: boolean;
   readonly warn: (text: string) => void;
 }
 
-export interface Left {
+export interface LeaveResult {
   readonly timeline: bigint;
   readonly kept: readonly string[];
   readonly next: readonly string[];
 }
 
 export type LeaveOutcome =
-  | { readonly left: Left; readonly refusal: null }
+  | { readonly left: LeaveResult; readonly refusal: null }
   | { readonly left: null; readonly refusal: LeaveRefusal }
   /** The result of a dry run: the steps that would be performed, in order. */
   | { readonly left: null; readonly refusal: null; readonly would: readonly string[] };
@@ -40,23 +40,23 @@ const DEFAULT_HBA = "host all all all scram-sha-256";
 /** Returns the client lines that were in effect, plus a replication line for each standby if there is none. */
 export function hbaLines({ nodes }: ClusterConfig, { id, postgres }: NodeConfig): readonly string[] {
   const lines = postgres.hba.length > 0 ? postgres.hba : [DEFAULT_HBA];
-  if (letsStandbysIn(lines)) return lines;
-  const others = new Set(othersWithData(nodes, id).map(({ host }) => addressOf(host)));
+  if (allowsReplication(lines)) return lines;
+  const others = new Set(otherDataNodes(nodes, id).map(({ host }) => hbaAddress(host)));
   return [...lines, ...[...others].map((address) => `host replication all ${address} scram-sha-256`)];
 }
 
 /** Returns the other nodes that can become standbys. */
-function othersWithData(nodes: ClusterConfig["nodes"], self: string): readonly NodeConfig[] {
+function otherDataNodes(nodes: ClusterConfig["nodes"], self: string): readonly NodeConfig[] {
   return nodes.filter(({ id, witness }) => id !== self && !witness);
 }
 
-function addressOf(host: string): string {
+function hbaAddress(host: string): string {
   return /^\d+(\.\d+){3}$/.test(host) ? `${host}/32` : host.includes(":") ? `${host}/128` : host;
 }
 
 /** Describes the steps for a dry run. */
-export async function stepsOf({ node, as }: LeaveOrder, dataDir: string): Promise<readonly string[]> {
-  const { folder } = await usualConfig(dataDir);
+export async function describeDryRun({ node, as }: LeaveRequest, dataDir: string): Promise<readonly string[]> {
+  const { folder } = await findConfigLocation(dataDir);
   return [
     `move the sidecar state to ${join(node.data_dir, "state.left-...")}, after which ${node.id} belongs to no ` +
       "cluster",
@@ -66,19 +66,24 @@ export async function stepsOf({ node, as }: LeaveOrder, dataDir: string): Promis
   ];
 }
 
-interface Done {
-  readonly order: LeaveOrder;
+interface Conversion {
+  readonly request: LeaveRequest;
   readonly start: SafeStartOptions;
-  readonly files: PlainFiles;
-  readonly ended: Pick<Ended, "roles" | "refused">;
+  readonly files: StandaloneFiles;
+  readonly ended: Pick<FinalizeResult, "roles" | "refused">;
 }
 
-export function nextSteps({ order, start, files, ended: { roles, refused: undone } }: Done): readonly string[] {
-  const { node, config, as } = order;
-  const { config: place, refused, revived } = files;
-  const conf = join(place.folder, "postgresql.conf");
+export function nextSteps({
+  request,
+  start,
+  files,
+  ended: { roles, refused: failedDrops },
+}: Conversion): readonly string[] {
+  const { node, config, as } = request;
+  const { config: configLocation, refused, revived } = files;
+  const conf = join(configLocation.folder, "postgresql.conf");
   const role = roles[0] ?? "standby";
-  const others = othersWithData(config.nodes, node.id).map(({ id }) => id);
+  const others = otherDataNodes(config.nodes, node.id).map(({ id }) => id);
   const witnesses = config.nodes.filter(({ witness }) => witness).map(({ id }) => id);
   const conninfo = `host=${node.host} port=${node.postgres.port} user=${role} passfile=FILE`;
   return [
@@ -90,8 +95,8 @@ export function nextSteps({ order, start, files, ended: { roles, refused: undone
       ? [`set primary_conninfo = 'host=... user=... passfile=FILE' in ${conf}`]
       : []),
     "prevent the sidecar from starting again: systemctl disable quorate",
-    `start PostgreSQL: ${startCommand(place.debian, start)}`,
-    ...undone.map(
+    `start PostgreSQL: ${startCommand(configLocation.debian, start)}`,
+    ...failedDrops.map(
       ({ database, statement, reason }) =>
         `drop the remaining Quorate objects in database ${database}, which failed (${reason}); fix the cause, ` +
         `then run in psql: ${statement}`,
@@ -121,5 +126,5 @@ export function startCommand(
   { binaries, dataDir, user }: Pick<SafeStartOptions, "binaries" | "dataDir" | "user">,
 ): string {
   if (debian !== null) return `pg_ctlcluster ${debian} start`;
-  return `sudo -u ${user.name} ${shellWord(join(binaries.binDir, "pg_ctl"))} -D ${shellWord(dataDir)} -l ${shellWord(`${dataDir}.log`)} start`;
+  return `sudo -u ${user.name} ${shellQuote(join(binaries.binDir, "pg_ctl"))} -D ${shellQuote(dataDir)} -l ${shellQuote(`${dataDir}.log`)} start`;
 }

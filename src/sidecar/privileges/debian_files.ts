@@ -6,7 +6,7 @@ import { statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { dataDirectoryIn, debianRoot } from "../../postgres/adoption/usual_config.js";
-import { bentAt } from "./out_of_reach.js";
+import { findUnsafeComponent } from "./out_of_reach.js";
 
 const FILES = ["postgresql.conf", "pg_hba.conf", "start.conf"];
 
@@ -18,26 +18,28 @@ const FILES = ["postgresql.conf", "pg_hba.conf", "start.conf"];
 export async function openDebianFiles(dataDir: string): Promise<ReadonlyMap<string, FileHandle>> {
   const opened = new Map<string, FileHandle>();
   if (process.geteuid?.() !== 0) return opened;
-  for (const folder of await clustersIn(debianRoot())) {
-    const config = join(folder, "postgresql.conf");
-    if (!isRoots(config)) continue;
-    const said = dataDirectoryIn(await readFile(config, "utf8"));
-    if (said === null || resolve(said) !== resolve(dataDir)) continue;
-    for (const path of FILES.map((name) => join(folder, name)).filter(isRoots))
+  for (const directory of await listClusterDirs(debianRoot())) {
+    const config = join(directory, "postgresql.conf");
+    if (!isRootControlled(config)) continue;
+    const configuredDataDir = dataDirectoryIn(await readFile(config, "utf8"));
+    if (configuredDataDir === null || resolve(configuredDataDir) !== resolve(dataDir)) continue;
+    for (const path of FILES.map((name) => join(directory, name)).filter(isRootControlled))
       opened.set(path, await open(path, "r+"));
   }
   return opened;
 }
 
-function isRoots(path: string): boolean {
-  if (bentAt(path) !== null) return false;
+function isRootControlled(path: string): boolean {
+  if (findUnsafeComponent(path) !== null) return false;
   const info = statSync(path, { throwIfNoEntry: false });
   return info?.isFile() === true && info.uid === 0 && (info.mode & 0o022) === 0;
 }
 
 /** Lists directories such as `/etc/postgresql/15/main`. */
-async function clustersIn(root: string): Promise<readonly string[]> {
-  const below = async (folder: string) =>
-    (await readdir(folder).catch(() => [])).map((name) => join(folder, name)).filter((path) => bentAt(path) === null);
-  return (await Promise.all((await below(root)).map(below))).flat();
+async function listClusterDirs(root: string): Promise<readonly string[]> {
+  const listChildren = async (directory: string) =>
+    (await readdir(directory).catch(() => []))
+      .map((name) => join(directory, name))
+      .filter((path) => findUnsafeComponent(path) === null);
+  return (await Promise.all((await listChildren(root)).map(listChildren))).flat();
 }

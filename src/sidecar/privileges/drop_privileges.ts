@@ -6,24 +6,24 @@
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { asUser, becomeForGood } from "../../platform/become_user.js";
-import { closedDirectory, type OsUser } from "../../platform/os_user.js";
-import { shellWord } from "../../platform/shell_word.js";
-import type { Fitting } from "../../postgres/programs/fitting.js";
+import { asUser, switchUserPermanently } from "../../platform/become_user.js";
+import { findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
+import { shellQuote } from "../../platform/shell_word.js";
+import type { BinarySelection } from "../../postgres/programs/fitting.js";
 import type { TlsFiles } from "../../tls/files.js";
 import type { TlsPaths } from "../../tls/material.js";
-import { RootFiles } from "../../tls/root_files.js";
+import { PrivilegedTlsFiles } from "../../tls/root_files.js";
 import { httpHost } from "../endpoints.js";
 import { StartRefused } from "../state.js";
-import { giveDirectories } from "./directories.js";
-import { closedFiles, mayOpen, programsOf, userOf } from "./node_user.js";
-import { type OpenPorts, openPorts, UNPRIVILEGED } from "./open_ports.js";
-import { bentAt, isOutOfReach } from "./out_of_reach.js";
+import { prepareNodeDirectories } from "./directories.js";
+import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
+import { FIRST_UNPRIVILEGED_PORT, type OpenPorts, openPorts } from "./open_ports.js";
+import { findUnsafeComponent, isProtectedFrom } from "./out_of_reach.js";
 
 /** Resources acquired before dropping root privileges. */
-export interface FromRoot {
+export interface PrivilegedResources {
   /** Null if the binaries still have to be located. */
-  readonly programs: Fitting | null;
+  readonly programs: BinarySelection | null;
   /** Null if the sidecar reads the files itself. */
   readonly tlsFiles: TlsFiles | null;
   /** The open recording file. Null if there is none or the sidecar opens it itself. */
@@ -32,49 +32,52 @@ export interface FromRoot {
 }
 
 /** Returns the resources that remain for the next sidecar in this process. The first sidecar closes the ports. */
-export function forNext(root: FromRoot): FromRoot {
+export function resourcesAfterReload(root: PrivilegedResources): PrivilegedResources {
   return { ...root, programs: null, openPorts: new Map() };
 }
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_RDWR } = constants;
 
 /** Returns null if the process is not root. */
-export async function leaveRoot(
+export async function dropPrivileges(
   config: ClusterConfig,
   node: NodeConfig,
   recordPath: string | null,
-): Promise<FromRoot | null> {
+): Promise<PrivilegedResources | null> {
   if (process.geteuid?.() !== 0) return null;
   const { data_dir } = node;
-  const user = await userOf(node);
-  giveDirectories({ dataDir: data_dir, cluster: config.cluster, node: node.id, user });
+  const user = await resolveNodeUser(node);
+  prepareNodeDirectories({ dataDir: data_dir, cluster: config.cluster, node: node.id, user });
   if (!existsSync(data_dir))
     throw new StartRefused(
       `could not create directory ${data_dir}: user ${user.name} has no permission, and root does not create ` +
-        `directories where that user could move them. Hint: run install -d -o ${shellWord(user.name)} ` +
-        `${shellWord(data_dir)}`,
+        `directories where that user could move them. Hint: run install -d -o ${shellQuote(user.name)} ` +
+        `${shellQuote(data_dir)}`,
     );
-  const closed = await closedDirectory(user, data_dir);
-  if (closed !== null)
+  const inaccessible = await findInaccessibleDirectory(user, data_dir);
+  if (inaccessible !== null)
     throw new StartRefused(
-      `could not access data_dir: user ${user.name} has no search permission on ${closed}. Hint: grant execute ` +
+      `could not access data_dir: user ${user.name} has no search permission on ${inaccessible}. Hint: grant execute ` +
         "(x) permission on that directory, or choose another data_dir.",
     );
-  const programs = node.witness ? null : await programsOf(node, user);
+  const programs = node.witness ? null : await findNodeBinaries(node, user);
   const record = recordPath === null ? null : await openRecord(recordPath, user);
-  const tlsFiles = node.tls === null ? null : await rootFiles(node.tls, user);
+  const tlsFiles = node.tls === null ? null : await createPrivilegedTlsReader(node.tls, user);
   const ports = await openPorts(node, httpHost(node));
-  becomeForGood(user);
+  switchUserPermanently(user);
   return { programs, tlsFiles, record, openPorts: ports };
 }
 
 /** Returns a privileged reader for the TLS files, or null if the user can read all of them. */
-async function rootFiles(paths: TlsPaths, user: OsUser): Promise<TlsFiles | null> {
-  const closed = await closedFiles(paths, user);
-  if (closed.length === 0) return null;
-  for (const { name, trouble } of closed)
-    if (trouble !== null) throw new StartRefused(`tls.${name}: ${trouble.text}; ${trouble.next}`);
-  return new RootFiles(paths, new Set(Object.values(paths).filter((path) => bentAt(path) === null)));
+async function createPrivilegedTlsReader(paths: TlsPaths, user: OsUser): Promise<TlsFiles | null> {
+  const inaccessible = await findUnreadableFiles(paths, user);
+  if (inaccessible.length === 0) return null;
+  for (const { name, problem } of inaccessible)
+    if (problem !== null) throw new StartRefused(`tls.${name}: ${problem.text}; ${problem.next}`);
+  return new PrivilegedTlsFiles(
+    paths,
+    new Set(Object.values(paths).filter((path) => findUnsafeComponent(path) === null)),
+  );
 }
 
 /**
@@ -82,9 +85,9 @@ async function rootFiles(paths: TlsPaths, user: OsUser): Promise<TlsFiles | null
  * file.
  */
 async function openRecord(path: string, user: OsUser): Promise<FileHandle | null> {
-  if (mayOpen(path, O_RDWR | O_APPEND | O_CREAT, user)) return null;
+  if (canOpenAs(path, O_RDWR | O_APPEND | O_CREAT, user)) return null;
   const groups = asUser(user, () => process.getgroups?.() ?? []);
-  if (!isOutOfReach(path, { uid: user.uid, groups }))
+  if (!isProtectedFrom(path, { uid: user.uid, groups }))
     throw new StartRefused(
       `--record: could not open ${path} for writing as user ${user.name}, which the sidecar runs as. Hint: ` +
         "remove the file or specify another one.",
@@ -96,9 +99,13 @@ async function openRecord(path: string, user: OsUser): Promise<FileHandle | null
  * Returns why a sidecar that has dropped root privileges cannot reload with this configuration, or null if it can.
  * Privileged ports were opened as root, and the privileged TLS reader is restricted to the old paths.
  */
-export function needsRoot(now: NodeConfig, next: NodeConfig, { tlsFiles }: FromRoot): string | null {
-  if (tlsFiles !== null && JSON.stringify(now.tls) !== JSON.stringify(next.tls))
+export function reasonReloadNeedsRoot(
+  current: NodeConfig,
+  next: NodeConfig,
+  { tlsFiles }: PrivilegedResources,
+): string | null {
+  if (tlsFiles !== null && JSON.stringify(current.tls) !== JSON.stringify(next.tls))
     return "the TLS file paths have changed, and only root can read the TLS files";
-  const low = [next.port, next.http.port].find((port) => port !== null && port < UNPRIVILEGED);
-  return low == null ? null : `only root can listen on port ${low}`;
+  const privilegedPort = [next.port, next.http.port].find((port) => port !== null && port < FIRST_UNPRIVILEGED_PORT);
+  return privilegedPort == null ? null : `only root can listen on port ${privilegedPort}`;
 }

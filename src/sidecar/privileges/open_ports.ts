@@ -7,18 +7,18 @@ import { StartRefused } from "../state.js";
 export type OpenPorts = ReadonlyMap<number, Server>;
 
 /** Only root can listen on a lower port. */
-export const UNPRIVILEGED = 1024;
+export const FIRST_UNPRIVILEGED_PORT = 1024;
 
 /** Opens the ports that the sidecar cannot open after dropping root privileges. */
 export async function openPorts({ id, host, port, http }: NodeConfig, httpHost: string): Promise<OpenPorts> {
   const opened = new Map<number, Server>();
-  if (port < UNPRIVILEGED) {
+  if (port < FIRST_UNPRIVILEGED_PORT) {
     const server = await open(host, port).catch((error: unknown) => {
       throw new StartRefused(listenError(error, host, port, id).message);
     });
     opened.set(port, server);
   }
-  if (http.port !== null && http.port < UNPRIVILEGED) {
+  if (http.port !== null && http.port < FIRST_UNPRIVILEGED_PORT) {
     // The sidecar can run without its HTTP port, and logs the error when it tries again.
     const server = await open(httpHost, http.port).catch(() => null);
     if (server !== null) opened.set(http.port, server);
@@ -27,8 +27,8 @@ export async function openPorts({ id, host, port, http }: NodeConfig, httpHost: 
 }
 
 /** Returns why the sidecar cannot listen on its newly configured port, or null if it can. */
-export async function portTrouble(now: NodeConfig, { id, host, port }: NodeConfig): Promise<string | null> {
-  if (port === now.port) return null;
+export async function checkNewPort(current: NodeConfig, { id, host, port }: NodeConfig): Promise<string | null> {
+  if (port === current.port) return null;
   try {
     const server = await open(host, port);
     await new Promise((done) => server.close(done));
@@ -40,6 +40,6 @@ export async function portTrouble(now: NodeConfig, { id, host, port }: NodeConfi
 
 async function open(host: string, port: number): Promise<Server> {
   const server = createServer((socket) => socket.destroy());
-  await listenFirst({ host, port }, (place) => listenOn(server, place));
+  await listenFirst({ host, port }, (address) => listenOn(server, address));
   return server;
 }

@@ -7,44 +7,48 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import type { OrderRefusal, ReloadRequest, ReloadResult } from "../../core/messages/operators.js";
-import type { SeenCluster } from "../../core/status/reload_refusal.js";
-import { explain } from "../../platform/errors.js";
+import type { AdminRefusal, ReloadRequest, ReloadResult } from "../../core/messages/operators.js";
+import type { ReloadClusterStatus } from "../../core/status/reload_refusal.js";
+import { errorMessage } from "../../platform/errors.js";
 import { redactText } from "../../telemetry/redact.js";
-import type { Ending, Sidecar } from "../local_node.js";
-import type { Configured, ReadAgain } from "./read_configuration.js";
+import type { ShutdownMode, Sidecar } from "../local_node.js";
+import type { NodeConfiguration, RereadResult } from "./read_configuration.js";
 
 /** The load status of the configuration file, as reported by `Admin/Configuration`. */
-export interface Reading {
+export interface LoadStatus {
   readonly atMs: number;
   /** The most recent reload that failed, or null. */
   readonly failed: { readonly at: string; readonly reason: string } | null;
 }
 
-export type Reload = (request: ReloadRequest, seen: SeenCluster | null) => Promise<ReloadResult>;
+export type Reload = (request: ReloadRequest, observed: ReloadClusterStatus | null) => Promise<ReloadResult>;
 
 export interface ReloadableParts {
-  readonly start: (of: Configured, reading: Reading, reload: Reload) => Promise<Sidecar>;
-  readonly readAgain: (now: Configured, request: ReloadRequest, seen: SeenCluster | null) => Promise<ReadAgain>;
+  readonly start: (configuration: NodeConfiguration, loadStatus: LoadStatus, reload: Reload) => Promise<Sidecar>;
+  readonly reread: (
+    current: NodeConfiguration,
+    request: ReloadRequest,
+    observed: ReloadClusterStatus | null,
+  ) => Promise<RereadResult>;
 }
 
-const UNDER_WAY: OrderRefusal = {
+const RELOAD_IN_PROGRESS: AdminRefusal = {
   code: "reload_under_way",
   missing: [],
   reason: "the sidecar is already reloading its configuration or is shutting down",
   nextStep: "wait until quorate status shows the node, then check quorate config diff",
 };
 
-export async function startReloadable(first: Configured, parts: ReloadableParts): Promise<Sidecar> {
+export async function startReloadable(first: NodeConfiguration, parts: ReloadableParts): Promise<Sidecar> {
   const sidecar = new Reloadable(parts);
   await sidecar.begin(first, { atMs: Date.now() - process.uptime() * 1000, failed: null });
   return sidecar;
 }
 
 interface Change {
-  readonly now: Configured;
-  readonly reading: Reading;
-  readonly next: Configured;
+  readonly current: NodeConfiguration;
+  readonly loadStatus: LoadStatus;
+  readonly next: NodeConfiguration;
   /** When the next configuration was read. */
   readonly atMs: number;
 }
@@ -63,29 +67,31 @@ class Reloadable implements Sidecar {
     });
   }
 
-  async begin(of: Configured, reading: Reading): Promise<void> {
-    const running = await this.parts.start(of, reading, (request, seen) => this.reload(of, reading, request, seen));
+  async begin(configuration: NodeConfiguration, loadStatus: LoadStatus): Promise<void> {
+    const running = await this.parts.start(configuration, loadStatus, (request, observed) =>
+      this.reload(configuration, loadStatus, request, observed),
+    );
     this.running = running;
     void running.failed.then(this.fail);
   }
 
-  async stop(how: Ending): Promise<void> {
+  async stop(mode: ShutdownMode): Promise<void> {
     this.busy = true;
     this.stopped = true;
     await this.change;
-    await this.running?.stop(how);
+    await this.running?.stop(mode);
   }
 
   private async reload(
-    now: Configured,
-    reading: Reading,
+    current: NodeConfiguration,
+    loadStatus: LoadStatus,
     request: ReloadRequest,
-    seen: SeenCluster | null,
+    observed: ReloadClusterStatus | null,
   ): Promise<ReloadResult> {
-    if (this.busy) return { kind: "refused", refusal: UNDER_WAY };
+    if (this.busy) return { kind: "refused", refusal: RELOAD_IN_PROGRESS };
     this.busy = true;
     const atMs = Date.now();
-    const read = await this.parts.readAgain(now, request, seen).catch((error: unknown) => {
+    const read = await this.parts.reread(current, request, observed).catch((error: unknown) => {
       this.busy = false;
       throw error;
     });
@@ -94,22 +100,22 @@ class Reloadable implements Sidecar {
       return read;
     }
     // Validating the settings takes seconds, and a shutdown may have begun in the meantime.
-    if (this.stopped) return { kind: "refused", refusal: UNDER_WAY };
+    if (this.stopped) return { kind: "refused", refusal: RELOAD_IN_PROGRESS };
     // Send the response before the connection is closed.
-    this.change = nextTurn().then(() => this.replace({ now, reading, next: read, atMs }));
+    this.change = nextTurn().then(() => this.replace({ current, loadStatus, next: read, atMs }));
     return { kind: "begun" };
   }
 
-  private async replace({ now, reading, next, atMs }: Change): Promise<void> {
+  private async replace({ current, loadStatus, next, atMs }: Change): Promise<void> {
     try {
       await this.running?.stop("reload");
       this.running = null;
       await this.begin(next, { atMs, failed: null }).catch((error: unknown) =>
-        this.begin(now, { ...reading, failed: { at: new Date().toISOString(), reason: explain(error) } }),
+        this.begin(current, { ...loadStatus, failed: { at: new Date().toISOString(), reason: errorMessage(error) } }),
       );
       this.busy = false;
     } catch (error) {
-      this.fail(`could not restart the sidecar after reloading the configuration: ${explain(error)}`);
+      this.fail(`could not restart the sidecar after reloading the configuration: ${errorMessage(error)}`);
     }
   }
 }
@@ -120,7 +126,7 @@ class Reloadable implements Sidecar {
 export async function configurationText(
   config: ClusterConfig,
   node: string,
-  { atMs, failed }: Reading = { atMs: Date.now() - process.uptime() * 1000, failed: null },
+  { atMs, failed }: LoadStatus = { atMs: Date.now() - process.uptime() * 1000, failed: null },
 ): Promise<string> {
   const { file, ...values } = config;
   const changedMs = await stat(file).then(

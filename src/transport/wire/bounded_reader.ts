@@ -2,7 +2,7 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import * as admin from "../gen/quorate/v1/admin.js";
 import * as cluster from "../gen/quorate/v1/cluster.js";
 import * as consensus from "../gen/quorate/v1/consensus.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
 import { Malformed } from "./malformed.js";
 
 // Generated decoders accept a nested message that ends before or after its declared length, and ts-proto has no option to
@@ -27,10 +27,10 @@ for (const [name, exported] of [cluster, consensus, admin].flatMap((file) => Obj
 export function boundedReader(bytes: Uint8Array): BinaryReader {
   const reader = new BinaryReader(bytes);
   const read = reader.uint32;
-  let left: number = EDGE_LIMITS.wireNumbers;
+  let remaining: number = WIRE_LIMITS.wireNumbers;
   reader.uint32 = () => {
-    if (left === 0) throw new Malformed(`more than ${EDGE_LIMITS.wireNumbers} tags and lengths`, "too_large");
-    left -= 1;
+    if (remaining === 0) throw new Malformed(`more than ${WIRE_LIMITS.wireNumbers} tags and lengths`, "too_large");
+    remaining -= 1;
     return read.call(reader);
   };
   return reader;

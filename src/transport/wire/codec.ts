@@ -11,7 +11,7 @@ import { type Message, message, orNull } from "./table.js";
 
 export interface Codec<T> {
   encode(envelope: Envelope, body: T): Buffer;
-  decode(bytes: Uint8Array): Decoded<Parcel<T>>;
+  decode(bytes: Uint8Array): Decoded<Enveloped<T>>;
 }
 
 /** A codec and its generated type, which lets the compiler match it with the method of a service. */
@@ -19,7 +19,7 @@ export interface CodecOf<T, W> extends Codec<T> {
   readonly type: pb.MessageFns<W>;
 }
 
-export interface Parcel<T> {
+export interface Enveloped<T> {
   readonly envelope: Envelope;
   readonly body: T;
 }
@@ -45,7 +45,7 @@ const envelope = message<Envelope, pb.Envelope>({
 
 /** Every request and response has an envelope. The remaining fields form the body. */
 export function codec<T, W extends { envelope: pb.Envelope | undefined }>(
-  what: string,
+  messageName: string,
   type: pb.MessageFns<W>,
   body: Message<T, NoInfer<W>>,
 ): CodecOf<T, W> {
@@ -54,7 +54,7 @@ export function codec<T, W extends { envelope: pb.Envelope | undefined }>(
     encode: (sent, value) =>
       Buffer.from(type.encode({ ...body.write(value), envelope: envelope.write(sent) }).finish()),
     decode: (bytes) =>
-      decoding(what, () => {
+      decoding(messageName, () => {
         const wire = type.decode(boundedReader(bytes));
         return { envelope: within("envelope", envelope.read, wire.envelope), body: body.read(wire) };
       }),

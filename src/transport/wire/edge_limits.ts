@@ -2,7 +2,7 @@
  * Limits for messages from other processes. They are generous: exceeding one indicates a bug or an attack, never a
  * large cluster. The sender truncates free text, so that a long reason cannot invalidate a whole status.
  */
-export const EDGE_LIMITS = Object.freeze({
+export const WIRE_LIMITS = Object.freeze({
   /** Size of one gRPC message. A ruleset record takes a few hundred bytes, so the longest record list fits. */
   messageBytes: 4 * 1024 * 1024,
   /** Tags and lengths in one message. 4096 records of nine members with two labels each need about 800,000. */

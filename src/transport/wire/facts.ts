@@ -1,10 +1,10 @@
 /** Codecs for the informational parts of a node's status. */
-import type { ChangeShown, ElectionPhases, Enforced } from "../../core/messages/informational.js";
+import type { ChangeSummary, ElectionPhases, EnforcedSetting } from "../../core/messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../../core/messages/nodes.js";
-import type { RejoinFacts, RejoinWork, Trouble } from "../../core/messages/postgres_facts.js";
-import type { Unadopted } from "../../core/messages/unadopted.js";
+import type { Problem, RejoinFacts, RejoinWork } from "../../core/messages/postgres_facts.js";
+import type { UnmanagedPostgres } from "../../core/messages/unadopted.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
 import {
   bytes,
   checked,
@@ -78,17 +78,17 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   quorateVersion: orAbsent(name),
 });
 
-export const change = message<ChangeShown, pb.ChangeShown>({
+export const change = message<ChangeSummary, pb.ChangeShown>({
   stage: word,
   number: orNull(rulesetNumber),
   cause: text,
-  cohort: listOf(nodeId, EDGE_LIMITS.members),
+  cohort: listOf(nodeId, WIRE_LIMITS.members),
   waitsFor: text,
 });
 
-export const enforced = message<Enforced, pb.Enforced>({ names: text, exact: flag });
+export const enforced = message<EnforcedSetting, pb.Enforced>({ names: text, exact: flag });
 
-export const trouble = message<Trouble, pb.Trouble>({ code: word, text, next: text });
+export const trouble = message<Problem, pb.Trouble>({ code: word, text, next: text });
 
 type Settings = NonNullable<NodeStatus["settings"]>;
 
@@ -97,8 +97,8 @@ const pending = message<Settings["pending"][number], pb.PendingSetting>({ name: 
 const held = message<Settings["held"][number], pb.HeldSetting>({ name: word, wanted: text, runs: text, why: text });
 
 const settingLists = message<Settings, pb.NodeStatus>({
-  pending: named("pendingSettings", firstOf(pending, EDGE_LIMITS.settings)),
-  held: named("heldSettings", firstOf(held, EDGE_LIMITS.settings)),
+  pending: named("pendingSettings", firstOf(pending, WIRE_LIMITS.settings)),
+  held: named("heldSettings", firstOf(held, WIRE_LIMITS.settings)),
 });
 
 /** Undefined in the core if both lists are empty. */
@@ -107,35 +107,35 @@ export const settings: Field<Settings | undefined, pb.NodeStatus> = {
   get: (wire) => (wire.pendingSettings.length + wire.heldSettings.length === 0 ? undefined : settingLists.read(wire)),
 };
 
-const sample = message<NonNullable<Unadopted["sample"]>, pb.WalSample>({
+const sample = message<NonNullable<UnmanagedPostgres["sample"]>, pb.WalSample>({
   timeline: term,
   from: lsn,
   to: lsn,
   digest: token,
-  parts: orEmpty(listOf(token, EDGE_LIMITS.members)),
+  parts: orEmpty(listOf(token, WIRE_LIMITS.members)),
 });
 
-const compared = message<Unadopted["compared"][number], pb.WalCompared>({
+const compared = message<UnmanagedPostgres["compared"][number], pb.WalCompared>({
   node: nodeId,
   digest: token,
   result: wordOf({ same: true, differs: true, gone: true }, "has an unknown value"),
 });
 
-const objection = message<Unadopted["objections"][number], pb.AdoptionObjection>({
+const objection = message<UnmanagedPostgres["objections"][number], pb.AdoptionObjection>({
   code: word,
   reason: text,
   nextStep: text,
 });
 
-export const unadopted = message<Unadopted, pb.Unadopted>({
+export const unadopted = message<UnmanagedPostgres, pb.Unadopted>({
   systemIdentifier,
   running: flag,
   primary: flag,
   position,
   highestTimeline: term,
   sample: orNull(sample),
-  compared: listOf(compared, EDGE_LIMITS.members),
-  objections: firstOf(objection, EDGE_LIMITS.troubles),
+  compared: listOf(compared, WIRE_LIMITS.members),
+  objections: firstOf(objection, WIRE_LIMITS.troubles),
 });
 
-export const troubles = orEmpty(firstOf(trouble, EDGE_LIMITS.troubles));
+export const troubles = orEmpty(firstOf(trouble, WIRE_LIMITS.troubles));

@@ -2,7 +2,7 @@
 import { isEmptyPosition, type Position, TERM_FIRST, TERM_MAX } from "../../core/log/position.js";
 import { isNodeName } from "../../core/ruleset/node_names.js";
 import type * as pb from "../gen/quorate/v1/cluster.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
 import { Malformed, type MalformedCode } from "./malformed.js";
 import { type Kind, message } from "./table.js";
 
@@ -24,15 +24,15 @@ export const trueOrAbsent: Kind<boolean | undefined, boolean> = {
 /** @param complaint Returns the error text that follows the field name, or undefined if the value is valid. */
 export function checked<T>(
   { write, read }: Kind<T>,
-  complaint: (value: T) => string | undefined,
+  validate: (value: T) => string | undefined,
   code: MalformedCode = "invalid",
 ): Kind<T> {
   return {
     write,
     read: (wire) => {
       const value = read(wire);
-      const wrong = complaint(value);
-      if (wrong !== undefined) throw new Malformed(wrong, code);
+      const errorText = validate(value);
+      if (errorText !== undefined) throw new Malformed(errorText, code);
       return value;
     },
   };
@@ -46,9 +46,9 @@ const TOKEN = /^[\x21-\x7e]+$/;
 
 /** A random string: an incarnation, a nonce or a sidecar start id. */
 export const token = checked(characters, (value) =>
-  value.length <= EDGE_LIMITS.tokenChars && TOKEN.test(value)
+  value.length <= WIRE_LIMITS.tokenChars && TOKEN.test(value)
     ? undefined
-    : `must be 1 to ${EDGE_LIMITS.tokenChars} printable characters: ${quoted(value)}`,
+    : `must be 1 to ${WIRE_LIMITS.tokenChars} printable characters: ${quoted(value)}`,
 );
 
 const SYSTEM_IDENTIFIER = /^[0-9]{1,20}$/;
@@ -58,27 +58,27 @@ export const systemIdentifier = checked(characters, (value) =>
 );
 
 /** Machine-readable text, which is rejected if too long and never truncated. */
-export const exact = (most: number): Kind<string> =>
+export const exact = (maxChars: number): Kind<string> =>
   checked(
     characters,
-    ({ length }) => (length <= most ? undefined : `has ${length} characters, at most ${most} are allowed`),
+    ({ length }) => (length <= maxChars ? undefined : `has ${length} characters, at most ${maxChars} are allowed`),
     "too_large",
   );
 
-export const name = exact(EDGE_LIMITS.nameChars);
+export const name = exact(WIRE_LIMITS.nameChars);
 
 export const json = characters;
 
 /** Human-readable text. The sender truncates it, because the receiver would reject a longer one. */
-const cutTo = (charsMax: number): Kind<string> => ({
+const truncatedTo = (charsMax: number): Kind<string> => ({
   ...exact(charsMax),
-  write: (value) => cut(value, charsMax),
+  write: (value) => truncate(value, charsMax),
 });
-export const text = cutTo(EDGE_LIMITS.textChars);
-export const word = cutTo(EDGE_LIMITS.nameChars);
+export const text = truncatedTo(WIRE_LIMITS.textChars);
+export const word = truncatedTo(WIRE_LIMITS.nameChars);
 
 /** Never splits a surrogate pair. */
-function cut(value: string, charsMax: number): string {
+function truncate(value: string, charsMax: number): string {
   if (value.length <= charsMax) return value;
   const last = value.charCodeAt(charsMax - 1);
   return value.slice(0, last >= 0xd800 && last <= 0xdbff ? charsMax - 1 : charsMax);
@@ -90,7 +90,7 @@ export const term = checked(large, (value) =>
 );
 
 /** A term that can have a leader. */
-export const leadable = checked(large, (value) =>
+export const leaderTerm = checked(large, (value) =>
   value >= TERM_FIRST && value <= TERM_MAX ? undefined : `${value} is outside the range ${TERM_FIRST} to ${TERM_MAX}`,
 );
 
@@ -113,7 +113,7 @@ export const percentage = checked(double, (value) =>
 const WAIT_MAX_MS = 24 * 3_600_000;
 
 /** The timeout of an administrative request. */
-export const patience: Kind<number> = { ...ms, read: (wire) => Math.min(ms.read(wire), WAIT_MAX_MS) };
+export const requestTimeout: Kind<number> = { ...ms, read: (wire) => Math.min(ms.read(wire), WAIT_MAX_MS) };
 
 /** The core spells the values of a generated enum in lower case. `UNSPECIFIED` and unknown numbers are rejected. */
 export function enumOf<K extends string, N extends number>(

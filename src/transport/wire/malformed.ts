@@ -12,10 +12,10 @@ export class Malformed extends Error {
 
   /** @param complaint The text after the field name. No space is inserted if it starts with `.` or `:`. */
   constructor(
-    complaint: string,
+    detail: string,
     readonly code: MalformedCode = "invalid",
   ) {
-    super(complaint);
+    super(detail);
   }
 }
 
@@ -42,10 +42,10 @@ export function decoding<T>(message: string, read: () => T): Decoded<T> {
     const {
       code,
       path,
-      message: complaint,
+      message: detail,
     } = error instanceof Malformed ? error : new Malformed(`could not decode protobuf data (${cause})`, "corrupt");
     const field = path.slice(1);
-    const gap = field === "" || /^[.:]/.test(complaint) ? "" : " ";
-    return { ok: false, code, field, reason: `malformed ${message}: ${field}${gap}${complaint}` };
+    const gap = field === "" || /^[.:]/.test(detail) ? "" : " ";
+    return { ok: false, code, field, reason: `malformed ${message}: ${field}${gap}${detail}` };
   }
 }

@@ -9,7 +9,7 @@ import type {
   NodeStatus,
   PromoteRequest,
   PromoteResult,
-  RecruitAnswer,
+  RecruitReply,
   RecruitRequest,
   RecruitResult,
   Refusal,
@@ -20,7 +20,7 @@ import * as admin from "../gen/quorate/v1/admin.js";
 import type * as cluster from "../gen/quorate/v1/cluster.js";
 import * as pb from "../gen/quorate/v1/consensus.js";
 import { codec } from "./codec.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
 import {
   checked,
   count,
@@ -28,7 +28,7 @@ import {
   exact,
   flag,
   json,
-  leadable,
+  leaderTerm,
   lsn,
   nodeId,
   position,
@@ -54,13 +54,13 @@ export interface PeerAddress extends Address {
 }
 
 /** Credentials are carried next to the request and never enter the core. */
-export interface Following {
+export interface FollowMessage {
   readonly request: FollowRequest;
   readonly credentials: Credentials | null;
 }
 
 /** A status, with the addresses at which its sender reached the members of its rulesets. */
-export interface Told {
+export interface StatusUpdate {
   readonly status: NodeStatus;
   readonly others: readonly PeerAddress[];
 }
@@ -86,7 +86,7 @@ export const recruitRequest = codec(
   "Recruit",
   pb.RecruitRequest,
   message<RecruitRequest, pb.RecruitRequest>({
-    term: leadable,
+    term: leaderTerm,
     attempt,
     seen: orNull(seen),
     adopts: orAbsent(systemIdentifier),
@@ -94,7 +94,7 @@ export const recruitRequest = codec(
   }),
 );
 
-const answer = message<RecruitAnswer, pb.RecruitAnswer>({
+const answer = message<RecruitReply, pb.RecruitAnswer>({
   walFrom: orAbsent(lsn),
   replayLsn: orAbsent(lsn),
   partialRecord: trueOrAbsent,
@@ -103,7 +103,7 @@ const answer = message<RecruitAnswer, pb.RecruitAnswer>({
   voter: flag,
   incarnation: token,
   systemIdentifier: orNull(systemIdentifier),
-  initial: exact(EDGE_LIMITS.initialChars),
+  initial: exact(WIRE_LIMITS.initialChars),
   leases,
   promises,
   seen: allSeen,
@@ -126,13 +126,13 @@ export const promoteRequest = codec(
   "Promote",
   pb.PromoteRequest,
   message<PromoteRequest, pb.PromoteRequest>({
-    term: leadable,
+    term: leaderTerm,
     attempt,
     position,
-    rulesInForce: named("obliged", listOf(ruleset, EDGE_LIMITS.obliged)),
+    rulesInForce: named("obliged", listOf(ruleset, WIRE_LIMITS.obliged)),
     ruleset,
     founding: flag,
-    recruited: listOf(nodeId, EDGE_LIMITS.members),
+    recruited: listOf(nodeId, WIRE_LIMITS.members),
     cause: text,
     voids: orNull(rulesetNumber),
     leases,
@@ -157,7 +157,7 @@ export const promoteResult = codec(
 export const catchUpRequest = codec(
   "CatchUp",
   pb.CatchUpRequest,
-  message<CatchUpRequest, pb.CatchUpRequest>({ term: leadable, attempt, source: nodeId, position }),
+  message<CatchUpRequest, pb.CatchUpRequest>({ term: leaderTerm, attempt, source: nodeId, position }),
 );
 
 export const catchUpResult = codec(
@@ -169,7 +169,7 @@ export const catchUpResult = codec(
 const ready = message<NonNullable<FollowRequest["ready"]>, pb.LeaderReady>({ history, systemIdentifier });
 
 const password = checked(
-  exact(EDGE_LIMITS.passwordChars),
+  exact(WIRE_LIMITS.passwordChars),
   (value) => (value === "" ? "is missing" : undefined),
   "missing",
 );
@@ -183,8 +183,8 @@ export const followRequest = codec(
   "Follow",
   pb.FollowRequest,
   arranged(
-    message<FollowRequest & Pick<Following, "credentials">, pb.FollowRequest>({
-      term: leadable,
+    message<FollowRequest & Pick<FollowMessage, "credentials">, pb.FollowRequest>({
+      term: leaderTerm,
       attempt,
       leader: nodeId,
       leaderIncarnation: token,
@@ -193,7 +193,7 @@ export const followRequest = codec(
       memberIncarnation: token,
       beginsAt: orNull(position),
     }),
-    ({ request, credentials: sent }: Following) => ({ ...request, credentials: sent }),
+    ({ request, credentials: sent }: FollowMessage) => ({ ...request, credentials: sent }),
     ({ credentials: sent, ...request }) => ({ request, credentials: sent }),
   ),
 );
@@ -214,7 +214,7 @@ export const followResult = codec(
 /** A host name, IPv4 address or IPv6 address. */
 const HOST = /^[A-Za-z0-9:][A-Za-z0-9.:%-]{0,252}$/;
 
-const host = checked(exact(EDGE_LIMITS.nameChars), (value) =>
+const host = checked(exact(WIRE_LIMITS.nameChars), (value) =>
   HOST.test(value) ? undefined : "is not a valid host name or address",
 );
 const port = checked(count, (value) => (value >= 1 && value <= 65_535 ? undefined : `is not a valid port: ${value}`));
@@ -233,35 +233,35 @@ export const watchRequest = codec(
   message<WatchingNode, pb.WatchRequest>({ address: orNull(address), sidecarStart: named("boot", orNull(token)) }),
 );
 
-const place = arranged(
+const peerAddress = arranged(
   message<{ readonly node: NodeId; readonly address: Address }, pb.Place>({ node: nodeId, address }),
   ({ id, ...of }: PeerAddress) => ({ node: id, address: of }),
   ({ node, address: of }) => ({ id: node, ...of }),
 );
 
-const others = listOf(place, EDGE_LIMITS.members);
+const others = listOf(peerAddress, WIRE_LIMITS.members);
 
-export const watchUpdate = codec("status", pb.WatchUpdate, message<Told, pb.WatchUpdate>({ status, others }));
+export const watchUpdate = codec("status", pb.WatchUpdate, message<StatusUpdate, pb.WatchUpdate>({ status, others }));
 
 /** A message that has only an envelope. */
-export const nothing = <W>(): Message<null, W> =>
+export const emptyBody = <W>(): Message<null, W> =>
   arranged(
     message<object, W>({}),
     (_: null) => ({}),
     () => null,
   );
 
-const shown = arranged(
+const jsonBody = arranged(
   message<{ readonly json: string }, admin.StatusResponse>({ json }),
   (of: string) => ({ json: of }),
   (read) => read.json,
 );
 
-export const statusRequest = codec("Status", admin.StatusRequest, nothing());
-export const statusResponse = codec("Status response", admin.StatusResponse, shown);
-export const historyRequest = codec("History", admin.HistoryRequest, nothing());
-export const historyResponse = codec("History response", admin.HistoryResponse, shown);
-export const configurationRequest = codec("Configuration", admin.ConfigurationRequest, nothing());
-export const configurationResponse = codec("Configuration response", admin.ConfigurationResponse, shown);
-export const reportRequest = codec("Report", admin.ReportRequest, nothing());
-export const reportResponse = codec("Report response", admin.ReportResponse, shown);
+export const statusRequest = codec("Status", admin.StatusRequest, emptyBody());
+export const statusResponse = codec("Status response", admin.StatusResponse, jsonBody);
+export const historyRequest = codec("History", admin.HistoryRequest, emptyBody());
+export const historyResponse = codec("History response", admin.HistoryResponse, jsonBody);
+export const configurationRequest = codec("Configuration", admin.ConfigurationRequest, emptyBody());
+export const configurationResponse = codec("Configuration response", admin.ConfigurationResponse, jsonBody);
+export const reportRequest = codec("Report", admin.ReportRequest, emptyBody());
+export const reportResponse = codec("Report response", admin.ReportResponse, jsonBody);

@@ -1,31 +1,41 @@
 import type {
+  AdminRefusal,
+  AdminRefusalCode,
   AdoptionPlan,
   AdoptRequest,
   AdoptResult,
-  CancelledOrder,
+  CancelOutcome,
   CancelRequest,
   CancelResult,
   ChangeResult,
-  CohortOrder,
-  GiveUpRequest,
+  ForceRemoveRequest,
   HandoverRequest,
   HandoverResult,
-  MemberOrder,
-  OrderRefusal,
-  OrderRefusalCode,
+  MembershipRequest,
+  MemberUpdate,
   PauseResult,
   ReloadRequest,
   ReloadResult,
   RestartRequest,
   RestartResult,
-  RulesOrder,
-  RulesPlan,
+  RulesetChangePlan,
+  RulesetChangeRequest,
 } from "../../core/messages/operators.js";
 import * as pb from "../gen/quorate/v1/admin.js";
 import { codec } from "./codec.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
 import { enforced } from "./facts.js";
-import { count, flag, leadable, nodeId, patience, systemIdentifier, text, trueOrAbsent, wordOf } from "./kinds.js";
+import {
+  count,
+  flag,
+  leaderTerm,
+  nodeId,
+  requestTimeout,
+  systemIdentifier,
+  text,
+  trueOrAbsent,
+  wordOf,
+} from "./kinds.js";
 import { Malformed } from "./malformed.js";
 import { labels, policy, ruleset, rulesetNumber } from "./rules.js";
 import { pause } from "./status.js";
@@ -44,7 +54,7 @@ import {
 } from "./table.js";
 
 /** A record, so that the compiler checks that every code is listed. */
-const CODES: Readonly<Record<OrderRefusalCode, true>> = {
+const CODES: Readonly<Record<AdminRefusalCode, true>> = {
   not_leader: true,
   handover_under_way: true,
   change_under_way: true,
@@ -94,15 +104,15 @@ const CODES: Readonly<Record<OrderRefusalCode, true>> = {
   needs_its_host: true,
 };
 
-const refusalLines = {
+const refusalFields = {
   code: wordOf(CODES, "is not known to this Quorate version"),
   reason: text,
-  missing: listOf(nodeId, EDGE_LIMITS.members),
+  missing: listOf(nodeId, WIRE_LIMITS.members),
   nextStep: text,
 };
 
-const refusal = message<OrderRefusal, pb.ChangeRefusal>(refusalLines);
-const handoverRefusal = message<OrderRefusal, pb.HandoverRefused>(refusalLines);
+const refusal = message<AdminRefusal, pb.ChangeRefusal>(refusalFields);
+const handoverRefusal = message<AdminRefusal, pb.HandoverRefused>(refusalFields);
 
 type Result = { readonly kind: string };
 type Rest<T extends Result, K extends T["kind"]> = Omit<Extract<T, { readonly kind: K }>, "kind">;
@@ -134,32 +144,32 @@ export const handoverRequest = codec(
   pb.HandoverRequest,
   message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force">, pb.HandoverRequest>({
     to: orNull(nodeId),
-    deadlineMs: patience,
+    deadlineMs: requestTimeout,
     cause: text,
     force: trueOrAbsent,
   }),
 );
 
-type GiveUpOrder = HandoverRequest & { readonly giveUp: GiveUpRequest };
+type ForceRemoveFailover = HandoverRequest & { readonly giveUp: ForceRemoveRequest };
 
 /**
  * A failover with force-removal has its own message, because an older version would ignore an added field and run a
  * plain failover.
  */
-export const giveUpRequest = codec(
+export const forceRemoveRequest = codec(
   "GiveUp",
   pb.GiveUpRequest,
   arranged(
-    message<GiveUpRequest & Pick<HandoverRequest, "deadlineMs" | "cause">, pb.GiveUpRequest>(
+    message<ForceRemoveRequest & Pick<HandoverRequest, "deadlineMs" | "cause">, pb.GiveUpRequest>(
       {
-        nodes: listOf(nodeId, EDGE_LIMITS.members),
+        nodes: listOf(nodeId, WIRE_LIMITS.members),
         policy: orNull(policy),
-        deadlineMs: patience,
+        deadlineMs: requestTimeout,
         cause: text,
       },
       ({ nodes }) => (nodes.length === 0 ? "nodes is empty" : undefined),
     ),
-    ({ giveUp, deadlineMs, cause }: GiveUpOrder) => ({ ...giveUp, deadlineMs, cause }),
+    ({ giveUp, deadlineMs, cause }: ForceRemoveFailover) => ({ ...giveUp, deadlineMs, cause }),
     ({ nodes, policy: rule, deadlineMs, cause }) => ({
       to: null,
       deadlineMs,
@@ -176,7 +186,7 @@ export const adoptRequest = codec(
     dryRun: flag,
     emptyUnlogged: flag,
     waitForClones: flag,
-    deadlineMs: patience,
+    deadlineMs: requestTimeout,
     cause: text,
   }),
 );
@@ -186,18 +196,18 @@ type AdoptedNode = AdoptionPlan["nodes"][number];
 const adoptionPlan = message<AdoptionPlan, pb.AdoptionPlan>({
   leader: nodeId,
   systemIdentifier,
-  term: leadable,
+  term: leaderTerm,
   nodes: listOf(
     message<AdoptedNode, pb.AdoptedNode>({
       id: named("node", nodeId),
       does: wordOf({ leads: true, follows: true, clones: true }, "has an unknown value"),
     }),
-    EDGE_LIMITS.members,
+    WIRE_LIMITS.members,
   ),
   toDo: orEmpty(
     listOf(
       message<NonNullable<AdoptionPlan["toDo"]>[number], pb.AdoptionStep>({ reason: text, nextStep: text }),
-      EDGE_LIMITS.troubles,
+      WIRE_LIMITS.troubles,
     ),
   ),
 });
@@ -205,20 +215,20 @@ const adoptionPlan = message<AdoptionPlan, pb.AdoptionPlan>({
 type RefusedAdoption = Rest<AdoptResult, "refused">;
 
 const refusedAdoption = arranged(
-  message<OrderRefusal & { readonly plan: RefusedAdoption["plan"] }, pb.HandoverRefused>({
-    ...refusalLines,
+  message<AdminRefusal & { readonly plan: RefusedAdoption["plan"] }, pb.HandoverRefused>({
+    ...refusalFields,
     plan: orAbsent(adoptionPlan),
   }),
   ({ refusal: of, plan }: RefusedAdoption) => ({ ...of, plan }),
   ({ plan, ...of }): RefusedAdoption => ({ refusal: of, ...(plan === undefined ? {} : { plan }) }),
 );
 
-const leads = { leader: nodeId, term: leadable };
+const leaderFields = { leader: nodeId, term: leaderTerm };
 
 const adoptResult = oneOf<AdoptResult, pb.HandoverResponse>("result", {
-  done: kind("done", message<Rest<AdoptResult, "done">, pb.HandoverDone>(leads)),
+  done: kind("done", message<Rest<AdoptResult, "done">, pb.HandoverDone>(leaderFields)),
   refused: kind("refused", refusedAdoption),
-  failed: kind("failed", message<Rest<AdoptResult, "failed">, pb.HandoverFailed>({ ...leads, reason: text })),
+  failed: kind("failed", message<Rest<AdoptResult, "failed">, pb.HandoverFailed>({ ...leaderFields, reason: text })),
   unknown: kind("unknown", unknown),
   planned: kind("planned", under("plan", adoptionPlan)),
 });
@@ -241,14 +251,19 @@ export const handoverResponse = codec(
 export const restartRequest = codec(
   "Restart",
   pb.RestartRequest,
-  message<RestartRequest, pb.RestartRequest>({ force: flag, pendingOnly: flag, deadlineMs: patience, cause: text }),
+  message<RestartRequest, pb.RestartRequest>({
+    force: flag,
+    pendingOnly: flag,
+    deadlineMs: requestTimeout,
+    cause: text,
+  }),
 );
 
 export const restartResponse = codec(
   "Restart response",
   pb.RestartResponse,
   oneOf<RestartResult, pb.RestartResponse>("result", {
-    done: kind("done", message<Rest<RestartResult, "done">, pb.RestartDone>({ ...leads, handedOver: flag })),
+    done: kind("done", message<Rest<RestartResult, "done">, pb.RestartDone>({ ...leaderFields, handedOver: flag })),
     notNeeded: kind("not_needed", message<Rest<RestartResult, "not_needed">, pb.RestartNotNeeded>({})),
     refused: kind("refused", under("refusal", handoverRefusal)),
     unknown: kind("unknown", unknown),
@@ -271,7 +286,7 @@ export const reloadResponse = codec(
 );
 
 /** Returns an error if a node appears twice in `join` and `remove`. */
-function namedTwice({ join, remove }: CohortOrder): string | undefined {
+function checkDuplicateNodes({ join, remove }: MembershipRequest): string | undefined {
   const named = [...join, ...remove];
   return new Set(named).size === named.length ? undefined : "a node appears twice in join and remove";
 }
@@ -279,18 +294,19 @@ function namedTwice({ join, remove }: CohortOrder): string | undefined {
 export const changeCohortRequest = codec(
   "ChangeCohort",
   pb.ChangeCohortRequest,
-  message<CohortOrder, pb.ChangeCohortRequest>(
+  message<MembershipRequest, pb.ChangeCohortRequest>(
     {
-      join: listOf(nodeId, EDGE_LIMITS.members),
-      remove: listOf(nodeId, EDGE_LIMITS.members),
-      waitMs: patience,
+      join: listOf(nodeId, WIRE_LIMITS.members),
+      remove: listOf(nodeId, WIRE_LIMITS.members),
+      waitMs: requestTimeout,
       cause: text,
     },
-    (order) => (order.join.length + order.remove.length === 0 ? "join and remove are both empty" : namedTwice(order)),
+    (order) =>
+      order.join.length + order.remove.length === 0 ? "join and remove are both empty" : checkDuplicateNodes(order),
   ),
 );
 
-type Labels = NonNullable<MemberOrder["labels"]>;
+type Labels = NonNullable<MemberUpdate["labels"]>;
 
 const labelled = arranged(
   message<{ readonly labels: Labels }, pb.Labels>({ labels }),
@@ -298,7 +314,7 @@ const labelled = arranged(
   (read) => read.labels,
 );
 
-const memberOrder = message<MemberOrder, pb.MemberChange>({
+const memberChange = message<MemberUpdate, pb.MemberChange>({
   id: nodeId,
   labels: orNull(labelled),
   eligible: orNull(flag),
@@ -308,28 +324,28 @@ const memberOrder = message<MemberOrder, pb.MemberChange>({
 export const changeRulesRequest = codec(
   "ChangeRules",
   pb.ChangeRulesRequest,
-  message<RulesOrder, pb.ChangeRulesRequest>(
+  message<RulesetChangeRequest, pb.ChangeRulesRequest>(
     {
       policy: orNull(policy),
-      members: listOf(memberOrder, EDGE_LIMITS.members),
-      join: listOf(nodeId, EDGE_LIMITS.members),
-      remove: listOf(nodeId, EDGE_LIMITS.members),
+      members: listOf(memberChange, WIRE_LIMITS.members),
+      join: listOf(nodeId, WIRE_LIMITS.members),
+      remove: listOf(nodeId, WIRE_LIMITS.members),
       dryRun: flag,
-      waitMs: patience,
+      waitMs: requestTimeout,
       cause: text,
     },
     (order) => {
       const ids = new Set(order.members.map(({ id }) => id));
-      return ids.size === order.members.length ? namedTwice(order) : "a node appears twice in members";
+      return ids.size === order.members.length ? checkDuplicateNodes(order) : "a node appears twice in members";
     },
   ),
 );
 
-type Enforcing = RulesPlan["enforced"][keyof RulesPlan["enforced"]];
+type Enforcing = RulesetChangePlan["enforced"][keyof RulesetChangePlan["enforced"]];
 
-const rulesPlan = arranged(
+const rulesetPlan = arranged(
   message<
-    Omit<RulesPlan, "enforced"> & {
+    Omit<RulesetChangePlan, "enforced"> & {
       readonly enforcedBefore: Enforcing;
       readonly enforcedJoint: Enforcing;
       readonly enforcedAfter: Enforcing;
@@ -343,7 +359,7 @@ const rulesPlan = arranged(
     enforcedAfter: orNull(enforced),
     refusal: orNull(refusal),
   }),
-  ({ enforced: { before, joint, after }, ...plan }: RulesPlan) => ({
+  ({ enforced: { before, joint, after }, ...plan }: RulesetChangePlan) => ({
     ...plan,
     enforcedBefore: before,
     enforcedJoint: joint,
@@ -363,7 +379,7 @@ export const changeCohortResponse = codec(
     refused: kind("refused", under("refusal", refusal)),
     voided: kind("voided", under("refusal", refusal)),
     unknown: kind("unknown", unknown),
-    planned: kind("planned", under("plan", rulesPlan)),
+    planned: kind("planned", under("plan", rulesetPlan)),
   }),
 );
 
@@ -390,12 +406,12 @@ export const cancelOrderRequest = codec(
 );
 
 /** A node runs at most a ruleset change, a leader change and a restart at the same time. */
-const ORDERS_MAX = 3;
+const REQUESTS_MAX = 3;
 
-const cancelled = message<CancelledOrder, pb.CancelledOrder>({ order: text, takenBack: flag, reason: text });
+const cancelled = message<CancelOutcome, pb.CancelledOrder>({ order: text, takenBack: flag, reason: text });
 
 export const cancelOrderResponse = codec(
   "CancelOrder response",
   pb.CancelOrderResponse,
-  message<CancelResult, pb.CancelOrderResponse>({ orders: listOf(cancelled, ORDERS_MAX) }),
+  message<CancelResult, pb.CancelOrderResponse>({ orders: listOf(cancelled, REQUESTS_MAX) }),
 );

@@ -1,36 +1,36 @@
 /** Codecs for messages between a sidecar and pooler agents: routing updates, and whether clients are paused. */
-import type { PoolerAnswer } from "../../core/messages/poolers.js";
-import type { Trouble } from "../../core/messages/postgres_facts.js";
-import type { MovePart, Route } from "../../core/view/route.js";
+import type { PoolerResponse } from "../../core/messages/poolers.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { MigrationRouting, Route } from "../../core/view/route.js";
 import * as pb from "../gen/quorate/v1/admin.js";
 import { codec } from "./codec.js";
 import { troubles } from "./facts.js";
 import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
-import { nothing } from "./nodes.js";
+import { emptyBody } from "./nodes.js";
 import { message, orAbsent, orNull } from "./table.js";
 
 /** Identifies one run of an agent. */
-export interface PoolerName {
+export interface PoolerIdentity {
   readonly id: string;
   /** The agent's host name, for display. */
   readonly name: string;
 }
 
-export interface PoolerSays extends PoolerName {
-  readonly answer: PoolerAnswer;
-  readonly problems?: readonly Trouble[];
+export interface PoolerReport extends PoolerIdentity {
+  readonly answer: PoolerResponse;
+  readonly problems?: readonly Problem[];
 }
 
-const answer = message<PoolerAnswer, pb.HeldAnswer>({ askedMs: ms, held: flag, running: text });
+const answer = message<PoolerResponse, pb.HeldAnswer>({ askedMs: ms, held: flag, running: text });
 
-const part = message<MovePart, pb.MovePart>({ serves: flag, turn: count });
+const part = message<MigrationRouting, pb.MovePart>({ serves: flag, turn: count });
 
 export const routeRequest = codec(
   "Route",
   pb.RouteRequest,
-  message<PoolerName, pb.RouteRequest>({ id: token, name: word }),
+  message<PoolerIdentity, pb.RouteRequest>({ id: token, name: word }),
 );
-export const routeNews = codec(
+export const routeUpdate = codec(
   "Route update",
   pb.RouteNews,
   message<Route, pb.RouteNews>({
@@ -44,6 +44,6 @@ export const routeNews = codec(
 export const heldRequest = codec(
   "Held",
   pb.HeldRequest,
-  message<PoolerSays, pb.HeldRequest>({ id: token, name: word, answer, problems: troubles }),
+  message<PoolerReport, pb.HeldRequest>({ id: token, name: word, answer, problems: troubles }),
 );
-export const heldResponse = codec("Held response", pb.HeldResponse, nothing());
+export const heldResponse = codec("Held response", pb.HeldResponse, emptyBody());

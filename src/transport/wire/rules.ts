@@ -1,18 +1,18 @@
 /** Codecs for rulesets and timeline histories. */
 
-import { type History, historyFault } from "../../core/log/history.js";
-import { copiesAlone, type Policy } from "../../core/ruleset/policy.js";
+import { type History, validateHistory } from "../../core/log/history.js";
+import { type Policy, plainCopyCount } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import type { Member, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../../core/ruleset/ruleset.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
-import { checked, count, enumOf, exact, flag, leadable, lsn, name, nodeId, term, token } from "./kinds.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
+import { checked, count, enumOf, exact, flag, leaderTerm, lsn, name, nodeId, term, token } from "./kinds.js";
 import { Malformed } from "./malformed.js";
 import { type Kind, listOf, message, oneOf, orAbsent, orEmpty, orNull, when } from "./table.js";
 
 type Labels = Readonly<Record<string, string>>;
 
-const pairs = listOf(message<pb.Label, pb.Label>({ key: name, value: name }), EDGE_LIMITS.labels);
+const pairs = listOf(message<pb.Label, pb.Label>({ key: name, value: name }), WIRE_LIMITS.labels);
 
 const UNLABELLED: Labels = Object.freeze({});
 
@@ -20,17 +20,17 @@ export const labels: Kind<Labels, pb.Label[]> = {
   write: (all) => Object.entries(all).map(([key, value]) => ({ key, value })),
   read: (wire) => {
     if (wire.length === 0) return UNLABELLED;
-    const found = Object.fromEntries(pairs.read(wire).map(({ key, value }) => [key, value]));
-    if (Object.keys(found).length < wire.length) throw new Malformed("contains a duplicate label");
-    return found;
+    const byKey = Object.fromEntries(pairs.read(wire).map(({ key, value }) => [key, value]));
+    if (Object.keys(byKey).length < wire.length) throw new Malformed("contains a duplicate label");
+    return byKey;
   },
 };
 
 /** A message without fields. */
 export const empty = message<object, object>({});
 
-const copies = checked(count, (wanted) =>
-  wanted >= 1 && wanted <= EDGE_LIMITS.members ? undefined : `is out of range: ${wanted}`,
+const copies = checked(count, (required) =>
+  required >= 1 && required <= WIRE_LIMITS.members ? undefined : `is out of range: ${required}`,
 );
 
 /** The first versions support only the first two cases, and reject a message with any other. */
@@ -45,12 +45,12 @@ export const policy = oneOf<Policy, pb.Policy>(
     atLeast: when(
       message<pb.AtLeast, pb.AtLeast>({ copies }),
       (rule) => {
-        const alone = rule === "majority" ? null : copiesAlone(rule);
+        const alone = rule === "majority" ? null : plainCopyCount(rule);
         return alone === null ? undefined : { copies: alone };
       },
       (rule): Policy => ({ at_least: rule.copies }),
     ),
-    tree: when(exact(EDGE_LIMITS.policyChars), (rule) => JSON.stringify(rule), policyOf),
+    tree: when(exact(WIRE_LIMITS.policyChars), (rule) => JSON.stringify(rule), policyOf),
   },
   "is missing or of an unsupported kind",
 );
@@ -77,12 +77,14 @@ const member = message<Member, pb.Member>({
 });
 
 export const ruleset = message<Ruleset, pb.Ruleset>(
-  { policy, cohort: listOf(member, EDGE_LIMITS.members) },
+  { policy, cohort: listOf(member, WIRE_LIMITS.members) },
   ({ cohort }) => {
     if (cohort.length === 0) return ".cohort is empty";
     // Rulesets are compared member by member, so a different order would be a different ruleset.
-    const late = cohort.findIndex(({ id }, i) => i > 0 && (cohort[i - 1]?.id ?? "") >= id);
-    return late === -1 ? undefined : `.cohort: not sorted, ${cohort[late]?.id} comes after ${cohort[late - 1]?.id}`;
+    const unsorted = cohort.findIndex(({ id }, i) => i > 0 && (cohort[i - 1]?.id ?? "") >= id);
+    return unsorted === -1
+      ? undefined
+      : `.cohort: not sorted, ${cohort[unsorted]?.id} comes after ${cohort[unsorted - 1]?.id}`;
   },
 );
 
@@ -91,7 +93,7 @@ export const rulesetNumber = message<RulesetNumber, pb.RulesetNumber>({ term, su
 const identity = message<NodeIdentity, pb.NodeIdentity>({ id: nodeId, incarnation: token });
 
 /** An empty list is equivalent to none: no node was force-removed. */
-export const givenUp = orEmpty(listOf(identity, EDGE_LIMITS.givenUp));
+export const givenUp = orEmpty(listOf(identity, WIRE_LIMITS.givenUp));
 
 const record = message<RulesetRecord, pb.RulesetRecord>(
   {
@@ -104,16 +106,16 @@ const record = message<RulesetRecord, pb.RulesetRecord>(
   (read) => (read.state === "proposed" && read.ruleset === null ? ".ruleset of a proposal is missing" : undefined),
 );
 
-export const records = listOf(record, EDGE_LIMITS.rulesetRecords);
+export const records = listOf(record, WIRE_LIMITS.rulesetRecords);
 
 const ancestor = message<History["ancestors"][number], pb.Ancestor>({ timeline: term, end: lsn }, ({ timeline }) =>
   timeline === 0n ? "has no timeline" : undefined,
 );
 
 export const history = message<History, pb.History>(
-  { timeline: leadable, ancestors: listOf(ancestor, EDGE_LIMITS.ancestors) },
+  { timeline: leaderTerm, ancestors: listOf(ancestor, WIRE_LIMITS.ancestors) },
   (read) => {
-    const fault = historyFault(read);
+    const fault = validateHistory(read);
     return fault === undefined ? undefined : `is invalid: ${fault}`;
   },
 );

@@ -1,9 +1,9 @@
 /** Codec for a node's status. */
-import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessLog } from "../../core/messages/nodes.js";
-import type { Room } from "../../core/messages/postgres_facts.js";
-import { isPlainName } from "../../core/ruleset/node_names.js";
+import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWal } from "../../core/messages/nodes.js";
+import type { DiskSpace } from "../../core/messages/postgres_facts.js";
+import { isPortableName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { EDGE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./edge_limits.js";
 import { change, enforced, facts, settings, troubles, unadopted } from "./facts.js";
 import {
   bytes,
@@ -30,20 +30,20 @@ import { arranged, type Kind, listOf, message, named, orAbsent, orEmpty, orNull 
 
 const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing: missingNodes, nextStep: text });
 
-const room = message<Room, pb.Room>({ freeBytes: bytes, lacking: flag });
+const room = message<DiskSpace, pb.Room>({ freeBytes: bytes, lacking: flag });
 
-const changes = checked(large, (value) =>
+const changeCount = checked(large, (value) =>
   value <= BigInt(Number.MAX_SAFE_INTEGER) ? undefined : `is out of range: ${value}`,
 );
 
 /** Empty before the first pause or resume request. */
-const somebody: Kind<string> = { ...nodeId, read: (wire) => (wire === "" ? "" : nodeId.read(wire)) };
+const nodeIdOrEmpty: Kind<string> = { ...nodeId, read: (wire) => (wire === "" ? "" : nodeId.read(wire)) };
 
 /** The name of the node that received the request goes into `more_by` if older versions would reject it. */
 export const pause = arranged(
-  message<pb.Pause, pb.Pause>({ paused: flag, number: changes, by: somebody, moreBy: somebody }),
+  message<pb.Pause, pb.Pause>({ paused: flag, number: changeCount, by: nodeIdOrEmpty, moreBy: nodeIdOrEmpty }),
   ({ paused, number, by }: Pause) => {
-    const plain = by === "" || isPlainName(by);
+    const plain = by === "" || isPortableName(by);
     return { paused, number: BigInt(number), by: plain ? by : "", moreBy: plain ? "" : by };
   },
   ({ paused, number, by, moreBy }) => ({ paused, number: Number(number), by: by === "" ? moreBy : by }),
@@ -54,7 +54,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   incarnation: token,
   sidecarStart: named("boot", token),
   systemIdentifier: orNull(systemIdentifier),
-  initial: exact(EDGE_LIMITS.initialChars),
+  initial: exact(WIRE_LIMITS.initialChars),
   promise: term,
   role: enumOf(pb.Role),
   term,
@@ -90,14 +90,14 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   troubles,
   unloggedTables: count,
   room: orAbsent(room),
-  unreached: orEmpty(listOf(nodeId, EDGE_LIMITS.members)),
+  unreached: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   moved: orAbsent(move),
   leftWhy: orAbsent(text),
   takesAnyName: trueOrAbsent,
   takesAnyRules: trueOrAbsent,
   knowsGivenUp: trueOrAbsent,
   knowsWitnesses: trueOrAbsent,
-  witness: orAbsent(message<WitnessLog, pb.WitnessLog>({ from: orNull(lsn) })),
+  witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),
   receiverBusy: trueOrAbsent,
   cannotConnect: trueOrAbsent,
   cannotFlush: trueOrAbsent,

@@ -51,9 +51,10 @@ export const orAbsent = <T, W>({ write, read }: Kind<T, W>): Kind<T | undefined,
 /** Shared by all empty lists: a message has many lists, and most are empty. */
 const NONE: readonly never[] = Object.freeze([]);
 
-export const listOf = <T, W>({ write, read }: Kind<T, W>, most: number): Kind<readonly T[], W[]> => ({
+export const listOf = <T, W>({ write, read }: Kind<T, W>, maxLength: number): Kind<readonly T[], W[]> => ({
   write: (values) => values.map(write),
-  read: (wire) => (wire.length === 0 ? NONE : bounded(wire, most).map((one, index) => within(index, read, one))),
+  read: (wire) =>
+    wire.length === 0 ? NONE : bounded(wire, maxLength).map((entry, index) => within(index, read, entry)),
 });
 
 /** An empty list is represented as undefined in the core. */
@@ -63,20 +64,20 @@ export const orEmpty = <T, W>({ write, read }: Kind<readonly T[], W[]>): Kind<re
 });
 
 /** A list for display. The sender truncates it, because the receiver would reject a longer one. */
-export function firstOf<T, W>(kind: Kind<T, W>, most: number): Kind<readonly T[], W[]> {
-  const { write, read } = listOf(kind, most);
-  return { write: (values) => write(values.slice(0, most)), read };
+export function firstOf<T, W>(kind: Kind<T, W>, maxLength: number): Kind<readonly T[], W[]> {
+  const { write, read } = listOf(kind, maxLength);
+  return { write: (values) => write(values.slice(0, maxLength)), read };
 }
 
-export function bounded<T>(values: readonly T[], most: number): readonly T[] {
-  if (values.length <= most) return values;
-  throw new Malformed(`has ${values.length} entries, at most ${most} are allowed`, "too_large");
+export function bounded<T>(values: readonly T[], maxLength: number): readonly T[] {
+  if (values.length <= maxLength) return values;
+  throw new Malformed(`has ${values.length} entries, at most ${maxLength} are allowed`, "too_large");
 }
 
 /** @param fault Returns an error if the fields are inconsistent with each other. */
 export function message<T extends object, W>(
   table: Table<T, W>,
-  fault: (value: T) => string | undefined = () => undefined,
+  validate: (value: T) => string | undefined = () => undefined,
 ): Message<T, W> {
   type Plain = Record<string, unknown>;
   const fields = Object.entries<Kind<unknown> | Field<unknown, Plain>>(table as never).map(([key, entry]) => ({
@@ -96,8 +97,8 @@ export function message<T extends object, W>(
         const read = get(present);
         if (read !== undefined) value[key] = read;
       }
-      const wrong = fault(value as T);
-      if (wrong !== undefined) throw new Malformed(wrong);
+      const errorText = validate(value as T);
+      if (errorText !== undefined) throw new Malformed(errorText);
       return value as T;
     },
   };
@@ -123,12 +124,16 @@ export interface Case<T, W> {
 }
 
 /** @param of The part of the value that is sent; undefined if the value belongs to another case. */
-export const when = <T, P, W>(kind: Kind<P, W>, of: (value: T) => P | undefined, made: (read: P) => T): Case<T, W> => ({
+export const when = <T, P, W>(
+  kind: Kind<P, W>,
+  of: (value: T) => P | undefined,
+  build: (read: P) => T,
+): Case<T, W> => ({
   write: (value) => {
     const part = of(value);
     return part === undefined ? undefined : kind.write(part);
   },
-  read: (wire) => made(kind.read(wire)),
+  read: (wire) => build(kind.read(wire)),
 });
 
 interface Chosen {
@@ -153,9 +158,9 @@ export function oneOf<T, W>(
     },
     read: (wire) => {
       const chosen = required(wire)[key] as Chosen | undefined;
-      const found = entries.find(([$case]) => $case === chosen?.$case);
-      if (found === undefined) throw new Malformed(missing, "missing");
-      return within(snakeCase(found[0]), found[1].read, chosen?.value);
+      const match = entries.find(([$case]) => $case === chosen?.$case);
+      if (match === undefined) throw new Malformed(missing, "missing");
+      return within(snakeCase(match[0]), match[1].read, chosen?.value);
     },
   };
 }

@@ -1,7 +1,7 @@
 /** @module-tag wording */
 import { expect, test } from "vitest";
-import { startAdvice } from "../../../src/admin/analysis/warnings.js";
-import type { Answer } from "../../../src/admin/sidecars/status_query.js";
+import { sidecarStartHint } from "../../../src/admin/analysis/warnings.js";
+import type { StatusResponse } from "../../../src/admin/sidecars/status_query.js";
 import type { ClusterConfig } from "../../../src/config/cluster_config.js";
 
 function advice(nodes: Readonly<Record<string, string>>, hosts: readonly string[], isService = true, refused = false) {
@@ -9,14 +9,14 @@ function advice(nodes: Readonly<Record<string, string>>, hosts: readonly string[
     file: "/etc/quorate/quorate.yaml",
     nodes: Object.entries(nodes).map(([id, host]) => ({ id, host })),
   } as unknown as ClusterConfig;
-  const answers: Answer[] = config.nodes.map(({ id }) => ({
+  const answers: StatusResponse[] = config.nodes.map(({ id }) => ({
     id,
     status: null,
     reason: "no answer",
     certificateUntilMs: null,
     refused,
   }));
-  return startAdvice({ config, answers, hosts, isService });
+  return sidecarStartHint({ config, answers, hosts, isService });
 }
 
 const THREE = { n1: "10.0.0.1", n2: "10.0.0.2", n3: "10.0.0.3" };

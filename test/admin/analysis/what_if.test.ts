@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Lost, whatIf } from "../../../src/admin/analysis/what_if.js";
+import { type NodeSelector, whatIf } from "../../../src/admin/analysis/what_if.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { type NodeJson, statusOf } from "../../cli/statuses.js";
 
@@ -10,7 +10,10 @@ const ZONES = ["a", "a", "b", "b", "c"];
  * Five nodes in three zones, led by n1. A commit needs acks from two zones. n3 has priority, and n5 is not eligible to
  * lead.
  */
-function zoned(change: Partial<StatusJson> = {}, nodes: Readonly<Record<string, Partial<NodeJson>>> = {}): StatusJson {
+function zonedStatus(
+  change: Partial<StatusJson> = {},
+  nodes: Readonly<Record<string, Partial<NodeJson>>> = {},
+): StatusJson {
   const [sample] = statusOf().nodes;
   const members = IDS.map((id, i) => ({
     id,
@@ -23,13 +26,13 @@ function zoned(change: Partial<StatusJson> = {}, nodes: Readonly<Record<string, 
   return statusOf({ ruleset, nodes: all, ...change });
 }
 
-const ask = (status: StatusJson, ...lost: Lost[]) => {
-  const found = whatIf(status, lost);
-  return found.ok ? found.answer : found.reason;
+const evaluate = (status: StatusJson, ...lost: NodeSelector[]) => {
+  const result = whatIf(status, lost);
+  return result.ok ? result.answer : result.reason;
 };
 
 test("losing a follower does not stop writes, and the next candidates are listed", () => {
-  expect(ask(zoned(), { node: "n2" })).toMatchObject({
+  expect(evaluate(zonedStatus(), { node: "n2" })).toMatchObject({
     without: ["n2"],
     away: [],
     writes: "go_on",
@@ -39,52 +42,54 @@ test("losing a follower does not stop writes, and the next candidates are listed
 });
 
 test("losing the leader elects the node with the highest priority, if no commit can be lost", () => {
-  expect(ask(zoned(), { node: "n1" })).toMatchObject({
+  expect(evaluate(zonedStatus(), { node: "n1" })).toMatchObject({
     writes: "after_failover",
     leader: "n3",
     electable: ["n3", "n2", "n4"],
   });
-  expect(ask(zoned({ paused: true }), { node: "n1" })).toMatchObject({ writes: "stop", leader: null });
+  expect(evaluate(zonedStatus({ paused: true }), { node: "n1" })).toMatchObject({ writes: "stop", leader: null });
   // A whole zone may be lost: n1 and n2 alone never formed a quorum.
-  expect(ask(zoned(), { label: "zone", value: "a" })).toMatchObject({ without: ["n1", "n2"], leader: "n3" });
+  expect(evaluate(zonedStatus(), { label: "zone", value: "a" })).toMatchObject({ without: ["n1", "n2"], leader: "n3" });
   // n1 may have committed with n3 or n4 alone, so no leader can be elected until one of them returns.
-  expect(ask(zoned(), { label: "zone", value: "b" }, { node: "n1" })).toMatchObject({
+  expect(evaluate(zonedStatus(), { label: "zone", value: "b" }, { node: "n1" })).toMatchObject({
     writes: "stop",
   });
 });
 
 test("nodes that are already down count as lost and are listed", () => {
-  expect(ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" })).toMatchObject({
+  expect(evaluate(zonedStatus({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" })).toMatchObject({
     away: ["n3", "n5"],
     writes: "stop",
   });
 });
 
 test("an unknown node or label is an error that lists the known ones", () => {
-  expect(ask(zoned(), { node: "n9" })).toMatch(/n9.*n1, n2, n3, n4, n5/);
-  expect(ask(zoned(), { label: "zone", value: "d" })).toMatch(/zone=d.*a, b, c/);
-  expect(ask(zoned(), { label: "rack", value: "1" })).toContain("rack=1");
+  expect(evaluate(zonedStatus(), { node: "n9" })).toMatch(/n9.*n1, n2, n3, n4, n5/);
+  expect(evaluate(zonedStatus(), { label: "zone", value: "d" })).toMatch(/zone=d.*a, b, c/);
+  expect(evaluate(zonedStatus(), { label: "rack", value: "1" })).toContain("rack=1");
   expect(whatIf(statusOf({ ruleset: null }), [{ node: "n1" }]).ok).toBe(false);
 });
 
 test("during a ruleset change, the previous rulesets also apply", () => {
-  const status = zoned();
+  const status = zonedStatus();
   const { policy, cohort, members = [] } = status.ruleset ?? { policy: "majority", cohort: [] };
   const changing = { number: [3, 1] as [number, number], decided: false, policy: { at_least: 2 }, cohort, members };
   const others = ["n3", "n4", "n5"].map((node) => ({ node }));
   // The new ruleset needs two acks. The previous one needs two zones, and n1 and n2 are in the same zone.
-  expect(ask(zoned({ ruleset: changing }), ...others)).toMatchObject({ writes: "go_on" });
-  expect(ask(zoned({ ruleset: { ...changing, also: [{ policy, cohort, members }] } }), ...others)).toMatchObject({
+  expect(evaluate(zonedStatus({ ruleset: changing }), ...others)).toMatchObject({ writes: "go_on" });
+  expect(
+    evaluate(zonedStatus({ ruleset: { ...changing, also: [{ policy, cohort, members }] } }), ...others),
+  ).toMatchObject({
     writes: "stop",
   });
 });
 
 test("the summary names the lost nodes and the outcome", { tags: ["wording"] }, () => {
   expect([
-    ask(zoned(), { node: "n2" }),
-    ask(zoned(), { node: "n1" }),
-    ask(zoned(), { label: "zone", value: "b" }, { node: "n1" }),
-    ask(zoned({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" }),
+    evaluate(zonedStatus(), { node: "n2" }),
+    evaluate(zonedStatus(), { node: "n1" }),
+    evaluate(zonedStatus(), { label: "zone", value: "b" }, { node: "n1" }),
+    evaluate(zonedStatus({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" }),
   ]).toMatchObject([
     { says: "without n2: writes go on under n1; if n1 fails as well, n3 is elected" },
     { says: "without n1: n3 is elected, and writes go on (n2, n4 could lead as well)" },

@@ -2,46 +2,46 @@ import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { findConfig, installedInstead } from "../../../src/admin/configuration/lookup.js";
+import { findConfig, otherInstalledConfig } from "../../../src/admin/configuration/lookup.js";
 import { cli } from "../../cli/cli_run.js";
 import { skipUnless } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 
-const GOOD = `cluster: shop
+const VALID_CONFIG = `cluster: shop
 nodes: { n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3 }
 policy: majority
 insecure: true
 `;
 
-async function folderWith(...names: readonly string[]): Promise<string> {
-  const folder = await tempDir();
-  for (const name of names) await writeFile(join(folder, name), GOOD);
-  return folder;
+async function dirWith(...names: readonly string[]): Promise<string> {
+  const dir = await tempDir();
+  for (const name of names) await writeFile(join(dir, name), VALID_CONFIG);
+  return dir;
 }
 
 describe("configuration file lookup", () => {
   test("prefers quorate.yaml or quorate.yml in the current directory to the installed file", async () => {
-    const here = await folderWith("quorate.yaml", "quorate.yml");
-    const installed = await folderWith("quorate.yml");
-    const [yaml, yml] = [join(here, "quorate.yaml"), join(here, "quorate.yml")];
-    expect(findConfig({}, [here, installed])).toEqual({ file: yaml, source: "default", ignored: yml });
+    const currentDir = await dirWith("quorate.yaml", "quorate.yml");
+    const installed = await dirWith("quorate.yml");
+    const [yaml, yml] = [join(currentDir, "quorate.yaml"), join(currentDir, "quorate.yml")];
+    expect(findConfig({}, [currentDir, installed])).toEqual({ file: yaml, source: "default", ignored: yml });
     await rm(yaml);
-    expect(findConfig({}, [here, installed])).toEqual({ file: yml, source: "default", ignored: null });
+    expect(findConfig({}, [currentDir, installed])).toEqual({ file: yml, source: "default", ignored: null });
     await rm(yml);
-    expect(findConfig({}, [here, installed])?.file).toBe(join(installed, "quorate.yml"));
-    expect(findConfig({}, [here])).toBeNull();
+    expect(findConfig({}, [currentDir, installed])?.file).toBe(join(installed, "quorate.yml"));
+    expect(findConfig({}, [currentDir])).toBeNull();
   });
 
   test("finds the installed file when a command reads a different one", async () => {
-    const installed = await folderWith("quorate.yaml");
+    const installed = await dirWith("quorate.yaml");
     const file = join(installed, "quorate.yaml");
-    expect(installedInstead("quorate.yaml", installed)).toBe(file);
-    expect(installedInstead(file, installed)).toBeNull();
-    expect(installedInstead("quorate.yaml", await tempDir())).toBeNull();
+    expect(otherInstalledConfig("quorate.yaml", installed)).toBe(file);
+    expect(otherInstalledConfig(file, installed)).toBeNull();
+    expect(otherInstalledConfig("quorate.yaml", await tempDir())).toBeNull();
   });
 
   test("QUORATE_CONFIG overrides the defaults, and -c overrides QUORATE_CONFIG", async () => {
-    const named = join(await folderWith("quorate.yml"), "quorate.yml");
+    const named = join(await dirWith("quorate.yml"), "quorate.yml");
     const env = { QUORATE_CONFIG: named };
     expect(await cli(["config", "check"], [], env)).toMatchObject({ code: 0, stdout: expect.stringContaining(named) });
     expect(await cli(["config", "check", "-c", "/nowhere.yaml"], [], env)).toMatchObject({
@@ -51,9 +51,9 @@ describe("configuration file lookup", () => {
   });
 
   test("suggests a file that differs only in its extension", async () => {
-    const folder = await folderWith("quorate.yml");
-    const { code, stderr } = await cli(["config", "check", join(folder, "quorate.yaml")]);
-    expect([code, stderr]).toEqual([78, expect.stringContaining(`${folder}/quorate.yml`)]);
+    const dir = await dirWith("quorate.yml");
+    const { code, stderr } = await cli(["config", "check", join(dir, "quorate.yaml")]);
+    expect([code, stderr]).toEqual([78, expect.stringContaining(`${dir}/quorate.yml`)]);
   });
 
   test(
@@ -76,7 +76,7 @@ describe("global options before the command", () => {
     [["-cFILE", "config", "check"]],
     [["-c", "/nowhere.yaml", "config", "check", "-c", "FILE"]],
   ])("%j", async (argv) => {
-    const file = join(await folderWith("quorate.yaml"), "quorate.yaml");
+    const file = join(await dirWith("quorate.yaml"), "quorate.yaml");
     const { code, stdout } = await cli(argv.map((word) => word.replace("FILE", file)));
     expect(stdout).toContain(file);
     expect(code).toBe(0);

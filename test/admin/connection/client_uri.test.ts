@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { socketUri } from "../../../src/admin/connection/client_uri.js";
 import type { PsqlRun } from "../../../src/admin/connection/psql_process.js";
-import { psqlOf } from "../../../src/admin/connection/psql_process.js";
+import { createPsqlRunner } from "../../../src/admin/connection/psql_process.js";
 import { uriShape } from "../../../src/api/inspection_schemas.js";
 import { registerPsql } from "../../../src/cli/commands/psql.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
@@ -17,7 +17,7 @@ import { tempDir } from "../../temp_dir.js";
 const HOSTS = "10.0.0.1:5432,10.0.0.2:5432";
 const URI = `postgresql://postgres@${HOSTS}/postgres?target_session_attrs=read-write`;
 
-async function served(uri: string | null = URI) {
+async function serveStatus(uri: string | null = URI) {
   const cluster = await servedCluster();
   await cluster.serve("n1", { snapshot: () => JSON.stringify(statusOf({ uri })) });
   return cluster.file;
@@ -26,7 +26,7 @@ async function served(uri: string | null = URI) {
 const uri = (...args: string[]) => cli(["uri", ...args], [registerUri]);
 
 test("quorate uri prints the URI of the members, with options for role, database and standbys", async () => {
-  const file = await served();
+  const file = await serveStatus();
   expect(await uri("-c", file)).toMatchObject({ code: 0, stdout: `${URI}\n` });
   const { stdout } = await uri("-c", file, "-U", "shop app", "-d", "a/b", "--prefer-standby");
   expect(stdout).toBe(`postgresql://shop%20app@${HOSTS}/a%2Fb?target_session_attrs=prefer-standby\n`);
@@ -35,26 +35,26 @@ test("quorate uri prints the URI of the members, with options for role, database
 
 test("quorate uri reports why no URI is available", async () => {
   const { file, portOf } = await servedCluster();
-  const silent = await uri("-c", file);
-  expect(silent).toMatchObject({ code: 3, stdout: "" });
-  expect(errorCode(silent)).toBe("no_sidecar_answered");
-  expect(silent.stderr).toContain(`127.0.0.1:${portOf("n1")}`);
-  const early = await uri("-c", await served(null));
+  const unreachable = await uri("-c", file);
+  expect(unreachable).toMatchObject({ code: 3, stdout: "" });
+  expect(errorCode(unreachable)).toBe("no_sidecar_answered");
+  expect(unreachable.stderr).toContain(`127.0.0.1:${portOf("n1")}`);
+  const early = await uri("-c", await serveStatus(null));
   expect(early).toMatchObject({ code: 1, stdout: "" });
   expect(errorCode(early)).toBe("not_bootstrapped");
 });
 
 async function psql(args: readonly string[], code: number | null = 0) {
   const runs: PsqlRun[] = [];
-  const run = async (given: PsqlRun) => {
-    runs.push(given);
+  const run = async (psqlRun: PsqlRun) => {
+    runs.push(psqlRun);
     return code;
   };
   return { ...(await cli(["psql", ...args], [registerPsql(run)])), run: runs[0] };
 }
 
 test("quorate psql passes on the arguments after -- and exits with the code of psql", async () => {
-  const file = await served();
+  const file = await serveStatus();
   const query = await psql(["-c", file, "shop", "--", "-c", "select 1"], 3);
   expect(query.code).toBe(3);
   const address = URI.replace("/postgres?", "/shop?");
@@ -63,12 +63,12 @@ test("quorate psql passes on the arguments after -- and exits with the code of p
 });
 
 test("quorate psql --node contacts no sidecar and uses the locally stored password", async () => {
-  const folder = await tempDir();
-  const file = join(folder, "quorate.yaml");
-  const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${folder}/n1 }, n2: { host: "fd00::2", data_dir: ${folder}/n2 } }`;
+  const dir = await tempDir();
+  const file = join(dir, "quorate.yaml");
+  const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${dir}/n1 }, n2: { host: "fd00::2", data_dir: ${dir}/n2 } }`;
   await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
-  await mkdir(join(folder, "n1/state"), { recursive: true });
-  await writeFile(join(folder, "n1/state/credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
+  await mkdir(join(dir, "n1/state"), { recursive: true });
+  await writeFile(join(dir, "n1/state/credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
   const { run } = await psql(["-c", file, "--node", "n2"]);
   expect(run).toMatchObject({
     args: [],
@@ -98,9 +98,9 @@ test("quorate psql uses the socket of a local leader, or of --node if the passwo
   const socket = join(dirname(file), "n1/state/socket");
   await mkdir(socket, { recursive: true });
   await writeFile(join(socket, ".s.PGSQL.50"), "");
-  const own = `postgresql://postgres@/shop?host=${encodeURIComponent(socket)}&port=50`;
-  expect(await address("shop")).toBe(own);
-  expect(await address("--node", "n1", "-d", "shop")).toBe(own);
+  const socketAddress = `postgresql://postgres@/shop?host=${encodeURIComponent(socket)}&port=50`;
+  expect(await address("shop")).toBe(socketAddress);
+  expect(await address("--node", "n1", "-d", "shop")).toBe(socketAddress);
   expect(await address("--node", "n2")).toBe("postgresql://postgres@127.0.0.1:51/postgres");
   expect(await address("-U", "app")).toBe(URI.replace("postgres@", "app@"));
   // Restoring a dump may change the stored password and then reconnect.
@@ -118,9 +118,9 @@ test("a socket path that is too long for psql is not used", async () => {
     await writeFile(join(data_dir, "state/socket/.s.PGSQL.50"), "");
     return { data_dir, postgres: { port: 50, superuser: { user: "postgres" } } } as NodeConfig;
   };
-  const home = await tempDir();
-  expect(await socketUri(await node(join(home, "n1")), { database: "shop" })).toContain("state%2Fsocket");
-  expect(await socketUri(await node(join(home, "long".repeat(20))), { database: "shop" })).toBeNull();
+  const rootDir = await tempDir();
+  expect(await socketUri(await node(join(rootDir, "n1")), { database: "shop" })).toContain("state%2Fsocket");
+  expect(await socketUri(await node(join(rootDir, "long".repeat(20))), { database: "shop" })).toBeNull();
 });
 
 test("quorate psql reports a query passed to -c, and a missing psql binary", async () => {
@@ -128,26 +128,26 @@ test("quorate psql reports a query passed to -c, and a missing psql binary", asy
   expect(query.code).toBe(64);
   expect(errorCode(query)).toBe("file_not_found");
   expect(query.stderr).toContain("quorate psql -- -c 'select 1'\n");
-  const missing = await psql(["-c", await served()], null);
+  const missing = await psql(["-c", await serveStatus()], null);
   expect(missing.code).toBe(1);
   expect(errorCode(missing)).toBe("psql_not_installed");
 });
 
 test("the user's PGPASSWORD takes precedence, and a missing psql yields no exit code", async () => {
-  const folder = await tempDir();
+  const dir = await tempDir();
   const script = `#!/bin/sh
 [ "$1" = --version ] && echo "psql (PostgreSQL) 16.1" && exit
 test "$PGPASSWORD-$PGREQUIREAUTH-$*" = "$WANTED" && exit 3`;
-  await writeFile(join(folder, "psql"), script, { mode: 0o755 });
-  const run = { args: ["-x"], uri: URI, password: "ours", binDirs: [folder] };
-  expect(await psqlOf({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(run)).toBe(3);
-  expect(await psqlOf({ WANTED: `ours-scram-sha-256,none--x --dbname ${URI}` })(run)).toBe(3);
-  expect(await psqlOf({ WANTED: `---x --dbname ${URI}` })({ ...run, password: null })).toBe(3);
-  expect(await psqlOf({})({ ...run, binDirs: [] })).toBeNull();
+  await writeFile(join(dir, "psql"), script, { mode: 0o755 });
+  const run = { args: ["-x"], uri: URI, password: "ours", binDirs: [dir] };
+  expect(await createPsqlRunner({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(run)).toBe(3);
+  expect(await createPsqlRunner({ WANTED: `ours-scram-sha-256,none--x --dbname ${URI}` })(run)).toBe(3);
+  expect(await createPsqlRunner({ WANTED: `---x --dbname ${URI}` })({ ...run, password: null })).toBe(3);
+  expect(await createPsqlRunner({})({ ...run, binDirs: [] })).toBeNull();
   const first = { ...run, uri: URI.replace("@", "@%2Fdata%2Fsocket:5432,") };
-  expect(await psqlOf({ WANTED: `ours-scram-sha-256,none--x --dbname ${first.uri}` })(first)).toBe(3);
+  expect(await createPsqlRunner({ WANTED: `ours-scram-sha-256,none--x --dbname ${first.uri}` })(first)).toBe(3);
   // The socket does not request a password, so it is not used with the user's own password.
-  expect(await psqlOf({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(first)).toBe(3);
+  expect(await createPsqlRunner({ PGPASSWORD: "mine", WANTED: `mine---x --dbname ${URI}` })(first)).toBe(3);
 });
 
 test("list is an alias of status", async () => {

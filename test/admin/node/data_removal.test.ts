@@ -1,18 +1,18 @@
 import { mkdir, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type NodeDataPorts, whyNotWhole } from "../../../src/admin/node/data_removal.js";
+import { dataRemovalBlocker, type NodeDataPorts } from "../../../src/admin/node/data_removal.js";
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
-import { freshDurable } from "../../../src/core/state/durable.js";
+import { initialDurable } from "../../../src/core/state/durable.js";
 import { durableCodec } from "../../../src/store/durable_codec.js";
-import { knownSystem } from "../../../src/store/known_system.js";
+import { readSystemIdentifier } from "../../../src/store/known_system.js";
 import { StateFile } from "../../../src/store/state_file.js";
 import { tempDir } from "../../temp_dir.js";
 
 const ports: NodeDataPorts = {
-  leaveRoot: async () => undefined,
+  dropRoot: async () => undefined,
   lock: () => Promise.reject(new Error("unexpected call of lock")),
-  knownSystem,
+  storedSystemIdentifier: readSystemIdentifier,
   findPostmaster: () => Promise.resolve(null),
   outsideParts: () => Promise.resolve([]),
 };
@@ -22,7 +22,7 @@ async function nodeWith(system: bigint | null, postgresDir: string | null = null
   await mkdir(join(data_dir, "pgdata"));
   await mkdir(join(data_dir, "state"));
   await writeFile(join(data_dir, "pgdata", "PG_VERSION"), "15\n");
-  const durable = { ...freshDurable("shop", "n1", "abc"), systemIdentifier: system === null ? null : String(system) };
+  const durable = { ...initialDurable("shop", "n1", "abc"), systemIdentifier: system === null ? null : String(system) };
   const identity = { cluster: "shop", node: "n1", incarnation: "abc", system_identifier: system };
   const file = new StateFile({ directory: join(data_dir, "state"), cluster: "shop", node: "n1", codec: durableCodec });
   await file.read();
@@ -32,10 +32,10 @@ async function nodeWith(system: bigint | null, postgresDir: string | null = null
 
 test("no command removes data that a sidecar did not create or adopt", async () => {
   const unknown = await nodeWith(null);
-  expect(await whyNotWhole(unknown, ports)).toContain(join(unknown.data_dir, "pgdata"));
-  expect(await whyNotWhole(await nodeWith(73n), ports)).toBeNull();
-  expect(await whyNotWhole(await nodeWith(73n, "/srv/main"), ports)).toContain("/srv/main");
+  expect(await dataRemovalBlocker(unknown, ports)).toContain(join(unknown.data_dir, "pgdata"));
+  expect(await dataRemovalBlocker(await nodeWith(73n), ports)).toBeNull();
+  expect(await dataRemovalBlocker(await nodeWith(73n, "/srv/main"), ports)).toContain("/srv/main");
   const torn = await nodeWith(73n);
   await truncate(join(torn.data_dir, "state", "quorate.state"), 40);
-  expect(await whyNotWhole(torn, ports)).toContain(join(torn.data_dir, "pgdata"));
+  expect(await dataRemovalBlocker(torn, ports)).toContain(join(torn.data_dir, "pgdata"));
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { endsItsContainer } from "../../../src/admin/node/startup_checks.js";
+import { isContainerMainProcess } from "../../../src/admin/node/startup_checks.js";
 
 /** Each case lists the sidecar's ancestors as [pid, name], nearest first. The parent of the last one is not visible. */
 test.each<[string, [number, string][], boolean]>([
@@ -24,14 +24,14 @@ test.each<[string, [number, string][], boolean]>([
     ],
     false,
   ],
-])("a sidecar that %s", (_, parents, ends) => {
+])("a sidecar that %s", (_, parents, stopsContainer) => {
   const parentWith = (pid: number) => {
     const at = parents.findIndex(([number]) => number === pid);
     return { name: parents[at]?.[1] ?? "", ppid: parents[at + 1]?.[0] ?? 0 };
   };
-  expect(endsItsContainer(parents[0]?.[0] ?? 0, parentWith)).toBe(ends);
+  expect(isContainerMainProcess(parents[0]?.[0] ?? 0, parentWith)).toBe(stopsContainer);
 });
 
 test("the test process is not detected as the main process of a container", () => {
-  expect(endsItsContainer()).toBe(false);
+  expect(isContainerMainProcess()).toBe(false);
 });

@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { requireMaterial } from "../../../src/admin/sidecars/certificates.js";
+import { requireClientTls } from "../../../src/admin/sidecars/certificates.js";
 import type { CliContext } from "../../../src/cli/context.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { cli } from "../../cli/cli_run.js";
@@ -12,8 +12,8 @@ const node = (id: string, host: string) =>
   `${id}: { host: ${host}, tls: { ${PATHS.replaceAll("X", `quorate-tls/nodes/${id}`)} } }`;
 
 test("a command presents the admin certificate by default, and the node certificate with --node", async () => {
-  const folder = await tempDir();
-  const file = join(folder, "quorate.yaml");
+  const dir = await tempDir();
+  const file = join(dir, "quorate.yaml");
   await writeFile(
     file,
     `cluster: shop\nnodes: { ${node("n1", "10.0.0.1")}, ${node("n2", "10.0.0.2")} }\npolicy: majority\n`,
@@ -22,7 +22,7 @@ test("a command presents the admin certificate by default, and the node certific
   const loaded = await loadConfig({ file, env: {}, secrets: "skip" });
   if (loaded.kind === "refused") throw new Error(JSON.stringify(loaded.problems));
   const context = { hosts: ["10.0.0.1"] } as unknown as CliContext;
-  const shown = async (id?: string) => (await requireMaterial(context, loaded.config, id))?.identity;
-  expect(await shown()).toMatchObject({ kind: "admin" });
-  expect(await shown("n2")).toMatchObject({ node: "n2" });
+  const presentedIdentity = async (id?: string) => (await requireClientTls(context, loaded.config, id))?.identity;
+  expect(await presentedIdentity()).toMatchObject({ kind: "admin" });
+  expect(await presentedIdentity("n2")).toMatchObject({ node: "n2" });
 });

@@ -4,13 +4,13 @@ import { registerMove } from "../../../src/cli/commands/move.js";
 import { registerPooler } from "../../../src/cli/commands/pooler.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import { migration } from "../../../src/migration/index.js";
-import { checkBouncer } from "../../../src/pooler/check.js";
+import { checkPgBouncer } from "../../../src/pooler/check.js";
 import { startAgent } from "../../../src/pooler/service.js";
 import { cli } from "../cli_run.js";
 
 const COMMANDS = [
   registerMove({ ...migration, environment: {} }),
-  registerPooler({ check: checkBouncer, start: startAgent }),
+  registerPooler({ check: checkPgBouncer, start: startAgent }),
 ];
 
 /** The options that the action of the command would receive. The action itself does not run. */

@@ -4,7 +4,7 @@ import { registerLeave } from "../../../src/cli/commands/leave.js";
 import { cli, errorCode } from "../cli_run.js";
 
 const leave = registerLeave(() => Promise.reject(new Error("not reached")));
-const planAdoption = (place: string) => Promise.reject(new Error(`no Postgres at ${place}`));
+const planAdoption = (location: string) => Promise.reject(new Error(`no Postgres at ${location}`));
 const run = (...args: string[]) => cli(args, [registerAdopt, leave], {}, { planAdoption });
 
 test.each([

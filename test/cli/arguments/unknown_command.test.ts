@@ -37,9 +37,9 @@ const COMMANDS = [
   registerResume,
   registerRemove,
   registerReinit({
-    leaveRoot: UNUSED,
+    dropRoot: UNUSED,
     lock: UNUSED,
-    knownSystem: UNUSED,
+    storedSystemIdentifier: UNUSED,
     findPostmaster: UNUSED,
     outsideParts: UNUSED,
   }),
@@ -48,21 +48,21 @@ const COMMANDS = [
   registerPsql(UNUSED),
 ];
 
-async function typedAs(words: string) {
+async function runLine(line: string) {
   const file = join(await tempDir(), "quorate.yaml");
   // Nothing listens on these ports, in case an invalid command line is executed.
   const nodes = (await freePorts(3)).map(
     (port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
   );
   await writeFile(file, `cluster: shop\nnodes: { ${nodes.join(", ")} }\npolicy: majority\n`);
-  return cli(words.split(" "), COMMANDS, { QUORATE_CONFIG: file });
+  return cli(line.split(" "), COMMANDS, { QUORATE_CONFIG: file });
 }
 
 /** The corrected command on the last line, after its label; null if there is none. */
 const suggested = (stderr: string) => /^[\w ]+: (quorate .*)\n(?![\s\S])/m.exec(stderr)?.[1] ?? null;
 
 /** Pairs of typed and intended command, grouped by the origin of the mistake. */
-const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
+const MISTAKES: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   patronictl: [
     ["switchover --master n1", "switchover"],
     ["switchover --leader n1 --candidate n2", "switchover --to n2"],
@@ -155,24 +155,24 @@ const TYPED: Readonly<Record<string, readonly (readonly [string, string])[]>> = 
   ],
 };
 
-const rows = Object.entries(TYPED).flatMap(([from, lines]) =>
-  lines.map(([typed, meant]) => [from, typed, meant] as const),
+const rows = Object.entries(MISTAKES).flatMap(([from, lines]) =>
+  lines.map(([typed, intended]) => [from, typed, intended] as const),
 );
 
-test.each(rows)("%s: quorate %s", async (_, typed, meant) => {
-  const { code, stdout, stderr } = await typedAs(typed);
-  expect([code, stdout, suggested(stderr)]).toEqual([64, "", `quorate ${meant}`]);
+test.each(rows)("%s: quorate %s", async (_, typed, intended) => {
+  const { code, stdout, stderr } = await runLine(typed);
+  expect([code, stdout, suggested(stderr)]).toEqual([64, "", `quorate ${intended}`]);
 });
 
-const NOT_UNDERSTOOD = [
+const WITHOUT_SUGGESTION = [
   ...["adopt --check", "adopt --plan", "reinit n2 --noop", "reinit shop", "remove n3 --dry-run", "remove --node n3"],
   ...["failover --dry-run", "switchover --in 5m", "promote n9", "pause n2", "restart n2 later", "psql --node n9"],
 ];
 
-test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDERSTOOD])(
+test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...WITHOUT_SUGGESTION])(
   "quorate %s suggests no destructive command",
   async (typed) => {
-    const { code, stderr } = await typedAs(typed);
+    const { code, stderr } = await runLine(typed);
     expect([code, suggested(stderr)]).toEqual([64, null]);
   },
 );
@@ -180,7 +180,7 @@ test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...NOT_UNDE
 test.each(["restart", "reinit", "maintenance"])(
   "quorate %s with an unknown node does not suggest another node",
   async (command) => {
-    const { code, stderr } = await typedAs(`${command} nosuch`);
+    const { code, stderr } = await runLine(`${command} nosuch`);
     expect(code).toBe(64);
     expect(errorCode({ stderr })).toBe("unknown_node");
     expect(suggested(stderr)).toBeNull();
@@ -190,7 +190,7 @@ test.each(["restart", "reinit", "maintenance"])(
 test.each(["remove n3", "cancel", "config diff", "adopt --dry-run", "give-up n3", "reload", "maintenance n3"])(
   "quorate %s contacts no sidecar if --node is unknown",
   async (command) => {
-    const { code, stderr } = await typedAs(`${command} --node nosuch`);
+    const { code, stderr } = await runLine(`${command} --node nosuch`);
     expect([code, errorCode({ stderr })]).toEqual([64, "unknown_node"]);
   },
 );

@@ -4,7 +4,7 @@ import { adoptShape } from "../../../src/api/operation_schemas.js";
 import { registerAdopt } from "../../../src/cli/commands/adopt.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { AdoptRequest, AdoptResult } from "../../../src/core/messages/operators.js";
-import { party } from "../../transport/cluster_of_transports.js";
+import { createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { statusOf } from "../statuses.js";
@@ -29,11 +29,11 @@ const NOT_HERE = {
 } as const satisfies AdoptResult;
 
 /** Starts two fake sidecars: n1 redirects to n2, which runs the primary. */
-async function served(answer: (request: AdoptRequest) => AdoptResult) {
+async function startSidecars(respond: (request: AdoptRequest) => AdoptResult) {
   const { file, portOf } = await servedCluster();
-  const asked: { readonly id: string; readonly request: AdoptRequest }[] = [];
+  const requests: { readonly id: string; readonly request: AdoptRequest }[] = [];
   for (const id of ["n1", "n2"]) {
-    const { transport } = party({
+    const { transport } = createPeer({
       id,
       port: portOf(id),
       peers: [],
@@ -41,48 +41,48 @@ async function served(answer: (request: AdoptRequest) => AdoptResult) {
       deliver: (arrival) => {
         if (arrival.kind !== "adopt") return;
         const { call, request } = arrival;
-        asked.push({ id, request });
-        transport.answer({ kind: "answer_handover", call, result: id === "n1" ? NOT_HERE : answer(request) });
+        requests.push({ id, request });
+        transport.answer({ kind: "answer_handover", call, result: id === "n1" ? NOT_HERE : respond(request) });
       },
     });
     await transport.start();
   }
-  return { file, asked };
+  return { file, requests };
 }
 
-const answering =
+const confirming =
   (yes: boolean, isTty = true): RegisterCommand =>
   (program, context) =>
     registerAdopt(program, context, {
       interrupts: new EventEmitter(),
-      answerer: { isTty, yes: () => Promise.resolve(yes) },
+      prompter: { isTty, confirm: () => Promise.resolve(yes) },
     });
 
 const done = (request: AdoptRequest): AdoptResult => (request.dryRun ? PLAN : { kind: "done", leader: "n2", term: 2n });
 
 test("contacts the node with the primary, prints the plan, and adopts after confirmation", async () => {
-  const { file, asked } = await served(done);
-  const { code, stdout } = await cli(["adopt", "-c", file], [answering(true)]);
+  const { file, requests } = await startSidecars(done);
+  const { code, stdout } = await cli(["adopt", "-c", file], [confirming(true)]);
   expect(stdout).toMatch(/^ *n1 .*\n *n2 .*\n *n3 /m);
   expect(code).toBe(0);
-  expect(asked.map(({ id, request }) => `${id} ${request.dryRun}`)).toEqual(["n1 true", "n2 true", "n2 false"]);
+  expect(requests.map(({ id, request }) => `${id} ${request.dryRun}`)).toEqual(["n1 true", "n2 true", "n2 false"]);
 });
 
 test.each([
   ["the user declines", true, 4, "not_confirmed"],
   ["there is no terminal and no --yes", false, 64, "confirmation_required"],
-])("changes nothing if %s", async (_, isTty, wanted, cause) => {
-  const { file, asked } = await served(done);
-  const { code, stderr } = await cli(["adopt", "-c", file], [answering(false, isTty)]);
+])("changes nothing if %s", async (_, isTty, expectedCode, cause) => {
+  const { file, requests } = await startSidecars(done);
+  const { code, stderr } = await cli(["adopt", "-c", file], [confirming(false, isTty)]);
   expect(errorCode({ stderr })).toBe(cause);
-  expect(code).toBe(wanted);
-  expect(asked.every(({ request }) => request.dryRun)).toBe(true);
+  expect(code).toBe(expectedCode);
+  expect(requests.every(({ request }) => request.dryRun)).toBe(true);
 });
 
 test("a refusal lists all blockers, also in JSON", async () => {
   const refusal = { code: "not_adoptable", reason: "n3 holds another system", missing: ["n3"], nextStep: "move it" };
-  const { file } = await served(() => ({ kind: "refused", refusal }) as AdoptResult);
-  const { code, stdout } = await cli(["adopt", "--yes", "-o", "json", "-c", file], [answering(true)]);
+  const { file } = await startSidecars(() => ({ kind: "refused", refusal }) as AdoptResult);
+  const { code, stdout } = await cli(["adopt", "--yes", "-o", "json", "-c", file], [confirming(true)]);
   expect(code).toBe(4);
   expect(adoptShape.parse(JSON.parse(stdout))).toMatchObject({ ok: false, refusal: { missing: ["n3"] }, plan: null });
 });
@@ -93,21 +93,25 @@ test("manual steps are printed after the plan, and adoption is refused until the
     nextStep: "echo disabled > start.conf",
   };
   const refusal = { code: "not_adoptable", missing: ["n2"], ...step } as const;
-  const { file, asked } = await served(() => ({ kind: "refused", refusal, plan: { ...PLAN.plan, toDo: [step] } }));
-  const { code, stdout } = await cli(["adopt", "--dry-run", "-c", file], [answering(true)]);
+  const { file, requests } = await startSidecars(() => ({
+    kind: "refused",
+    refusal,
+    plan: { ...PLAN.plan, toDo: [step] },
+  }));
+  const { code, stdout } = await cli(["adopt", "--dry-run", "-c", file], [confirming(true)]);
   expect(code).toBe(4);
   expect(stdout.split(/^ *n3 /m)[1]).toContain(step.reason);
-  const json = await cli(["adopt", "--yes", "--json", "-c", file], [answering(true)]);
+  const json = await cli(["adopt", "--yes", "--json", "-c", file], [confirming(true)]);
   expect(adoptShape.parse(JSON.parse(json.stdout))).toMatchObject({
     refusal: { code: "not_adoptable" },
     plan: { leader: "n2", to_do: [{ reason: step.reason, next_step: step.nextStep }] },
   });
-  expect(asked.every(({ request }) => request.dryRun)).toBe(true);
+  expect(requests.every(({ request }) => request.dryRun)).toBe(true);
 });
 
 test("describes the role of each node in the plan, and the result", { tags: ["wording"] }, async () => {
-  const { file } = await served(done);
-  const { stdout } = await cli(["adopt", "-c", file], [answering(true)]);
+  const { file } = await startSidecars(done);
+  const { stdout } = await cli(["adopt", "-c", file], [confirming(true)]);
   expect(stdout).toContain("n2  its primary becomes the leader");
   expect(stdout).toContain("n3  its standby follows, with its data as it is");
   expect(stdout).toContain("n2 leads term 2");

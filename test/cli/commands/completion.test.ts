@@ -11,13 +11,13 @@ import { cli } from "../cli_run.js";
 const REGISTERED = [registerStatus, registerRemove, registerReport];
 
 /** Returns the completions that bash offers after `words`. */
-async function offered(words: readonly string[]): Promise<readonly string[]> {
+async function completions(words: readonly string[]): Promise<readonly string[]> {
   const { stdout } = await cli(["completion", "bash"], REGISTERED);
-  const folder = await tempDir();
-  await writeFile(join(folder, "quorate.yaml"), "");
+  const dir = await tempDir();
+  await writeFile(join(dir, "quorate.yaml"), "");
   const press = `COMP_WORDS=(quorate "$@"); COMP_CWORD=$#; _quorate; printf '%s\\n' "\${COMPREPLY[@]}"`;
   const args = ["--norc", "-c", `${stdout}\n${press}`, "test", ...words];
-  return execFileSync("bash", args, { encoding: "utf8", cwd: folder }).trim().split("\n");
+  return execFileSync("bash", args, { encoding: "utf8", cwd: dir }).trim().split("\n");
 }
 
 test.each([
@@ -41,7 +41,7 @@ test.each([
     ["bash", "zsh", "--help"],
   ],
 ])("completes %j to %j", async (words, expected) => {
-  expect(await offered(words)).toEqual(expected);
+  expect(await completions(words)).toEqual(expected);
 });
 
 test("the man page lists commands, options and exit codes, and groff reports no warnings", async () => {

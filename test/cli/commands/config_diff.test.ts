@@ -7,7 +7,7 @@ import { loadConfig } from "../../../src/config/load.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { configurationText } from "../../../src/sidecar/reload/reloadable.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli } from "../cli_run.js";
 
 afterEach(closeAll);
@@ -15,29 +15,34 @@ afterEach(closeAll);
 const diff = (...args: string[]) => cli(["config", "diff", ...args], [registerConfigCheck]);
 
 /** Starts a fake sidecar for each node, with the given configuration file. */
-async function sidecars(of: Readonly<Record<string, string>>, ports: readonly number[]): Promise<void> {
-  for (const [i, [id, file]] of Object.entries(of).entries()) {
+async function startSidecars(files: Readonly<Record<string, string>>, ports: readonly number[]): Promise<void> {
+  for (const [i, [id, file]] of Object.entries(files).entries()) {
     const read = await loadConfig({ file, env: {}, secrets: "skip" });
     if (read.kind !== "loaded") throw new Error(JSON.stringify(read.problems));
     const port = ports[i] ?? 0;
-    await party({ id, port, peers: [], configuration: () => configurationText(read.config, id) }).transport.start();
+    await createPeer({
+      id,
+      port,
+      peers: [],
+      configuration: () => configurationText(read.config, id),
+    }).transport.start();
   }
 }
 
 test("reports how each sidecar differs from the file, and the commands that apply the file", async () => {
   const ports = await freePorts(3);
-  const folder = await tempDir();
+  const dir = await tempDir();
   const write = async (name: string, more: string) => {
     const nodes = ports.map(
       (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
     );
-    const file = join(folder, name);
+    const file = join(dir, name);
     await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n${more}`);
     return file;
   };
   const file = await write("quorate.yaml", "postgres: { settings: { work_mem: 8MB } }\n");
   const old = await write("old.yaml", "postgres: { settings: { work_mem: 4MB } }\n");
-  await sidecars({ n1: file, n2: old }, ports);
+  await startSidecars({ n1: file, n2: old }, ports);
   const { code, stdout } = await diff("-c", file, "--json");
   const { nodes, next } = configDiffShape.parse(JSON.parse(stdout));
   expect([code, nodes[0]?.differs, nodes[2]?.reason === null]).toEqual([1, [], false]);
@@ -63,7 +68,7 @@ test("ignores the file's directory and passwords, but reports an extension setti
     await writeFile(file, `cluster: shop\nnodes: { n1: ${node}, ${others} }\npolicy: majority\n`);
     return file;
   };
-  await sidecars({ n1: await write() }, ports);
+  await startSidecars({ n1: await write() }, ports);
   const differs = async (file: string) =>
     configDiffShape.parse(JSON.parse((await diff("-c", file, "--json")).stdout)).nodes[0];
   expect(await differs(await write())).toMatchObject({ reason: null, differs: [] });

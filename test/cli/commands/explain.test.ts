@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { explain } from "../../../src/admin/analysis/explanation.js";
+import { explainCluster } from "../../../src/admin/analysis/explanation.js";
 import { describeSets } from "../../../src/admin/analysis/what_if.js";
 import { explainShape } from "../../../src/api/inspection_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
@@ -11,7 +11,8 @@ import { servedCluster } from "../served_cluster.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
 const plain = paintFor({}, false);
-const explained = (answers: ReturnType<typeof answersOf>) => explain({ cluster: "shop", answers, start: "start n1" });
+const explained = (answers: ReturnType<typeof answersOf>) =>
+  explainCluster({ cluster: "shop", answers, startHint: "start n1" });
 const text = (answers: ReturnType<typeof answersOf>) => renderExplanation(explained(answers), plain);
 
 const NO_QUORUM: StatusJson["blocked"] = {
@@ -24,7 +25,7 @@ const NO_QUORUM: StatusJson["blocked"] = {
 
 describe("the fields of the explanation", () => {
   const lost = { leader: null, established: false, survives: [], spare: [] };
-  const gone = { n3: { reachable: false, why_not: "connection refused" } };
+  const down = { n3: { reachable: false, why_not: "connection refused" } };
   const nobody = { without_pause: [], with_failover: [] };
 
   test.each([
@@ -40,7 +41,7 @@ describe("the fields of the explanation", () => {
     ],
     [
       "a node that is down",
-      answersOf(statusOf({ survives: [], spare: [] }, gone), ["n1", "n2"]),
+      answersOf(statusOf({ survives: [], spare: [] }, down), ["n1", "n2"]),
       { state: "degraded", writable: true, reasons: ["n3: connection refused"], may_die: nobody },
     ],
     [
@@ -78,15 +79,15 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
   });
 
   test("one node down: degraded, with the reason, and no further failure is tolerated", () => {
-    const gone: Partial<NodeJson> = { reachable: false, postgres: null, role: "none", seen_age_ms: 12_340 };
-    const status = statusOf({ survives: [], spare: [] }, { n3: { ...gone, why_not: "connection refused" } });
-    const told = explained(answersOf(status, ["n1", "n2"]));
-    expect(told.nodes[2]).toEqual({
+    const down: Partial<NodeJson> = { reachable: false, postgres: null, role: "none", seen_age_ms: 12_340 };
+    const status = statusOf({ survives: [], spare: [] }, { n3: { ...down, why_not: "connection refused" } });
+    const output = explained(answersOf(status, ["n1", "n2"]));
+    expect(output.nodes[2]).toEqual({
       id: "n3",
       answers: false,
       says: "does not answer (nothing listens there); last heard by n1 12.3 s ago",
     });
-    const rendered = renderExplanation(told, plain);
+    const rendered = renderExplanation(output, plain);
     expect(rendered).toMatch(/followers +none: if one more fails, commits wait$/m);
     expect(rendered).toMatch(/with the leader +no: if n1 fails, no node can take over until it or others are back$/m);
   });
@@ -113,8 +114,8 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(explained(answersOf(statusOf({ ...lost, ruleset: null, system_identifier: null }))).summary).toBe(
       "the cluster does not exist yet",
     );
-    const told = { ...NO_QUORUM, code: "founded_already", reason: "the data is on n3" };
-    expect(explained(answersOf(statusOf({ ...lost, ruleset: null, blocked: told })))).toMatchObject({
+    const output = { ...NO_QUORUM, code: "founded_already", reason: "the data is on n3" };
+    expect(explained(answersOf(statusOf({ ...lost, ruleset: null, blocked: output })))).toMatchObject({
       summary: "the cluster exists, but no node that is heard has its data",
       reasons: expect.arrayContaining(["the data is on n3"]),
     });
@@ -131,9 +132,9 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     const answers = [one, two, { id: "n3", status: behind, reason: null, certificateUntilMs: null }].flatMap(
       (answer) => answer ?? [],
     );
-    const told = explained(answers);
-    expect(told.nodes[2]?.says).toBe("knows no leader; has promised term 4; Postgres stopped");
-    expect(told.reasons).toContain("n3 says that n2 leads term 2");
+    const output = explained(answers);
+    expect(output.nodes[2]?.says).toBe("knows no leader; has promised term 4; Postgres stopped");
+    expect(output.reasons).toContain("n3 says that n2 leads term 2");
   });
 
   test("nodes that are not ready: shows their current activity", () => {
@@ -166,8 +167,8 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
   });
 
   test("no sidecar responds", () => {
-    const told = explained(answersOf(statusOf(), []));
-    expect(told.nodes[0]?.says).toBe("does not answer (nothing listens there)");
+    const output = explained(answersOf(statusOf(), []));
+    expect(output.nodes[0]?.says).toBe("does not answer (nothing listens there)");
   });
 });
 
@@ -193,7 +194,7 @@ describe("formatting of node sets", { tags: ["wording"] }, () => {
       "n1 and n2, or n1 and n3",
     ],
     [[["n1", "n2"], ["n3"]], "n1 and n2, or n3"],
-  ])("%j", (sets, said) => expect(describeSets(sets)).toBe(said));
+  ])("%j", (sets, expected) => expect(describeSets(sets)).toBe(expected));
 });
 
 describe("colors", () => {
@@ -203,29 +204,29 @@ describe("colors", () => {
     [{ NO_COLOR: "1" }, true, false],
     [{ NO_COLOR: "" }, true, true],
     [{ TERM: "dumb" }, true, false],
-  ])("environment %j, terminal %s: %s", (env, isTty, coloured) => {
-    expect(paintFor(env, isTty).red("x") !== "x").toBe(coloured);
+  ])("environment %j, terminal %s: %s", (env, isTty, colored) => {
+    expect(paintFor(env, isTty).red("x") !== "x").toBe(colored);
   });
 });
 
 describe("quorate explain", () => {
   test("prints JSON that matches its schema; exits with 0, or 3 if no sidecar responds", async () => {
     const { file, serve } = await servedCluster();
-    const silent = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
-    expect(silent.code).toBe(3);
-    expect(explainShape.parse(JSON.parse(silent.stdout)).next_step).toMatch(/ run -c \S+ --node n1/);
+    const unreachable = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
+    expect(unreachable.code).toBe(3);
+    expect(explainShape.parse(JSON.parse(unreachable.stdout)).next_step).toMatch(/ run -c \S+ --node n1/);
     await serve("n1", { snapshot: () => JSON.stringify(statusOf({ blocked: NO_QUORUM })) });
     await serve("n2", { snapshot: () => "no JSON" });
     const blocked = await cli(["explain", "-c", file, "-o", "json"], [registerExplain]);
     expect(blocked.code).toBe(0);
-    const told = explainShape.parse(JSON.parse(blocked.stdout));
-    expect(told).toMatchObject({ writable: false, missing: ["n2", "n3"] });
-    expect(told.nodes.map(({ answers }) => answers)).toEqual([true, false, false]);
+    const output = explainShape.parse(JSON.parse(blocked.stdout));
+    expect(output).toMatchObject({ writable: false, missing: ["n2", "n3"] });
+    expect(output.nodes.map(({ answers }) => answers)).toEqual([true, false, false]);
   });
 
   test("reports why the leader was chosen, and the effect of losing nodes", async () => {
     const { file, serve } = await servedCluster();
-    const led = {
+    const termEntry = {
       term: 3,
       leader: "n1",
       at: "2026-12-01T10:00:00.000Z",
@@ -241,7 +242,7 @@ describe("quorate explain", () => {
       phases: null,
       changes: [],
     };
-    const history = { schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [led] };
+    const history = { schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [termEntry] };
     await serve("n1", { snapshot: () => JSON.stringify(statusOf()), history: async () => JSON.stringify(history) });
     const { stdout } = await cli(["explain", "-c", file], [registerExplain]);
     expect(stdout).toMatch(/2026-12-01 10:00:00 UTC.*n2 is silent\n.*its log is the newest/);

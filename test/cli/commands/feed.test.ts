@@ -15,16 +15,16 @@ const terminal = {
 };
 
 function run(...argv: readonly string[]) {
-  const own = {
+  const dependencies = {
     stdin: new PassThrough(),
     stdout: new PassThrough(),
     stderr: new PassThrough(),
     terminal,
-    leaveReader: () => undefined,
+    abandonReader: () => undefined,
     environment: {},
     roleOf: () => ({ user: "quorate_feed", password: null }),
   };
-  return cli(["feed", ...argv], [registerFeed(own)]);
+  return cli(["feed", ...argv], [registerFeed(dependencies)]);
 }
 
 const TABLE: Table = {
@@ -88,7 +88,7 @@ test("invalid options are rejected before connecting", async () => {
 
 test("control characters are escaped on a terminal without changing the JSON value", async () => {
   const line = `${JSON.stringify({ note: "\u009b2J \u00e9" })}\n`;
-  const shown = async (isTTY: boolean) => {
+  const printed = async (isTTY: boolean) => {
     const stdout = Object.assign(new PassThrough(), { isTTY });
     const { signal } = new AbortController();
     const output = new FeedOutput({ stdout, written: () => undefined, failed: () => undefined, signal });
@@ -96,6 +96,6 @@ test("control characters are escaped on a terminal without changing the JSON val
     await output.end();
     return String(stdout.read());
   };
-  expect(await shown(false)).toBe(line);
-  expect(await shown(true)).toBe('{"note":"\\u009b2J \u00e9"}\n');
+  expect(await printed(false)).toBe(line);
+  expect(await printed(true)).toBe('{"note":"\\u009b2J \u00e9"}\n');
 });

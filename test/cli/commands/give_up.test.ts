@@ -2,20 +2,20 @@ import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { planGiveUp, planText } from "../../../src/admin/leadership/force_removal_plan.js";
-import { giveUpShape } from "../../../src/api/operation_schemas.js";
+import { formatForceRemovalPlan, planForceRemoval } from "../../../src/admin/leadership/force_removal_plan.js";
+import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
 import { registerGiveUp } from "../../../src/cli/commands/give_up.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/operators.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
 afterEach(closeAll);
 
-const GONE: Partial<NodeJson> = {
+const LOST_NODE: Partial<NodeJson> = {
   reachable: false,
   role: "none",
   postgres: null,
@@ -23,47 +23,49 @@ const GONE: Partial<NodeJson> = {
   seen_age_ms: 42_000,
 };
 /** The status of n3 after the leader n1 and n2 were destroyed. */
-const LEFT = statusOf(
+const SURVIVOR_STATUS = statusOf(
   { leader: null, established: false, survives: [], spare: [] },
-  { n1: GONE, n2: { ...GONE, flush_lsn: null } },
+  { n1: LOST_NODE, n2: { ...LOST_NODE, flush_lsn: null } },
 );
-const NAMED = { nodes: ["n1", "n2"], policy: null, configured: ["n1", "n2", "n3"], observers: [] };
+const REQUEST = { nodes: ["n1", "n2"], policy: null, configured: ["n1", "n2", "n3"], observers: [] };
 
 describe("the plan of a forced removal", () => {
   test("lists the remaining nodes, and the sets that may have held the only copies of a commit", () => {
-    const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
+    const planned = planForceRemoval(answersOf(SURVIVOR_STATUS, ["n3"]), REQUEST);
     if (!planned.ok) throw new Error(planned.refusal.reason);
     expect(planned.plan).toMatchObject({ gone: ["n1", "n2"], json: { remaining: ["n3"], lost_with: [["n1", "n2"]] } });
   });
 
   test("the text gives the possible data loss and the last WAL position of each node", { tags: ["wording"] }, () => {
-    const planned = planGiveUp(answersOf(LEFT, ["n3"]), NAMED);
+    const planned = planForceRemoval(answersOf(SURVIVOR_STATUS, ["n3"]), REQUEST);
     if (!planned.ok) throw new Error(planned.refusal.reason);
-    const text = planText(planned.plan);
+    const text = formatForceRemovalPlan(planned.plan);
     expect(text).toContain("n3 goes on alone, with the policy majority");
     expect(text).toContain("A commit was safe on n1 and n2 alone");
     expect(text).toContain("n1: last heard 42 s ago, at 0/3000100, 160 bytes further");
     expect(text).toContain("n2: no node that answers remembers where its log ended");
     const { json } = planned.plan;
-    expect(planText({ ...planned.plan, json: { ...json, lost_with: [] } })).toContain("nothing can be missing");
-    expect(planText({ ...planned.plan, json: { ...json, newest: { ...json.newest, node: "n4" } } })).toContain(
-      "(an observer: the next leader takes it from there)",
+    expect(formatForceRemovalPlan({ ...planned.plan, json: { ...json, lost_with: [] } })).toContain(
+      "nothing can be missing",
     );
+    expect(
+      formatForceRemovalPlan({ ...planned.plan, json: { ...json, newest: { ...json.newest, node: "n4" } } }),
+    ).toContain("(an observer: the next leader takes it from there)");
   });
 
   test("is refused if only a witness would remain", () => {
-    const nodes = LEFT.nodes.map((node) => (node.id === "n3" ? { ...node, wal_from: "0/1000000" } : node));
-    const planned = planGiveUp(answersOf({ ...LEFT, nodes }, ["n3"]), NAMED);
+    const nodes = SURVIVOR_STATUS.nodes.map((node) => (node.id === "n3" ? { ...node, wal_from: "0/1000000" } : node));
+    const planned = planForceRemoval(answersOf({ ...SURVIVOR_STATUS, nodes }, ["n3"]), REQUEST);
     expect(planned).toMatchObject({ ok: false, refusal: { code: "invalid_ruleset" } });
   });
 
   test("sends the request to a member even if an observer has the newest WAL", () => {
-    const nodes = LEFT.nodes.map((node) =>
+    const nodes = SURVIVOR_STATUS.nodes.map((node) =>
       node.id === "n2" ? { ...node, reachable: true, member: false, flush_lsn: "0/3000090" } : node,
     );
     const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "majority", cohort: ["n1", "n3"] };
-    const named = { ...NAMED, nodes: ["n1"], configured: ["n1", "n3"], observers: ["n2"] };
-    const planned = planGiveUp(answersOf({ ...LEFT, nodes, ruleset }, ["n2", "n3"]), named);
+    const named = { ...REQUEST, nodes: ["n1"], configured: ["n1", "n3"], observers: ["n2"] };
+    const planned = planForceRemoval(answersOf({ ...SURVIVOR_STATUS, nodes, ruleset }, ["n2", "n3"]), named);
     expect(planned).toMatchObject({
       ok: true,
       plan: { asked: "n3", json: { remaining: ["n3"], newest: { node: "n2" } } },
@@ -72,19 +74,22 @@ describe("the plan of a forced removal", () => {
 
   test("reports no possible data loss if the removed nodes cannot form a quorum", () => {
     const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "all", cohort: ["n1", "n2", "n3"] };
-    const planned = planGiveUp(answersOf({ ...LEFT, ruleset }, ["n3"]), NAMED);
+    const planned = planForceRemoval(answersOf({ ...SURVIVOR_STATUS, ruleset }, ["n3"]), REQUEST);
     expect(planned).toMatchObject({ ok: true, plan: { json: { lost_with: [] } } });
   });
 
   test("is refused if a named node is reachable and not wiped, or another node is unreachable", () => {
-    const heard = (n1: Partial<NodeJson>) => ({
-      ...LEFT,
-      nodes: LEFT.nodes.map((node) => (node.id === "n1" ? { ...node, reachable: true, ...n1 } : node)),
+    const withReachableN1 = (n1: Partial<NodeJson>) => ({
+      ...SURVIVOR_STATUS,
+      nodes: SURVIVOR_STATUS.nodes.map((node) => (node.id === "n1" ? { ...node, reachable: true, ...n1 } : node)),
     });
-    expect(planGiveUp(answersOf(heard({}), ["n3"]), NAMED)).toMatchObject({ ok: false, refusal: { code: "not_gone" } });
-    expect(planGiveUp(answersOf(heard({ member: false }), ["n1", "n3"]), NAMED).ok).toBe(true);
-    const one = planGiveUp(answersOf(LEFT, ["n3"]), { ...NAMED, nodes: ["n1"] });
-    expect(one).toMatchObject({ ok: false, refusal: { code: "not_possible", missing: ["n2"] } });
+    expect(planForceRemoval(answersOf(withReachableN1({}), ["n3"]), REQUEST)).toMatchObject({
+      ok: false,
+      refusal: { code: "not_gone" },
+    });
+    expect(planForceRemoval(answersOf(withReachableN1({ member: false }), ["n1", "n3"]), REQUEST).ok).toBe(true);
+    const partial = planForceRemoval(answersOf(SURVIVOR_STATUS, ["n3"]), { ...REQUEST, nodes: ["n1"] });
+    expect(partial).toMatchObject({ ok: false, refusal: { code: "not_possible", missing: ["n2"] } });
   });
 });
 
@@ -98,11 +103,11 @@ async function cluster() {
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
   const requests: HandoverRequest[] = [];
   const done: HandoverResult = { kind: "done", leader: "n3", term: 4n };
-  const n3 = party({
+  const n3 = createPeer({
     id: "n3",
     port: ports[2] ?? 0,
     peers: [],
-    snapshot: () => JSON.stringify(LEFT),
+    snapshot: () => JSON.stringify(SURVIVOR_STATUS),
     deliver: (arrival) => {
       if (arrival.kind !== "failover") return;
       requests.push(arrival.request);
@@ -114,9 +119,9 @@ async function cluster() {
 }
 
 const run = (typed: string | null, ...args: string[]) => {
-  const answerer = { isTty: typed !== null, yes: async () => false, said: async () => typed ?? "" };
+  const answerer = { isTty: typed !== null, confirm: async () => false, readLine: async () => typed ?? "" };
   const register: RegisterCommand = (program, context) =>
-    registerGiveUp(program, context, { interrupts: new EventEmitter(), answerer });
+    registerGiveUp(program, context, { interrupts: new EventEmitter(), prompter: answerer });
   return cli(["give-up", ...args], [register]);
 };
 
@@ -138,9 +143,13 @@ describe("quorate give-up", () => {
     const { file, requests } = await cluster();
     const { code, stdout } = await run(null, "n1", "n2", "--yes", "-o", "json", "--policy", "at_least:1", "-c", file);
     expect(requests[0]?.giveUp?.policy).toEqual({ at_least: 1 });
-    expect(giveUpShape.parse(JSON.parse(stdout))).toMatchObject({ ok: true, asked: "n3", plan: { remaining: ["n3"] } });
+    expect(forceRemovalShape.parse(JSON.parse(stdout))).toMatchObject({
+      ok: true,
+      asked: "n3",
+      plan: { remaining: ["n3"] },
+    });
     expect(code).toBe(0);
     const { stdout: refused } = await run(null, "n1", "--yes", "-o", "json", "-c", file);
-    expect(giveUpShape.parse(JSON.parse(refused))).toMatchObject({ ok: false, refusal: { missing: ["n2"] } });
+    expect(forceRemovalShape.parse(JSON.parse(refused))).toMatchObject({ ok: false, refusal: { missing: ["n2"] } });
   });
 });

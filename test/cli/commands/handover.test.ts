@@ -8,7 +8,7 @@ import { registerStatus } from "../../../src/cli/commands/status.js";
 import type { HandoverResult } from "../../../src/core/messages/operators.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, type Party, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer, type TestPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 
 afterEach(closeAll);
@@ -23,7 +23,7 @@ interface Cluster {
 }
 
 /** Starts two fake sidecars that return `answer` for every request. n1 is the leader unless `leads` is false. */
-async function cluster(answer: HandoverResult | "dies", leads = true): Promise<Cluster> {
+async function cluster(response: HandoverResult | "dies", leads = true): Promise<Cluster> {
   const ports = await freePorts(2);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
@@ -37,7 +37,7 @@ async function cluster(answer: HandoverResult | "dies", leads = true): Promise<C
   let pause = { paused: false, number: 0, by: "" };
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
-    const node: Party = party({
+    const node: TestPeer = createPeer({
       id,
       port,
       peers: [],
@@ -45,15 +45,16 @@ async function cluster(answer: HandoverResult | "dies", leads = true): Promise<C
       deliver: (arrival) => {
         if (arrival.kind === "switchover" || arrival.kind === "failover") {
           requests.push(`${id} ${arrival.kind} ${arrival.request.to}`);
-          if (answer === "dies") {
+          if (response === "dies") {
             // The other node keeps reporting the dead leader for a while.
             setTimeout(() => {
               now = { term: 3, leader: "n2", established: true };
             }, 1_000);
             return void node.transport.close();
           }
-          if (answer.kind === "done") now = { term: Number(answer.term), leader: answer.leader, established: true };
-          node.transport.answer({ kind: "answer_handover", call: arrival.call, result: answer });
+          if (response.kind === "done")
+            now = { term: Number(response.term), leader: response.leader, established: true };
+          node.transport.answer({ kind: "answer_handover", call: arrival.call, result: response });
         } else if (arrival.kind === "set_pause") {
           const { call, paused } = arrival;
           requests.push(`${id} ${paused}`);

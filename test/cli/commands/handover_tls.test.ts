@@ -5,7 +5,7 @@ import { registerFailover, registerSwitchover } from "../../../src/cli/commands/
 import { registerPause } from "../../../src/cli/commands/pause.js";
 import { fetchStatus } from "../../../src/transport/admin_client.js";
 import { ADMIN, authority, material, node, source } from "../../transport/certificates.js";
-import { type Party, party } from "../../transport/cluster_of_transports.js";
+import { createPeer, type TestPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { statusOf } from "../statuses.js";
@@ -19,17 +19,17 @@ async function overTls(sameAuthority: boolean) {
   const by = await authority();
   const requests: string[] = [];
   let paused = false;
-  let led = { leader: "n1", term: 3 };
-  const n1: Party = party({
+  let leadership = { leader: "n1", term: 3 };
+  const n1: TestPeer = createPeer({
     id: "n1",
     port: portOf("n1"),
     peers: [],
-    snapshot: () => JSON.stringify(statusOf({ paused, ...led })),
+    snapshot: () => JSON.stringify(statusOf({ paused, ...leadership })),
     tls: source(await material({ by, identity: node("n1") })),
     deliver: (arrival) => {
       if (arrival.kind === "switchover" || arrival.kind === "failover") {
         requests.push(arrival.kind);
-        led = { leader: "n2", term: 4 };
+        leadership = { leader: "n2", term: 4 };
         const result = { kind: "done", leader: "n2", term: 4n } as const;
         n1.transport.answer({ kind: "answer_handover", call: arrival.call, result });
       } else if (arrival.kind === "set_pause") {
@@ -41,17 +41,24 @@ async function overTls(sameAuthority: boolean) {
     },
   });
   await n1.transport.start();
-  const own = await material({ by: sameAuthority ? by : await authority(), identity: ADMIN });
-  const folder = join(dirname(file), "tls");
+  const clientMaterial = await material({ by: sameAuthority ? by : await authority(), identity: ADMIN });
+  const dir = join(dirname(file), "tls");
   const install = async () => {
     await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
-    await mkdir(folder);
-    await writeFile(join(folder, "ca.crt"), own.ca);
-    await writeFile(join(folder, "tls.crt"), own.cert);
-    await writeFile(join(folder, "tls.key"), own.key, { mode: 0o600 });
+    await mkdir(dir);
+    await writeFile(join(dir, "ca.crt"), clientMaterial.ca);
+    await writeFile(join(dir, "tls.crt"), clientMaterial.cert);
+    await writeFile(join(dir, "tls.key"), clientMaterial.key, { mode: 0o600 });
   };
   const probe = () =>
-    fetchStatus({ node: "n1", host: "127.0.0.1", port: portOf("n1"), cluster: "shop", deadlineMs: 10_000, tls: own });
+    fetchStatus({
+      node: "n1",
+      host: "127.0.0.1",
+      port: portOf("n1"),
+      cluster: "shop",
+      deadlineMs: 10_000,
+      tls: clientMaterial,
+    });
   return { file, requests, install, probe };
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { newestOf } from "../../../src/admin/analysis/history.js";
+import { newestHistory } from "../../../src/admin/analysis/history.js";
 import { type HistoryJson, historyShape } from "../../../src/api/inspection_schemas.js";
 import { registerHistory } from "../../../src/cli/commands/history.js";
 import { renderHistory } from "../../../src/cli/output/inspection_text.js";
@@ -8,11 +8,11 @@ import { servedCluster } from "../served_cluster.js";
 
 type TermJson = HistoryJson["terms"][number];
 
-function term(of: number, leader: string, change: Partial<TermJson> = {}): TermJson {
+function term(termNumber: number, leader: string, change: Partial<TermJson> = {}): TermJson {
   return {
-    term: of,
+    term: termNumber,
     leader,
-    at: `2026-01-01T00:00:0${of}.250Z`,
+    at: `2026-01-01T00:00:0${termNumber}.250Z`,
     ended_at: null,
     lsn: "0/3000060",
     established: true,
@@ -31,7 +31,7 @@ function history(terms: readonly TermJson[], node = "n1"): HistoryJson {
   return historyShape.parse({ schema: "quorate.history/1", cluster: "shop", node, terms });
 }
 
-const UNTOLD = { founding: null, coordinator: null, recruited: null, started_unix_ms: null, phases: null };
+const NO_DETAILS = { founding: null, coordinator: null, recruited: null, started_unix_ms: null, phases: null };
 
 describe("the text of the history", { tags: ["wording"] }, () => {
   test("has one line for each term and for each ruleset change in it", () => {
@@ -40,7 +40,7 @@ describe("the text of the history", { tags: ["wording"] }, () => {
       history([
         term(2, "n1", { founding: true, cause: "all are empty", lsn: null }),
         term(3, "n2", { changes: [{ ...change, number: [3, 1] }] }),
-        term(4, "n1", { ...UNTOLD, established: false }),
+        term(4, "n1", { ...NO_DETAILS, established: false }),
       ]),
     ).split("\n");
     expect(lines).toHaveLength(5);
@@ -70,17 +70,17 @@ describe("selection of the newest history", () => {
   const long = history([term(2, "n1"), term(3, "n2")]);
 
   test("prefers the highest term, then the history with more details", () => {
-    expect(newestOf([short, long, short])).toBe(long);
-    expect(newestOf([history([term(3, "n2")]), long])).toBe(long);
-    const unsure = history([term(2, "n1"), term(3, "n2", { ...UNTOLD, established: false })]);
-    const untold = history([term(2, "n1"), term(3, "n2", UNTOLD)]);
-    expect(newestOf([unsure, untold])).toBe(untold);
-    expect(newestOf([untold, long])).toBe(long);
-    const nowhere = history([term(2, "n1"), term(3, "n2", { lsn: null })]);
-    expect(newestOf([nowhere, long])).toBe(long);
+    expect(newestHistory([short, long, short])).toBe(long);
+    expect(newestHistory([history([term(3, "n2")]), long])).toBe(long);
+    const notEstablished = history([term(2, "n1"), term(3, "n2", { ...NO_DETAILS, established: false })]);
+    const withoutDetails = history([term(2, "n1"), term(3, "n2", NO_DETAILS)]);
+    expect(newestHistory([notEstablished, withoutDetails])).toBe(withoutDetails);
+    expect(newestHistory([withoutDetails, long])).toBe(long);
+    const withoutLsn = history([term(2, "n1"), term(3, "n2", { lsn: null })]);
+    expect(newestHistory([withoutLsn, long])).toBe(long);
   });
 
-  test("returns null for no histories", () => expect(newestOf([])).toBeNull());
+  test("returns null for no histories", () => expect(newestHistory([])).toBeNull());
 });
 
 describe("quorate history", () => {

@@ -33,13 +33,13 @@ async function overTls(sameAuthority: boolean) {
   const tls = source(await material({ by, identity: node("n1"), days: 12 }));
   await serve("n1", { tls, snapshot: () => JSON.stringify(statusOf()), history: async () => HISTORY });
   await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
-  const folder = join(dirname(file), "tls");
+  const dir = join(dirname(file), "tls");
   const install = async () => {
-    const own = await material({ by: sameAuthority ? by : await authority(), identity: ADMIN });
-    await mkdir(folder);
-    await writeFile(join(folder, "ca.crt"), own.ca);
-    await writeFile(join(folder, "tls.crt"), own.cert);
-    await writeFile(join(folder, "tls.key"), own.key, { mode: 0o600 });
+    const clientMaterial = await material({ by: sameAuthority ? by : await authority(), identity: ADMIN });
+    await mkdir(dir);
+    await writeFile(join(dir, "ca.crt"), clientMaterial.ca);
+    await writeFile(join(dir, "tls.crt"), clientMaterial.cert);
+    await writeFile(join(dir, "tls.key"), clientMaterial.key, { mode: 0o600 });
   };
   return { file, install };
 }
@@ -54,32 +54,32 @@ test("watch, history and explain exit with 78 without a certificate, and succeed
   const line = watchShape.parse(JSON.parse(watched.stdout));
   expect(line.leader).toBe("n1");
   expect(line.warnings).toEqual([expect.stringMatching(/n1 .*quorate tls init --renew/)]);
-  const told = await run(file, "history");
-  expect(historyShape.parse(JSON.parse(told.stdout)).node).toBe("n1");
+  const result = await run(file, "history");
+  expect(historyShape.parse(JSON.parse(result.stdout)).node).toBe("n1");
   const explained = await run(file, "explain");
   expect(explainShape.parse(JSON.parse(explained.stdout)).nodes[0]).toMatchObject({ id: "n1", answers: true });
 });
 
 test("report works without a certificate, and includes node data with an admin certificate", async () => {
   const { file, install } = await overTls(true);
-  const written = async (name: string) => {
+  const writeReport = async (name: string) => {
     const output = join(dirname(file), name);
     const { code, stdout } = await cli(["report", "-c", file, "--json", "--output", output], [registerReport]);
     expect(code).toBe(0);
     return reportShape.parse(JSON.parse(stdout));
   };
-  const [first] = (await written("without.tar.gz")).missing;
+  const [first] = (await writeReport("without.tar.gz")).missing;
   expect(first?.reason).toContain(join(dirname(file), "tls", "tls.key"));
   await install();
-  expect((await written("with.tar.gz")).files).toContain("n1/history.json");
+  expect((await writeReport("with.tar.gz")).files).toContain("n1/history.json");
 });
 
 test("no data is shown from a node with an untrusted certificate", async () => {
   const { file, install } = await overTls(false);
   await install();
-  const told = await run(file, "history");
-  expect(told).toMatchObject({ code: 1, stdout: "" });
-  expect(errorCode(told)).toBe("history_unavailable");
+  const result = await run(file, "history");
+  expect(result).toMatchObject({ code: 1, stdout: "" });
+  expect(errorCode(result)).toBe("history_unavailable");
   const line = watchShape.parse(JSON.parse((await watchOnce(file)).stdout));
   expect(line).toMatchObject({ leader: null, silent: [{ id: "n1" }, { id: "n2" }, { id: "n3" }] });
 });

@@ -13,16 +13,16 @@ import { statusOf } from "../statuses.js";
 const PAUSED = { paused: true, leader: null, established: false };
 
 /** Starts fake sidecars n2 and n3, and stubs the conversion of the local node to a standalone server. */
-async function cluster(status: StatusJson, agrees: boolean | null = true) {
+async function cluster(status: StatusJson, confirms: boolean | null = true) {
   const { file, serve } = await servedCluster();
   for (const id of ["n2", "n3"]) await serve(id, { snapshot: () => JSON.stringify(status) });
   const requests: Parameters<LeaveCluster>[0][] = [];
-  const leave: LeaveCluster = async (order) => {
-    requests.push(order);
-    if (order.dryRun) return { left: null, refusal: null, would: ["put its state aside"] };
+  const leave: LeaveCluster = async (request) => {
+    requests.push(request);
+    if (request.dryRun) return { left: null, refusal: null, would: ["put its state aside"] };
     return { left: { timeline: 4n, kept: ["/data/pg_hba.conf.kept-1"], next: ["start Postgres"] }, refusal: null };
   };
-  const answerer = { isTty: agrees !== null, yes: async () => agrees === true };
+  const answerer = { isTty: confirms !== null, confirm: async () => confirms === true };
   const run = (...args: string[]) => cli(["leave", ...args, "-c", file], [registerLeave(leave, answerer)]);
   return { run, requests };
 }
@@ -74,9 +74,9 @@ test("a dry run needs no confirmation, and prints the plan or the refusal", asyn
   expect(stdout).toContain("1. put its state aside");
   const json = leaveShape.parse(JSON.parse((await run("n1", "--dry-run", "-o", "json")).stdout));
   expect(json).toMatchObject({ ok: true, dry_run: true, plan: ["put its state aside"], timeline: null, refusal: null });
-  const led = await cluster(statusOf({ leader: "n2" }), null);
-  expect(await led.run("n1", "--standby", "--dry-run")).toMatchObject({ code: 4 });
-  expect(led.requests).toEqual([]);
+  const withLeader = await cluster(statusOf({ leader: "n2" }), null);
+  expect(await withLeader.run("n1", "--standby", "--dry-run")).toMatchObject({ code: 4 });
+  expect(withLeader.requests).toEqual([]);
 });
 
 test("requires confirmation, and rejects a node name as the value of --standby", async () => {

@@ -5,10 +5,10 @@ import { afterEach, expect, test } from "vitest";
 import { maintenanceShape } from "../../../src/api/ruleset_schemas.js";
 import { registerMaintenance } from "../../../src/cli/commands/maintenance.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
-import type { HandoverResult, RulesOrder } from "../../../src/core/messages/operators.js";
+import type { HandoverResult, RulesetChangeRequest } from "../../../src/core/messages/operators.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 
@@ -17,7 +17,7 @@ afterEach(closeAll);
 const register: RegisterCommand = (program, context) =>
   registerMaintenance(program, context, {
     interrupts: new EventEmitter(),
-    answerer: { isTty: false, yes: async () => false },
+    prompter: { isTty: false, confirm: async () => false },
   });
 const run = (...args: string[]) => cli(["maintenance", ...args], [register]);
 
@@ -30,11 +30,11 @@ async function cluster({ lead = "", down = [] as readonly string[], answer = nul
   );
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("")}policy: majority\n`);
-  const requests: (RulesOrder | "switchover")[] = [];
+  const requests: (RulesetChangeRequest | "switchover")[] = [];
   let leader = "n1";
   const status = () => {
-    const seen = statusOf({ leader });
-    const there = seen.nodes.map((node) => ({
+    const base = statusOf({ leader });
+    const rows = base.nodes.map((node) => ({
       ...node,
       reachable: !down.includes(node.id),
       voter: true,
@@ -42,11 +42,11 @@ async function cluster({ lead = "", down = [] as readonly string[], answer = nul
       streaming: true,
       role: node.id === leader ? "leader" : "follower",
     }));
-    return JSON.stringify({ ...seen, nodes: there });
+    return JSON.stringify({ ...base, nodes: rows });
   };
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
-    const node = party({
+    const node = createPeer({
       id,
       port,
       peers: [],

@@ -2,50 +2,52 @@ import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { Person } from "../../../src/admin/context.js";
+import type { UserTerminal } from "../../../src/admin/context.js";
 import { cancelShape } from "../../../src/api/operation_schemas.js";
-import { cohortShape } from "../../../src/api/ruleset_schemas.js";
+import { membershipShape } from "../../../src/api/ruleset_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { registerCancel } from "../../../src/cli/commands/cancel.js";
 import { registerExplain } from "../../../src/cli/commands/explain.js";
 import { registerJoin, registerRemove } from "../../../src/cli/commands/membership.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
 import type { CliContext, RegisterCommand } from "../../../src/cli/context.js";
-import type { ChangeResult, CohortOrder } from "../../../src/core/messages/operators.js";
+import type { ChangeResult, MembershipRequest } from "../../../src/core/messages/operators.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 
 afterEach(closeAll);
 
 const interrupts = new EventEmitter();
-let asked: string[] = [];
-let says = true;
+let prompts: string[] = [];
+let confirms = true;
 let isTty = false;
 beforeEach(() => {
-  [asked, says, isTty] = [[], true, false];
+  [prompts, confirms, isTty] = [[], true, false];
 });
 
-const person = (): Person => ({
+const person = (): UserTerminal => ({
   interrupts,
-  answerer: {
+  prompter: {
     isTty,
-    yes: async (question) => {
-      asked.push(question);
-      return says;
+    confirm: async (question) => {
+      prompts.push(question);
+      return confirms;
     },
   },
 });
 const as =
-  (register: (program: Parameters<RegisterCommand>[0], context: CliContext, person: Person) => void): RegisterCommand =>
+  (
+    register: (program: Parameters<RegisterCommand>[0], context: CliContext, person: UserTerminal) => void,
+  ): RegisterCommand =>
   (program, context) =>
     register(program, context, person());
 const run = (...args: string[]) =>
   cli(args, [as(registerJoin), as(registerRemove), registerCancel, registerStatus, registerExplain]);
 
-const WAITS = {
+const PENDING_REQUEST = {
   node: "n1",
   order: "join n4: by ada on db1",
   waits_for: "n4 is not heard",
@@ -54,29 +56,30 @@ const WAITS = {
 };
 
 const DONE: ChangeResult = { kind: "done", number: { term: 3n, subterm: 1 } };
-const TAKEN_BACK: ChangeResult = {
+const CANCELLED: ChangeResult = {
   kind: "refused",
   refusal: { code: "cancelled", reason: "taken back", missing: [], nextStep: "" },
 };
 
 /** Starts fake sidecars n1 to n3, led by n1. With `staysPending`, n1 leaves requests pending until they are cancelled. */
-async function cluster(shown: Partial<StatusJson> = {}, staysPending = false) {
+async function cluster(overrides: Partial<StatusJson> = {}, staysPending = false) {
   const ports = await freePorts(3);
   const nodes = ports.map(
     (port, i) => `  n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`,
   );
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
-  const requests: CohortOrder[] = [];
+  const requests: MembershipRequest[] = [];
   const cancelled: string[] = [];
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
     let waiting: string | null = null;
-    const node = party({
+    const node = createPeer({
       id,
       port,
       peers: [],
-      snapshot: () => JSON.stringify({ ...statusOf(shown), orders: staysPending && id === "n1" ? [WAITS] : [] }),
+      snapshot: () =>
+        JSON.stringify({ ...statusOf(overrides), orders: staysPending && id === "n1" ? [PENDING_REQUEST] : [] }),
       deliver: (arrival) => {
         if (arrival.kind === "change_rules") {
           const { call, request } = arrival;
@@ -87,8 +90,8 @@ async function cluster(shown: Partial<StatusJson> = {}, staysPending = false) {
         } else if (arrival.kind === "cancel_order") {
           const { call } = arrival;
           cancelled.push(id);
-          if (waiting !== null) node.transport.answer({ kind: "answer_change", call: waiting, result: TAKEN_BACK });
-          const order = { order: WAITS.order, takenBack: true, reason: "" };
+          if (waiting !== null) node.transport.answer({ kind: "answer_change", call: waiting, result: CANCELLED });
+          const order = { order: PENDING_REQUEST.order, takenBack: true, reason: "" };
           node.transport.answer({ kind: "answer_cancel", call, result: { orders: [order] } });
         }
       },
@@ -103,7 +106,7 @@ describe("quorate join", () => {
     const { file, requests } = await cluster();
     const { code, stdout } = await run("join", "n7", "-c", file, "-o", "json");
     expect([code, requests]).toEqual([64, []]);
-    const { refusal } = cohortShape.parse(JSON.parse(stdout));
+    const { refusal } = membershipShape.parse(JSON.parse(stdout));
     expect(refusal).toMatchObject({ code: "member_unknown", missing: ["n7"] });
     expect(refusal?.reason).toContain("n1, n2, n3");
   });
@@ -111,7 +114,7 @@ describe("quorate join", () => {
   test("accepts --node and --json", async () => {
     const { file, requests } = await cluster();
     const { code, stdout } = await run("join", "--node", "n7", "-c", file, "--json");
-    expect([code, requests, cohortShape.parse(JSON.parse(stdout)).refusal?.missing]).toEqual([64, [], ["n7"]]);
+    expect([code, requests, membershipShape.parse(JSON.parse(stdout)).refusal?.missing]).toEqual([64, [], ["n7"]]);
   });
 
   test("prints the configuration entry of a witness for the other nodes", async () => {
@@ -135,12 +138,12 @@ describe("quorate join", () => {
 describe("quorate remove", () => {
   test("asks for confirmation on a terminal", async () => {
     isTty = true;
-    says = false;
+    confirms = false;
     const { file, requests } = await cluster();
     const no = await run("remove", "n1", "-c", file);
     expect([no.code, requests]).toEqual([4, []]);
-    expect([errorCode(no), asked]).toEqual(["not_confirmed", [expect.stringContaining("n1")]]);
-    says = true;
+    expect([errorCode(no), prompts]).toEqual(["not_confirmed", [expect.stringContaining("n1")]]);
+    confirms = true;
     expect((await run("remove", "n3", "-c", file)).code).toBe(0);
     expect(requests).toMatchObject([{ remove: ["n3"] }]);
   });
@@ -148,7 +151,7 @@ describe("quorate remove", () => {
   test("the prompt states which failures the remaining nodes tolerate", { tags: ["wording"] }, async () => {
     isTty = true;
     await run("remove", "n1", "-c", (await cluster()).file);
-    expect(asked).toEqual([
+    expect(prompts).toEqual([
       [
         "n1 leads: its clients are cut off, and another member is elected",
         "n2 and n3 are left: every commit needs both nodes: if one of them fails, writes stop",
@@ -162,7 +165,7 @@ describe("quorate remove", () => {
     expect((await run("remove", "n3", "-c", file)).code).toBe(0);
     isTty = true;
     expect((await run("remove", "n3", "--yes", "-c", file)).code).toBe(0);
-    expect([asked, requests.length]).toEqual([[], 2]);
+    expect([prompts, requests.length]).toEqual([[], 2]);
   });
 
   test("removing a node twice succeeds, and an unknown node is an error", async () => {
@@ -172,7 +175,7 @@ describe("quorate remove", () => {
     expect([code, requests.length]).toEqual([0, 1]);
     const unknown = await run("remove", "nosuch", "-c", file, "--json");
     expect([unknown.code, requests.length]).toEqual([64, 1]);
-    expect(cohortShape.parse(JSON.parse(unknown.stdout)).refusal).toMatchObject({
+    expect(membershipShape.parse(JSON.parse(unknown.stdout)).refusal).toMatchObject({
       code: "member_unknown",
       missing: ["nosuch"],
     });
@@ -187,7 +190,10 @@ test("status and explain show a pending request and its author, and cancel cance
     );
   const { code, stdout } = await run("cancel", "-c", file, "-o", "json");
   const json = cancelShape.parse(JSON.parse(stdout));
-  expect([code, json.orders]).toEqual([0, [{ node: "n1", order: WAITS.order, taken_back: true, reason: null }]]);
+  expect([code, json.orders]).toEqual([
+    0,
+    [{ node: "n1", order: PENDING_REQUEST.order, taken_back: true, reason: null }],
+  ]);
   await closeAll();
   const none = await cluster();
   const idle = await run("cancel", "-c", none.file, "--json");

@@ -6,18 +6,23 @@ import { tempDir } from "../../temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";
 
 test("prints the superuser password from the local credentials file, or reports why it cannot", async () => {
-  const folder = await tempDir();
-  const file = join(folder, "quorate.yaml");
-  const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${folder}/n1 }, n2: { host: 10.0.0.2 } }`;
+  const dir = await tempDir();
+  const file = join(dir, "quorate.yaml");
+  const nodes = `{ n1: { host: 10.0.0.1, data_dir: ${dir}/n1 }, n2: { host: 10.0.0.2 } }`;
   await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
-  const login = { letsIn: () => Promise.reject(new Error("Postgres does not run")), putInForce: async () => true };
+  const login = {
+    acceptsPassword: () => Promise.reject(new Error("Postgres does not run")),
+    setPassword: async () => true,
+  };
   const password = (...args: string[]) => cli(["password", "-c", file, ...args], [registerPassword(login)]);
   const none = await password();
   expect([none.code, none.stdout]).toEqual([1, ""]);
   expect(errorCode(none)).toBe("credentials_not_found");
-  const kept = join(folder, "n1/state/credentials.json");
-  await mkdir(join(folder, "n1/state"), { recursive: true });
-  await writeFile(kept, JSON.stringify({ superuserPassword: "sesame", replicationPassword: "other" }), { mode: 0o600 });
+  const credentialsFile = join(dir, "n1/state/credentials.json");
+  await mkdir(join(dir, "n1/state"), { recursive: true });
+  await writeFile(credentialsFile, JSON.stringify({ superuserPassword: "sesame", replicationPassword: "other" }), {
+    mode: 0o600,
+  });
   expect(await password()).toMatchObject({ code: 0, stdout: "sesame\n" });
   expect((await password()).stderr).not.toContain("--restore");
   expect(JSON.parse((await password("-o", "json")).stdout)).toMatchObject({ user: "postgres", password: "sesame" });
@@ -28,24 +33,24 @@ test("prints the superuser password from the local credentials file, or reports 
   expect(await password()).toMatchObject({ code: 0, stdout: "sesame\n" });
   expect(errorCode(await password("--restore"))).toBe("node_not_selected");
   if (process.geteuid?.() === 0) return;
-  await chmod(kept, 0);
+  await chmod(credentialsFile, 0);
   expect(errorCode(await password())).toBe("credentials_unreadable");
 });
 
 test("reports a password changed through SQL, and restores it on the leader only", async () => {
-  const folder = await tempDir();
-  const file = join(folder, "quorate.yaml");
-  const n1 = `{ host: 10.0.0.1, data_dir: ${folder}/n1, postgres: { port: 5433 } }`;
+  const dir = await tempDir();
+  const file = join(dir, "quorate.yaml");
+  const n1 = `{ host: 10.0.0.1, data_dir: ${dir}/n1, postgres: { port: 5433 } }`;
   const nodes = `{ n1: ${n1}, n2: { host: 10.0.0.2 } }`;
   await writeFile(file, `cluster: shop\nnodes: ${nodes}\npolicy: majority\ninsecure: true\n`);
-  await mkdir(join(folder, "n1/state"), { recursive: true });
-  await writeFile(join(folder, "n1/state/credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
-  const asked: unknown[] = [];
+  await mkdir(join(dir, "n1/state"), { recursive: true });
+  await writeFile(join(dir, "n1/state/credentials.json"), JSON.stringify({ superuserPassword: "sesame" }));
+  const calls: unknown[] = [];
   let leads = false;
   const login = {
-    letsIn: async () => false,
-    putInForce: async (...all: unknown[]) => {
-      asked.push(all);
+    acceptsPassword: async () => false,
+    setPassword: async (...all: unknown[]) => {
+      calls.push(all);
       return leads;
     },
   };
@@ -60,9 +65,9 @@ test("reports a password changed through SQL, and restores it on the leader only
   const restored = await password("--restore");
   expect(restored).toMatchObject({ code: 0, stdout: "sesame\n" });
   expect(restored.stderr).not.toContain("--restore");
-  const place = { socketDir: join(folder, "n1/state/socket"), port: 5433, superuser: "postgres" };
-  expect(asked).toEqual([
-    [place, "sesame"],
-    [place, "sesame"],
+  const address = { socketDir: join(dir, "n1/state/socket"), port: 5433, superuser: "postgres" };
+  expect(calls).toEqual([
+    [address, "sesame"],
+    [address, "sesame"],
   ]);
 });

@@ -5,11 +5,11 @@ import { afterEach, expect, test } from "vitest";
 import { policyShape } from "../../../src/api/ruleset_schemas.js";
 import { registerPolicy } from "../../../src/cli/commands/policy.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
-import type { ChangeResult, OrderRefusal, RulesOrder } from "../../../src/core/messages/operators.js";
+import type { AdminRefusal, ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/operators.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 
@@ -17,7 +17,7 @@ afterEach(closeAll);
 
 const interrupts = new EventEmitter();
 const register: RegisterCommand = (program, context) =>
-  registerPolicy(program, context, { interrupts, answerer: { isTty: false, yes: async () => false } });
+  registerPolicy(program, context, { interrupts, prompter: { isTty: false, confirm: async () => false } });
 const run = (...args: string[]) => cli(["policy", ...args], [register]);
 
 const ZONES = { n1: "a", n2: "a", n3: "b" };
@@ -29,12 +29,12 @@ const AFTER: Ruleset = {
   policy: { spread: "zone", at_least: 2 },
   cohort: Object.entries(ZONES).map(([id, zone]) => ({ id, incarnation: `${id}-a`, labels: { zone }, eligible: true })),
 };
-const LAGS: OrderRefusal = { code: "not_connected", reason: "n3 lags", missing: ["n3"], nextStep: "wait for it" };
+const LAGS: AdminRefusal = { code: "not_connected", reason: "n3 lags", missing: ["n3"], nextStep: "wait for it" };
 
 /**
  * Starts fake sidecars n1 to n3, led by n1, which plans the change to `AFTER` and applies it unless `refusal` is set.
  */
-async function cluster({ refusal = null as OrderRefusal | null, staysPending = false } = {}) {
+async function cluster({ refusal = null as AdminRefusal | null, staysPending = false } = {}) {
   const ports = await freePorts(3);
   const nodes = ports.map((port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} }`);
   const dir = await tempDir();
@@ -45,13 +45,13 @@ async function cluster({ refusal = null as OrderRefusal | null, staysPending = f
     (node, i) => `  ${node}, labels: { zone: ${"aab"[i]} }${i === 1 ? ", lead: false" : ""} }\n`,
   );
   await writeFile(zoned, `cluster: shop\nnodes:\n${labelled.join("")}policy: { zones: 2 }\n`);
-  const requests: RulesOrder[] = [];
+  const requests: RulesetChangeRequest[] = [];
   const cancelled: string[] = [];
   const names = { names: 'ANY 1 ("n2@3", "n3@3")', exact: true };
   const plan = { before: BEFORE, after: AFTER, refusal, enforced: { before: names, joint: names, after: null } };
   for (const [i, port] of ports.entries()) {
     let waiting = "";
-    const node = party({
+    const node = createPeer({
       id: `n${i + 1}`,
       port,
       peers: [],
@@ -69,8 +69,8 @@ async function cluster({ refusal = null as OrderRefusal | null, staysPending = f
           answer(call, refusal === null ? done : { kind: "refused", refusal });
         } else if (arrival.kind === "cancel_order") {
           cancelled.push(waiting);
-          const taken = { code: "cancelled", reason: "taken back", missing: [], nextStep: "" } as const;
-          answer(waiting, { kind: "refused", refusal: taken });
+          const cancellation = { code: "cancelled", reason: "taken back", missing: [], nextStep: "" } as const;
+          answer(waiting, { kind: "refused", refusal: cancellation });
           const result = { orders: [{ order: "", takenBack: true, reason: "" }] };
           node.transport.answer({ kind: "answer_cancel", call: arrival.call, result });
         }

@@ -5,7 +5,7 @@ import { type PoolerParts, registerPooler } from "../../../src/cli/commands/pool
 import { tempDir } from "../../temp_dir.js";
 import { cli, errorCode } from "../cli_run.js";
 
-const refusing = (error: Error): PoolerParts => ({
+const failingWith = (error: Error): PoolerParts => ({
   check: () => Promise.reject(error),
   start: () => {
     throw error;
@@ -13,8 +13,8 @@ const refusing = (error: Error): PoolerParts => ({
 });
 
 async function configuration() {
-  const folder = await tempDir();
-  const file = join(folder, "quorate.yaml");
+  const dir = await tempDir();
+  const file = join(dir, "quorate.yaml");
   await writeFile(
     file,
     "cluster: shop\nnodes: { n1: { host: 10.0.0.2 }, n2: { host: 10.0.0.3 }, n3: { host: 10.0.0.4 } }\npolicy: majority\ntls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n",
@@ -29,15 +29,18 @@ test.each([
     /\/run\/pg\/\.s\.PGSQL\.6432.*\[pgbouncer\]/,
   ],
   [new Error("not allowed"), "pgbouncer_login_failed", /not allowed.*runuser -u postgres/],
-])("--check prints a hint if it cannot connect to the admin console: %s", async (error, cause, said) => {
-  const { code, stderr } = await cli(["pooler", "--check", "--console", "/run/pg"], [registerPooler(refusing(error))]);
+])("--check prints a hint if it cannot connect to the admin console: %s", async (error, cause, expected) => {
+  const { code, stderr } = await cli(
+    ["pooler", "--check", "--console", "/run/pg"],
+    [registerPooler(failingWith(error))],
+  );
   expect([code, errorCode({ stderr })]).toEqual([1, cause]);
-  expect(stderr).toMatch(said);
+  expect(stderr).toMatch(expected);
 });
 
 test("without a certificate, the hint names the pooler certificate", async () => {
   const { file } = await configuration();
-  const parts = refusing(new Error("it started"));
+  const parts = failingWith(new Error("it started"));
   const { code, stderr } = await cli(["pooler", "-c", file], [registerPooler(parts)]);
   expect([code, errorCode({ stderr })]).toEqual([78, "no_usable_certificate"]);
   expect(stderr).toMatch(/tls\.crt[\s\S]*quorate tls init --pooler/);
@@ -51,7 +54,7 @@ test("tls init --pooler reports where to install the certificate", async () => {
   expect(stdout).toMatch(/PgBouncer/);
 });
 
-async function fromOf(written: string): Promise<string> {
+async function runWithFrom(written: string): Promise<string> {
   const file = join(await tempDir(), "quorate.yaml");
   await writeFile(
     file,
@@ -70,8 +73,8 @@ test.each([
   ["10.0.0.9", "10.0.0.9 port 5432"],
   ["shop-db.example.com:6000", "shop-db.example.com port 6000"],
   ["[fd00::9]:5433", "fd00::9 port 5433"],
-])("--from %s is parsed as a standalone server", async (written, place) => {
-  expect(await fromOf(written)).toContain(`from ${place}`);
+])("--from %s is parsed as a standalone server", async (written, address) => {
+  expect(await runWithFrom(written)).toContain(`from ${address}`);
 });
 
 test.each([
@@ -82,6 +85,6 @@ test.each([
   "10.0.0.8,10.0.0.9",
   "host=10.0.0.9 port=1",
 ])("--from %s is rejected because it would corrupt the PgBouncer configuration", async (wrong) => {
-  const stderr = await fromOf(wrong);
+  const stderr = await runWithFrom(wrong);
   expect([errorCode({ stderr }), stderr]).toEqual(["invalid_argument", expect.stringContaining(`--from ${wrong}`)]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { psqlWords } from "../../../src/cli/commands/psql.js";
+import { parsePsqlArguments } from "../../../src/cli/commands/psql.js";
 
 test.each([
   ["-d shop -f dump.sql", { database: "shop", rest: ["-f", "dump.sql"] }],
@@ -8,6 +8,6 @@ test.each([
   ["--dbname=shop --username app -x", { database: "shop", user: "app", rest: ["-x"] }],
   ["-c -d --set -U", { rest: ["-c", "-d", "--set", "-U"] }],
   ["shop -v d=1", { rest: ["shop", "-v", "d=1"] }],
-])("parses the arguments after --: %s", (words, expected) => {
-  expect(psqlWords(words.split(" "))).toEqual(expected);
+])("parses the arguments after --: %s", (args, expected) => {
+  expect(parsePsqlArguments(args.split(" "))).toEqual(expected);
 });

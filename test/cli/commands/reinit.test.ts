@@ -3,7 +3,7 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { NodeDataPorts } from "../../../src/admin/node/data_removal.js";
-import { mayRemoveData } from "../../../src/admin/node/reinit_safety.js";
+import { checkDataRemoval } from "../../../src/admin/node/reinit_safety.js";
 import { reinitShape } from "../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { registerReinit } from "../../../src/cli/commands/reinit.js";
@@ -13,8 +13,8 @@ import { servedCluster } from "../served_cluster.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
 const refusalOf = (status: StatusJson, node = "n2", ids?: readonly string[]) =>
-  mayRemoveData(answersOf(status, ids), node).refusal?.code ?? null;
-const trouble = (code: string) => ({ troubles: [{ code, text: "it is so", next: "mend it" }] });
+  checkDataRemoval(answersOf(status, ids), node).refusal?.code ?? null;
+const withProblem = (code: string) => ({ troubles: [{ code, text: "it is so", next: "mend it" }] });
 
 test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, Partial<NodeJson>>>]>([
   ["the other members are healthy", null, {}, {}],
@@ -22,7 +22,7 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
     "the node itself is broken",
     null,
     {},
-    { n2: { streaming: false, postgres: "failed", ...trouble("corrupt_pages") } },
+    { n2: { streaming: false, postgres: "failed", ...withProblem("corrupt_pages") } },
   ],
   ["there is no leader", "no_leader", { leader: null, established: false }, {}],
   ["the leader is not established", "no_leader", { established: false }, {}],
@@ -37,8 +37,8 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
   ["another member is unreachable", "others_amiss", {}, { n3: { reachable: false } }],
   ["another member is not streaming", "others_amiss", {}, { n3: { streaming: false } }],
   ["another member is a non-voter", "others_amiss", {}, { n3: { voter: false } }],
-  ["the leader has corrupt pages", "others_amiss", {}, { n1: trouble("corrupt_pages") }],
-  ["WAL archiving is behind", null, {}, { n1: trouble("archive_behind") }],
+  ["the leader has corrupt pages", "others_amiss", {}, { n1: withProblem("corrupt_pages") }],
+  ["WAL archiving is behind", null, {}, { n1: withProblem("archive_behind") }],
   [
     "the policy requires every node",
     "needed",
@@ -56,16 +56,16 @@ test("the leader itself must confirm its leadership, and the target's own status
 });
 
 const PORTS: NodeDataPorts = {
-  leaveRoot: async () => undefined,
+  dropRoot: async () => undefined,
   lock: lockDirectory,
-  knownSystem: async () => 7n,
+  storedSystemIdentifier: async () => 7n,
   findPostmaster: async () => null,
   outsideParts: async () => [],
 };
-const person = (yes: () => boolean) => ({ isTty: true, yes: async () => yes() });
+const person = (yes: () => boolean) => ({ isTty: true, confirm: async () => yes() });
 
 /** Creates a local data directory for n2, and starts fake sidecars n1 and n3. */
-async function stopped(status = statusOf(), witness?: string) {
+async function withStoppedNode(status = statusOf(), witness?: string) {
   const cluster = await servedCluster();
   const dataDir = join(cluster.file, "..", "n2");
   await mkdir(join(dataDir, "state"), { recursive: true });
@@ -85,7 +85,7 @@ async function stopped(status = statusOf(), witness?: string) {
 }
 
 test("removes only the data and state of a stopped node", async () => {
-  const { dataDir, reinit } = await stopped();
+  const { dataDir, reinit } = await withStoppedNode();
   const { code, stdout } = await reinit(["n2", "-o", "json"]);
   const json = reinitShape.parse(JSON.parse(stdout));
   expect(json).toMatchObject({ ok: true, leader: "n1", streams: false, refusal: null });
@@ -96,10 +96,10 @@ test("removes only the data and state of a stopped node", async () => {
 });
 
 test("removes the wal directory of a witness, but not that of a node with PostgreSQL", async () => {
-  const { dataDir, reinit } = await stopped();
+  const { dataDir, reinit } = await withStoppedNode();
   await mkdir(join(dataDir, "wal"));
   expect([(await reinit(["n2"])).code, await readdir(dataDir)]).toEqual([0, ["pgdata.kept-1", "wal"]]);
-  const witness = await stopped(statusOf(), "n2");
+  const witness = await withStoppedNode(statusOf(), "n2");
   await mkdir(join(witness.dataDir, "wal"));
   expect([(await witness.reinit(["n2"])).code, await readdir(witness.dataDir)]).toEqual([0, ["pgdata.kept-1"]]);
 });
@@ -124,7 +124,7 @@ test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, object]>([
     { code: "sidecar_runs", reason: expect.stringContaining(String(process.pid)) },
   ],
 ])("removes nothing because of %s", async (_, ports, change, refusal) => {
-  const { dataDir, reinit } = await stopped(statusOf(change));
+  const { dataDir, reinit } = await withStoppedNode(statusOf(change));
   const { code, stdout } = await reinit(["n2", "--json"], ports);
   expect([code, reinitShape.parse(JSON.parse(stdout)).refusal]).toMatchObject([4, refusal]);
   expect(existsSync(join(dataDir, "pgdata/base"))).toBe(true);
@@ -132,13 +132,13 @@ test.each<[string, Partial<NodeDataPorts>, Partial<StatusJson>, object]>([
 
 test("prints the command that stops the running sidecar of a witness", async () => {
   const runs: Partial<NodeDataPorts> = { lock: async () => ({ kind: "refused", ownerPid: process.pid, message: "" }) };
-  const { reinit } = await stopped(statusOf(), "n2");
+  const { reinit } = await withStoppedNode(statusOf(), "n2");
   const { stderr } = await reinit(["n2"], runs);
   expect(stderr).toContain(`kill -TERM ${process.pid}`);
 });
 
 test("a dry run needs no confirmation, removes nothing, and applies the same checks", async () => {
-  const { dataDir, reinit, now } = await stopped();
+  const { dataDir, reinit, now } = await withStoppedNode();
   const dry = await reinit(["n2", "--dry-run"], {}, () => false);
   expect([dry.code, dry.stdout]).toEqual([0, expect.stringContaining(dataDir)]);
   const json = reinitShape.parse(JSON.parse((await reinit(["n2", "--dry-run", "-o", "json"])).stdout));
@@ -149,7 +149,7 @@ test("a dry run needs no confirmation, removes nothing, and applies the same che
 });
 
 test("asks for confirmation, and checks the cluster again before removing anything", async () => {
-  const { dataDir, reinit, now } = await stopped();
+  const { dataDir, reinit, now } = await withStoppedNode();
   const no = await reinit(["n2"], {}, () => false);
   expect([no.code, no.stdout, errorCode(no)]).toEqual([4, "", "not_confirmed"]);
   const late = await reinit(["n2", "--json"], {}, () => {

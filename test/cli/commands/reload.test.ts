@@ -1,27 +1,27 @@
 import { expect, test } from "vitest";
-import { whyNotNow } from "../../../src/admin/restart/reload.js";
+import { reloadRefusal } from "../../../src/admin/restart/reload.js";
 import { registerReload } from "../../../src/cli/commands/reload.js";
 import { cli } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { answersOf, statusOf } from "../statuses.js";
 
-const AWAY = statusOf({}, { n3: { streaming: false } });
+const N3_DOWN = statusOf({}, { n3: { streaming: false } });
 
 test("only a leader is refused: if PostgreSQL would restart, or if another member is down", () => {
-  expect(whyNotNow(answersOf(statusOf()), "n1", null)).toBeNull();
-  expect(whyNotNow(answersOf(statusOf()), "n1", "it archives now")).toMatchObject({ code: "starts_anew" });
-  expect(whyNotNow(answersOf(AWAY), "n1", null)).toMatchObject({ code: "others_away", missing: ["n3"] });
-  expect(whyNotNow(answersOf(AWAY), "n2", "it archives now")).toBeNull();
+  expect(reloadRefusal(answersOf(statusOf()), "n1", null)).toBeNull();
+  expect(reloadRefusal(answersOf(statusOf()), "n1", "it archives now")).toMatchObject({ code: "starts_anew" });
+  expect(reloadRefusal(answersOf(N3_DOWN), "n1", null)).toMatchObject({ code: "others_away", missing: ["n3"] });
+  expect(reloadRefusal(answersOf(N3_DOWN), "n2", "it archives now")).toBeNull();
 });
 
 test("prints a hint if the sidecar is not running or is not managed by systemd", async () => {
   const { file, serve } = await servedCluster();
   const reload = () => cli(["reload", "-c", file, "--node", "n1", "--json"], [registerReload(async () => null)]);
-  const silent = await reload();
-  expect([silent.code, silent.stderr]).toEqual([3, expect.stringContaining("systemctl start quorate")]);
+  const unreachable = await reload();
+  expect([unreachable.code, unreachable.stderr]).toEqual([3, expect.stringContaining("systemctl start quorate")]);
   await serve("n1", { snapshot: () => JSON.stringify(statusOf()) });
-  const strange = await reload();
-  expect([strange.code, JSON.parse(strange.stdout).refusal]).toMatchObject([
+  const notManaged = await reload();
+  expect([notManaged.code, JSON.parse(notManaged.stdout).refusal]).toMatchObject([
     4,
     { code: "not_the_unit", next_step: expect.stringContaining("--unit") },
   ]);

@@ -3,17 +3,17 @@ import { expect, onTestFinished, test } from "vitest";
 import { reloadAllShape } from "../../../src/api/operation_schemas.js";
 import { registerReload } from "../../../src/cli/commands/reload.js";
 import type { ReloadResult } from "../../../src/core/messages/operators.js";
-import { QUESTIONS } from "../../../src/transport/calls.js";
+import { ADMIN_QUERIES } from "../../../src/transport/calls.js";
 import { PROTOCOL } from "../../../src/transport/envelope.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { statusOf } from "../statuses.js";
 
 const STATUS = JSON.stringify(statusOf());
-const MISTAKE = "/etc/quorate/quorate.yaml:7:3 policy: 4 of 3 nodes; lower it to at most 3";
+const CONFIG_ERROR = "/etc/quorate/quorate.yaml:7:3 policy: 4 of 3 nodes; lower it to at most 3";
 const REFUSED: ReloadResult = {
   kind: "refused",
-  refusal: { code: "configuration_refused", reason: MISTAKE, missing: [], nextStep: "mend it on 10.0.0.1" },
+  refusal: { code: "configuration_refused", reason: CONFIG_ERROR, missing: [], nextStep: "mend it on 10.0.0.1" },
 };
 
 /** Starts a sidecar of an older version, which implements only the status RPC. */
@@ -22,8 +22,11 @@ async function serveOlder(port: number, node: string): Promise<void> {
   onTestFinished(() => server.forceShutdown());
   const sender = { node, incarnation: "i", systemIdentifier: null };
   const answer = (_: unknown, reply: sendUnaryData<Buffer>) =>
-    reply(null, QUESTIONS.status.answer.encode({ cluster: "shop", protocol: PROTOCOL, sender, to: null }, STATUS));
-  server.addService({ call: QUESTIONS.status.method }, { call: answer });
+    reply(
+      null,
+      ADMIN_QUERIES.status.response.encode({ cluster: "shop", protocol: PROTOCOL, sender, to: null }, STATUS),
+    );
+  server.addService({ call: ADMIN_QUERIES.status.method }, { call: answer });
   await new Promise<void>((resolve, reject) =>
     server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error) =>
       error === null ? resolve() : reject(error),
@@ -39,12 +42,12 @@ test("reports a node's refusal, the manual command for an older sidecar, and an 
   const { code, stdout } = await run("--json");
   const { ok, nodes } = reloadAllShape.parse(JSON.parse(stdout));
   expect([code, ok, nodes.map(({ node }) => node)]).toEqual([4, false, ["n2", "n3", "n1"]]);
-  const [older, silent, leader] = nodes;
+  const [older, unreachable, leader] = nodes;
   expect(older?.reason).toContain("sudo quorate reload --node n2");
-  expect([silent?.refusal, silent?.reason === null]).toEqual([null, false]);
-  expect(leader?.refusal).toMatchObject({ code: "configuration_refused", reason: MISTAKE });
+  expect([unreachable?.refusal, unreachable?.reason === null]).toEqual([null, false]);
+  expect(leader?.refusal).toMatchObject({ code: "configuration_refused", reason: CONFIG_ERROR });
   const text = await run();
-  for (const value of [MISTAKE, "mend it on 10.0.0.1"]) expect(text.stdout).toContain(value);
+  for (const value of [CONFIG_ERROR, "mend it on 10.0.0.1"]) expect(text.stdout).toContain(value);
 });
 
 test("exits with 3 if no sidecar responds, and rejects --node together with --all", async () => {

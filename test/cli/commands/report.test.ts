@@ -6,13 +6,13 @@ import { reportShape } from "../../../src/api/support_bundle_schemas.js";
 import { registerReport } from "../../../src/cli/commands/report.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { Lately } from "../../../src/sidecar/lately.js";
-import { nodeReport } from "../../../src/sidecar/node_report.js";
+import { RecentHistory } from "../../../src/sidecar/lately.js";
+import { buildNodeReport } from "../../../src/sidecar/node_report.js";
 import { configurationText } from "../../../src/sidecar/reload/reloadable.js";
 import { RecentLines } from "../../../src/telemetry/recent_lines.js";
 import { term } from "../../drawing/pictures.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 
@@ -23,14 +23,14 @@ const HTML = "<img src=x onerror=alert(1)>";
 const SECRET = /geheim/i;
 
 /** Writes a configuration that contains many secrets, and names that look like HTML. */
-async function secretive() {
-  const home = await tempDir();
+async function configWithSecrets() {
+  const rootDir = await tempDir();
   const ports = await freePorts(2);
-  await writeFile(join(home, "superuser"), "geheim-of-a-file\n", { mode: 0o600 });
-  const file = join(home, "quorate.yaml");
+  await writeFile(join(rootDir, "superuser"), "geheim-of-a-file\n", { mode: 0o600 });
+  const file = join(rootDir, "quorate.yaml");
   const nodes = ports.map(
     (port, i) =>
-      `  n${i + 1}: { host: 127.0.0.1, port: ${port}, data_dir: ${home}/n${i + 1}, labels: { zone: "${HTML}" }, postgres: { port: ${50 + i} } }`,
+      `  n${i + 1}: { host: 127.0.0.1, port: ${port}, data_dir: ${rootDir}/n${i + 1}, labels: { zone: "${HTML}" }, postgres: { port: ${50 + i} } }`,
   );
   await writeFile(
     file,
@@ -48,7 +48,7 @@ postgres:
     my.api_key: geheim-of-an-extension
 `,
   );
-  return { home, file, ports };
+  return { home: rootDir, file, ports };
 }
 
 const LOGGED = [
@@ -68,58 +68,57 @@ async function serveN1(file: string, port: number): Promise<void> {
   const lines = new RecentLines();
   for (const line of LOGGED) lines.add(line);
   const status = statusOf({}, { n1: { why_not: HTML } });
-  const lately = new Lately({
-    standing: () => "",
-    look: () => status as never,
+  const lately = new RecentHistory({
+    statusKey: () => "",
+    snapshot: () => status as never,
     terms: async () => [],
     nowMs: () => Date.now(),
   });
-  lately.look();
+  lately.poll();
   const ground = {
     programs: { binaries: { version: "15.18", source: "path" } },
     credentials: { current: () => ({ superuserPassword: "geheim-made", replicationPassword: "geheim-made-too" }) },
   } as never;
-  const terms = [term(3, "n1", 0, { cause: HTML })].map((one) => ({ ...one, ...NOT_TOLD }));
-  await party({
+  const terms = [term(3, "n1", 0, { cause: HTML })].map((entry) => ({ ...entry, ...NO_DETAILS }));
+  await createPeer({
     id: "n1",
     port,
     peers: [],
     snapshot: () => JSON.stringify(status),
     history: async () => JSON.stringify({ schema: "quorate.history/1", cluster: "shop", node: "n1", terms }),
     configuration: () => configurationText(config, "n1"),
-    report: () => nodeReport({ config, node, version: "1.2.3", ground, lately, lines }),
+    report: () =>
+      buildNodeReport({ config, node, version: "1.2.3", environment: ground, recentHistory: lately, lines }),
   }).transport.start();
 }
 
-const NOT_TOLD = { ended_at: null, lsn: null, coordinator: null, recruited: null };
+const NO_DETAILS = { ended_at: null, lsn: null, coordinator: null, recruited: null };
 
 const report = (file: string, ...args: string[]) =>
   cli(["report", "-c", file, ...args], [registerReport], { SOME_TOKEN: "geheim-of-the-environment" });
 
 /** Extracts the archive with the system's `tar`, and returns the contents by path. */
-async function unpacked(archive: string): Promise<ReadonlyMap<string, string>> {
-  const folder = `${archive}.d`;
-  await mkdir(folder);
-  execFileSync("tar", ["-xzf", archive, "-C", folder, "--strip-components=1"]);
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+async function extract(archive: string): Promise<ReadonlyMap<string, string>> {
+  const dir = `${archive}.d`;
+  await mkdir(dir);
+  execFileSync("tar", ["-xzf", archive, "-C", dir, "--strip-components=1"]);
+  const entries = await readdir(dir, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   return new Map(
-    await Promise.all(
-      files.map(async (path) => [path.slice(folder.length + 1), await readFile(path, "utf8")] as const),
-    ),
+    await Promise.all(files.map(async (path) => [path.slice(dir.length + 1), await readFile(path, "utf8")] as const)),
   );
 }
 
 test("the archive contains the collected data without secrets, and lists what is missing", async () => {
-  const { home, file, ports } = await secretive();
+  const { home: rootDir, file, ports } = await configWithSecrets();
   await serveN1(file, ports[0] ?? 0);
-  const log = join(home, "n2.log");
+  const log = join(rootDir, "n2.log");
   await writeFile(log, `${LOGGED.join("\n").replaceAll('"n1"', '"n2"')}\nError: the end\n`);
-  const archive = join(home, "r.tar.gz");
+  const archive = join(rootDir, "r.tar.gz");
   const { code, stdout } = await report(file, "--output", archive, "--log", log, "--json");
   expect(code).toBe(0);
   const json = reportShape.parse(JSON.parse(stdout));
-  const files = await unpacked(archive);
+  const files = await extract(archive);
   expect([...files.keys()].sort()).toEqual([...json.files].sort());
   for (const [path, text] of files) expect(text, path).not.toMatch(SECRET);
   expect(json.missing).toContainEqual(
@@ -135,11 +134,11 @@ test("the archive contains the collected data without secrets, and lists what is
 });
 
 test("the HTML page is self-contained: no scripts, no requests, and escaped names", async () => {
-  const { home, file, ports } = await secretive();
+  const { home: rootDir, file, ports } = await configWithSecrets();
   await serveN1(file, ports[0] ?? 0);
-  const archive = join(home, "r.tar.gz");
+  const archive = join(rootDir, "r.tar.gz");
   await report(file, "--output", archive);
-  const page = (await unpacked(archive)).get("index.html") ?? "";
+  const page = (await extract(archive)).get("index.html") ?? "";
   expect(page).toContain("default-src 'none'");
   expect(page).not.toMatch(/<(script|img|link|iframe)|https?:|@import|\bsrc=(?!x )/);
   expect(page).toContain("&#60;img src=x onerror=alert(1)&#62;");
@@ -147,52 +146,54 @@ test("the HTML page is self-contained: no scripts, no requests, and escaped name
 });
 
 test("a report is written even if no sidecar responds or the configuration is invalid", async () => {
-  const { home, file } = await secretive();
-  const silent = await report(file, "--output", join(home, "silent.tar.gz"), "--log", "/nowhere");
-  expect(silent.code).toBe(0);
-  expect(silent.stdout).toMatch(/n1: .*127\.0\.0\.1:\d+.*\n[\s\S]*\/nowhere/);
+  const { home: rootDir, file } = await configWithSecrets();
+  const unreachable = await report(file, "--output", join(rootDir, "silent.tar.gz"), "--log", "/nowhere");
+  expect(unreachable.code).toBe(0);
+  expect(unreachable.stdout).toMatch(/n1: .*127\.0\.0\.1:\d+.*\n[\s\S]*\/nowhere/);
   await writeFile(file, "cluster: shop\nnodes: { n1: geheim geheim }\n");
-  const refused = await report(file, "--output", join(home, "refused.tar.gz"), "--json");
+  const refused = await report(file, "--output", join(rootDir, "refused.tar.gz"), "--json");
   const { cluster, missing } = reportShape.parse(JSON.parse(refused.stdout));
   expect([refused.code, cluster, missing[0]?.next]).toEqual([0, null, `quorate config check ${file}`]);
-  for (const text of (await unpacked(join(home, "refused.tar.gz"))).values()) expect(text).not.toMatch(SECRET);
+  for (const text of (await extract(join(rootDir, "refused.tar.gz"))).values()) expect(text).not.toMatch(SECRET);
 });
 
 test("does not overwrite a file, and explains that -o is not the output format", async () => {
-  const { home, file } = await secretive();
-  const taken = join(home, "superuser");
-  const exists = await report(file, "--output", taken);
+  const { home: rootDir, file } = await configWithSecrets();
+  const existingFile = join(rootDir, "superuser");
+  const exists = await report(file, "--output", existingFile);
   expect([exists.code, errorCode(exists)]).toEqual([1, "file_exists"]);
-  expect(await readFile(taken, "utf8")).toBe("geheim-of-a-file\n");
+  expect(await readFile(existingFile, "utf8")).toBe("geheim-of-a-file\n");
   expect(await report(file, "-o", "json")).toMatchObject({ code: 64, stderr: expect.stringContaining("--json") });
-  expect(await report(join(home, "none.yaml"))).toMatchObject({ code: 78, stdout: "" });
+  expect(await report(join(rootDir, "none.yaml"))).toMatchObject({ code: 78, stdout: "" });
 });
 
 test("a witness reports only the disk of its WAL, because it has no PostgreSQL data directory", async () => {
-  const folder = await tempDir();
+  const dir = await tempDir();
   const disksOf = async (witness: boolean) => {
-    const node = { id: "n3", data_dir: folder, witness, postgres: { data_dir: null, superuser: {}, replication: {} } };
+    const node = { id: "n3", data_dir: dir, witness, postgres: { data_dir: null, superuser: {}, replication: {} } };
     const ground = { programs: null, credentials: { current: () => null } };
     const lately = { seen: () => ({ sights: [] }) };
     const parts = { config: { nodes: [node] }, node, version: "1.2.3", ground, lately, lines: new RecentLines() };
-    return JSON.parse(await nodeReport(parts as never)).machine.disks.map((disk: { folder: string }) => disk.folder);
+    return JSON.parse(await buildNodeReport(parts as never)).machine.disks.map(
+      (disk: { folder: string }) => disk.folder,
+    );
   };
-  expect([await disksOf(false), await disksOf(true)]).toEqual([[folder, join(folder, "pgdata")], [folder]]);
+  expect([await disksOf(false), await disksOf(true)]).toEqual([[dir, join(dir, "pgdata")], [dir]]);
 });
 
 test("collects the newest journal lines of its own cluster only", async () => {
-  const { home, file } = await secretive();
+  const { home: rootDir, file } = await configWithSecrets();
   const line = (cluster: string, msg: string) =>
     `${JSON.stringify({ level: "warn", time: new Date().toISOString(), cluster, node: "n1", msg })}\n`;
   const filler = line("shop", "x".repeat(1000)).repeat(9000);
-  await writeFile(join(home, "quorate.journal"), `${line("other", "foreign line")}foreign stack trace\n`);
-  await writeFile(join(home, "quorate@new.journal"), `${line("shop", "oldest")}${filler}${line("shop", "newest")}`);
-  await writeFile(join(home, "journalctl"), `#!/bin/sh\nexec cat "${home}/$2.journal"\n`, { mode: 0o755 });
-  vi.stubEnv("PATH", `${home}:${process.env.PATH}`);
+  await writeFile(join(rootDir, "quorate.journal"), `${line("other", "foreign line")}foreign stack trace\n`);
+  await writeFile(join(rootDir, "quorate@new.journal"), `${line("shop", "oldest")}${filler}${line("shop", "newest")}`);
+  await writeFile(join(rootDir, "journalctl"), `#!/bin/sh\nexec cat "${rootDir}/$2.journal"\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${rootDir}:${process.env.PATH}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  await copyFile(file, join(home, "new.yaml"));
-  const archive = join(home, "r.tar.gz");
-  expect((await report(join(home, "new.yaml"), "--output", archive)).code).toBe(0);
-  const log = (await unpacked(archive)).get("n1/log.txt") ?? "";
+  await copyFile(file, join(rootDir, "new.yaml"));
+  const archive = join(rootDir, "r.tar.gz");
+  expect((await report(join(rootDir, "new.yaml"), "--output", archive)).code).toBe(0);
+  const log = (await extract(archive)).get("n1/log.txt") ?? "";
   expect(["foreign", "oldest", "newest"].filter((word) => log.includes(word))).toEqual(["newest"]);
 });

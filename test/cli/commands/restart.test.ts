@@ -2,8 +2,8 @@ import { EventEmitter } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { restartNext } from "../../../src/admin/analysis/pending_settings.js";
-import { NO_REASON } from "../../../src/admin/sidecars/requests.js";
+import { restartHint } from "../../../src/admin/analysis/pending_settings.js";
+import { DEFAULT_REASON } from "../../../src/admin/sidecars/requests.js";
 import { restartAllShape, restartShape } from "../../../src/api/operation_schemas.js";
 import { statusShape } from "../../../src/api/schemas.js";
 import { registerExplain } from "../../../src/cli/commands/explain.js";
@@ -12,7 +12,7 @@ import { registerStatus } from "../../../src/cli/commands/status.js";
 import type { RestartRequest, RestartResult } from "../../../src/core/messages/operators.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 
@@ -51,7 +51,7 @@ async function cluster(answer: RestartResult | null, streaming = true, more: rea
   const requests: Cluster["requests"] = [];
   for (const [i, port] of ports.entries()) {
     const id = `n${i + 1}`;
-    const node = party({
+    const node = createPeer({
       id,
       port,
       peers: [],
@@ -99,9 +99,9 @@ describe("quorate restart --all", () => {
   });
 
   test("stops at a node that is not streaming or does not return, and lists the remaining nodes", async () => {
-    const away = await cluster(DONE, false);
-    const refused = await run("restart", "--all", "-c", away.file, "--json");
-    expect([refused.code, away.requests]).toEqual([4, []]);
+    const down = await cluster(DONE, false);
+    const refused = await run("restart", "--all", "-c", down.file, "--json");
+    expect([refused.code, down.requests]).toEqual([4, []]);
     expect(JSON.parse(refused.stdout)).toMatchObject({
       left: ["n2", "n1"],
       refusal: { code: "nodes_away", missing: ["n2"] },
@@ -113,8 +113,8 @@ describe("quorate restart --all", () => {
   });
 
   test("does not assume that an unreachable node has no pending settings", async () => {
-    const silent = { id: "n3", reachable: false, postgres: null, streaming: false };
-    const { file } = await cluster(DONE, true, [silent]);
+    const unreachable = { id: "n3", reachable: false, postgres: null, streaming: false };
+    const { file } = await cluster(DONE, true, [unreachable]);
     const { code, stdout, stderr } = await run(
       ..."restart --all --pending --force --deadline 1s --json -c".split(" "),
       file,
@@ -142,7 +142,9 @@ describe("quorate restart", () => {
     const { file, requests } = await cluster(DONE);
     const { code, stdout, stderr } = await run("restart", "n2", "-c", file);
     expect(code).toBe(0);
-    expect(requests).toEqual([{ id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: NO_REASON }]);
+    expect(requests).toEqual([
+      { id: "n2", force: false, pendingOnly: false, deadlineMs: 60_000, cause: DEFAULT_REASON },
+    ]);
     expect(stdout).toMatch(/^n2 .* n1 .* 2\b.*\n$/);
     expect(stderr).toContain("max_connections 100 -> 200");
   });
@@ -172,8 +174,8 @@ describe("quorate restart", () => {
 
   test("exits with 0 if no restart is needed, and with 1 if streaming does not resume in time", async () => {
     const none = await cluster({ kind: "not_needed" });
-    const not = await run("restart", "n2", "--pending", "-c", none.file, "-o", "json");
-    expect([not.code, restartShape.parse(JSON.parse(not.stdout)).restarted]).toEqual([0, false]);
+    const skipped = await run("restart", "n2", "--pending", "-c", none.file, "-o", "json");
+    expect([skipped.code, restartShape.parse(JSON.parse(skipped.stdout)).restarted]).toEqual([0, false]);
     const late = await cluster({ kind: "unknown", reason: "n2 does not stream yet", nextStep: "look" });
     const { code, stdout, stderr } = await run("restart", "n2", "-c", late.file);
     expect([code, stdout]).toEqual([1, ""]);
@@ -212,9 +214,9 @@ test("status and explain show pending settings, rejected settings and the next s
 
 test("no restart is suggested while another member is down", () => {
   const waits = { n2: { pending_restart: PENDING } };
-  expect(restartNext(statusOf({}, waits))).toBe("quorate restart n2 --pending");
-  expect(restartNext(statusOf({}, { ...waits, n3: waits.n2 }))).toBe("quorate restart --all --pending");
-  const advice = restartNext(statusOf({}, { ...waits, n3: { postgres: "failed" } }));
+  expect(restartHint(statusOf({}, waits))).toBe("quorate restart n2 --pending");
+  expect(restartHint(statusOf({}, { ...waits, n3: waits.n2 }))).toBe("quorate restart --all --pending");
+  const advice = restartHint(statusOf({}, { ...waits, n3: { postgres: "failed" } }));
   expect(advice).toContain("n3");
   expect(advice).not.toContain("quorate restart");
 });

@@ -28,7 +28,7 @@ async function run(directory: string, dataDir: string) {
 }
 
 /** Creates a directory with a subdirectory `lib` that only root can write to. */
-async function closed(): Promise<string> {
+async function dirWithReadOnlyLib(): Promise<string> {
   const directory = await tempDir();
   await chmod(directory, 0o755);
   await mkdir(join(directory, "lib"), { mode: isRoot ? 0o755 : 0o555 });
@@ -44,7 +44,7 @@ describe("the data directory of quorate run", () => {
   });
 
   test("if it cannot be created, the error names the key, the user and the command to run", async () => {
-    const directory = await closed();
+    const directory = await dirWithReadOnlyLib();
     const { code, stderr } = await run(directory, "lib/shop/n1");
     const path = join(directory, "lib/shop/n1");
     expect(code).toBe(1);
@@ -55,7 +55,7 @@ describe("the data directory of quorate run", () => {
   });
 
   test("if it contains another user's data, the hint is to change its owner", NEEDS_ROOT, async () => {
-    const directory = await closed();
+    const directory = await dirWithReadOnlyLib();
     await mkdir(join(directory, "lib/pgdata"));
     const { code, stderr } = await run(directory, "lib");
     expect(code).toBe(1);

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { describe, expect, test } from "vitest";
 import { parseWallTime, registerSwitchover, untilWallTime } from "../../../src/cli/commands/handover.js";
-import { party } from "../../transport/cluster_of_transports.js";
+import { createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { statusOf } from "../statuses.js";
@@ -35,20 +35,20 @@ describe("switchover --at", () => {
     const { file, portOf } = await servedCluster();
     const received: string[] = [];
     const snapshot = () => JSON.stringify(statusOf());
-    await party({
+    await createPeer({
       id: "n1",
       port: portOf("n1"),
       peers: [],
       snapshot,
       deliver: ({ kind }) => void received.push(kind),
     }).transport.start();
-    const person = new EventEmitter();
+    const signals = new EventEmitter();
     const run = cli(
       ["switchover", "-c", file, "--at", "2099-01-01T00:00"],
-      [(program, context) => registerSwitchover(program, context, person)],
+      [(program, context) => registerSwitchover(program, context, signals)],
     );
-    while (person.listenerCount("SIGINT") === 0) await new Promise((resolve) => setTimeout(resolve, 10));
-    person.emit("SIGINT");
+    while (signals.listenerCount("SIGINT") === 0) await new Promise((resolve) => setTimeout(resolve, 10));
+    signals.emit("SIGINT");
     expect([(await run).code, received]).toEqual([130, []]);
   });
 

@@ -1,16 +1,16 @@
 import { appendFile, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { shownOf } from "../../../src/admin/analysis/warnings.js";
+import { statusWithWarnings } from "../../../src/admin/analysis/warnings.js";
 import { type StatusJson, statusShape } from "../../../src/api/schemas.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
-import { render } from "../../../src/cli/output/status_text.js";
+import { renderStatus } from "../../../src/cli/output/status_text.js";
 import { paintFor } from "../../../src/cli/output/terminal.js";
 import type { ClusterConfig } from "../../../src/config/cluster_config.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
 import { ADMIN, authority, material, node, source } from "../../transport/certificates.js";
-import { closeAll, party } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
 import { cli, errorCode } from "../cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
@@ -50,7 +50,7 @@ describe("quorate status", () => {
       leader: "n1",
       term: 2,
     };
-    const n1 = party({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) });
+    const n1 = createPeer({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) });
     await n1.transport.start();
     const { code, stdout } = await status("-c", file, "--json");
     expect([code, JSON.parse(stdout)]).toMatchObject([2, { leader: "n1", term: 2, established: false }]);
@@ -62,7 +62,12 @@ describe("quorate status", () => {
     const { file, ports } = await cluster();
     expect((await status("-c", file)).stdout).toMatch(/cluster +shop {2}no sidecar answers/);
     const answer = { ...JSON.parse((await status("-c", file, "--json")).stdout), leader: "n1", term: 2 };
-    await party({ id: "n1", port: ports[0] ?? 0, peers: [], snapshot: () => JSON.stringify(answer) }).transport.start();
+    await createPeer({
+      id: "n1",
+      port: ports[0] ?? 0,
+      peers: [],
+      snapshot: () => JSON.stringify(answer),
+    }).transport.start();
     const { stdout } = await status("-c", file);
     expect(stdout).toMatch(/cluster +shop {2}no writes yet\nleader +n1, term 2, not established yet\n/);
     expect(stdout).not.toMatch(/no leader|next: start/);
@@ -73,7 +78,7 @@ describe("quorate status", () => {
     tags: ["wording"],
   }, () => {
     const replay_bytes = 600 * 2 ** 20;
-    const shown = (total_ms: number, replay_percent: number | null, rate_measured: boolean) => {
+    const displayed = (total_ms: number, replay_percent: number | null, rate_measured: boolean) => {
       const failover_estimate = {
         candidate: "n2",
         total_ms,
@@ -82,33 +87,33 @@ describe("quorate status", () => {
         replay_percent,
         rate_measured,
       };
-      return render(
+      return renderStatus(
         statusOf({ failover_estimate }, { n2: { replay_lag_bytes: replay_bytes } }),
         [],
         paintFor({}, false),
       );
     };
-    expect(shown(7500, null, true)).toMatch(/^n2 .* 0 B +600 MB /m);
-    expect(shown(7500, null, true)).toMatch(/^expected failover +about 7.5 s, n2 has 600 MB to replay$/m);
-    expect(shown(7500, null, false)).toContain("replay rate not measured yet");
-    expect(shown(6000, 40, true)).toMatch(/^failover +n2 is replaying WAL: 40 %, 600 MB and about 6.0 s left$/m);
+    expect(displayed(7500, null, true)).toMatch(/^n2 .* 0 B +600 MB /m);
+    expect(displayed(7500, null, true)).toMatch(/^expected failover +about 7.5 s, n2 has 600 MB to replay$/m);
+    expect(displayed(7500, null, false)).toContain("replay rate not measured yet");
+    expect(displayed(6000, 40, true)).toMatch(/^failover +n2 is replaying WAL: 40 %, 600 MB and about 6.0 s left$/m);
   });
 
   test("shows the leader's lease, and the followers that did not renew it", { tags: ["wording"] }, () => {
-    const shown = (lease: StatusJson["lease"]) => render(statusOf({ lease }), [], paintFor({}, false));
-    expect(shown({ left_ms: 812, lacks: ["n3"] })).toMatch(
+    const displayed = (lease: StatusJson["lease"]) => renderStatus(statusOf({ lease }), [], paintFor({}, false));
+    expect(displayed({ left_ms: 812, lacks: ["n3"] })).toMatch(
       /^lease +valid for 812 ms without renewal; not renewed lately by n3$/m,
     );
-    expect(shown({ left_ms: null, lacks: [] })).toMatch(/^lease +needs no follower$/m);
-    expect(shown(null)).not.toMatch(/^lease/m);
+    expect(displayed({ left_ms: null, lacks: [] })).toMatch(/^lease +needs no follower$/m);
+    expect(displayed(null)).not.toMatch(/^lease/m);
   });
 
   test("shows no PostgreSQL state for a witness, whether or not it is a member", { tags: ["wording"] }, () => {
-    const shown = (role: "witness" | "observer" | "none") =>
-      render(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
+    const displayed = (role: "witness" | "observer" | "none") =>
+      renderStatus(statusOf({}, { n3: { role, wal_from: "0/1000000" } }), [], paintFor({}, false));
     for (const role of ["witness", "observer", "none"] as const)
-      expect(shown(role)).toMatch(new RegExp(`^n3 +${role} +- `, "m"));
-    expect(shown("witness")).toMatch(/^copies of the data +2, on n1 and n2; /m);
+      expect(displayed(role)).toMatch(new RegExp(`^n3 +${role} +- `, "m"));
+    expect(displayed("witness")).toMatch(/^copies of the data +2, on n1 and n2; /m);
   });
 
   test("with TLS, warns about an expiring certificate and fails without a client certificate", async () => {
@@ -117,7 +122,7 @@ describe("quorate status", () => {
     const by = await authority();
     const tls = source(await material({ by, identity: node("n1"), days: 12 }));
     const snapshot = () => JSON.stringify(answer);
-    const n1 = party({ id: "n1", port: ports[0] ?? 0, peers: [], tls, snapshot });
+    const n1 = createPeer({ id: "n1", port: ports[0] ?? 0, peers: [], tls, snapshot });
     await n1.transport.start();
     await appendFile(file, "tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }\n");
     const without = await status("-c", file);
@@ -125,12 +130,12 @@ describe("quorate status", () => {
     expect(errorCode(without)).toBe("no_usable_certificate");
     expect(without.stderr).toContain(join(file, "../tls/tls.key"));
 
-    const folder = join(file, "../tls");
+    const dir = join(file, "../tls");
     const { ca, cert, key } = await material({ by, identity: ADMIN });
-    await mkdir(folder);
-    await writeFile(join(folder, "ca.crt"), ca);
-    await writeFile(join(folder, "tls.crt"), cert);
-    await writeFile(join(folder, "tls.key"), key, { mode: 0o600 });
+    await mkdir(dir);
+    await writeFile(join(dir, "ca.crt"), ca);
+    await writeFile(join(dir, "tls.crt"), cert);
+    await writeFile(join(dir, "tls.key"), key, { mode: 0o600 });
     const { stdout } = await status("-c", file);
     expect(stdout).toMatch(/^warning: .*n1 .*\b1[12]\b/m);
     const json = statusShape.parse(JSON.parse((await status("-c", file, "-o", "json")).stdout));
@@ -141,46 +146,46 @@ describe("quorate status", () => {
     const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
     const config = { nodes, policy: "majority" } as unknown as ClusterConfig;
     const cohort = ["n1", "n2", "n3"];
-    const warned = (founds: NodeJson["founds"], decided = true) => {
+    const warningsFor = (founds: NodeJson["founds"], decided = true) => {
       const rules = { number: [3, 1] as [number, number], decided, policy: "majority" as const, cohort };
-      return shownOf(config, answersOf(statusOf({ ruleset: rules }, { n1: { founds } })), null).warnings;
+      return statusWithWarnings(config, answersOf(statusOf({ ruleset: rules }, { n1: { founds } })), null).warnings;
     };
-    expect(warned(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*`founded: true`.*n1, n2, n3/)]);
-    expect(warned(["n1", "n2"], false)).toEqual([]);
-    expect(warned(["n1", "n2", "n3", "n4"])).toEqual([]);
-    expect(warned(null)).toEqual([]);
+    expect(warningsFor(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*`founded: true`.*n1, n2, n3/)]);
+    expect(warningsFor(["n1", "n2"], false)).toEqual([]);
+    expect(warningsFor(["n1", "n2", "n3", "n4"])).toEqual([]);
+    expect(warningsFor(null)).toEqual([]);
   });
 
   test("shows the version of each node, also if the leader reports no versions", () => {
     const config = { nodes: ["n1", "n2", "n3"].map((id) => ({ id })), policy: "majority" } as unknown as ClusterConfig;
     const upgraded = statusOf({}, { n2: { quorate_version: "0.2.0" }, n3: { quorate_version: "0.3.0" } });
     const answers = answersOf(statusOf(), ["n1", "n2"]).map((a) => (a.id === "n2" ? { ...a, status: upgraded } : a));
-    const shown = shownOf(config, answers, null);
-    expect(shown.nodes.map((n) => n.quorate_version)).toEqual(["0.1.0", "0.2.0", null]);
-    expect(render(shown, answers, paintFor({}, false))).toMatch(/^n1 .* 0\.1\.0\s+^n2 .* 0\.2\.0\s/m);
-    expect(shownOf(config, answersOf(upgraded, ["n2"]), null).nodes[2]?.quorate_version).toBe("0.3.0");
+    const displayed = statusWithWarnings(config, answers, null);
+    expect(displayed.nodes.map((n) => n.quorate_version)).toEqual(["0.1.0", "0.2.0", null]);
+    expect(renderStatus(displayed, answers, paintFor({}, false))).toMatch(/^n1 .* 0\.1\.0\s+^n2 .* 0\.2\.0\s/m);
+    expect(statusWithWarnings(config, answersOf(upgraded, ["n2"]), null).nodes[2]?.quorate_version).toBe("0.3.0");
   });
 
   test("warns if the policy or nodes in the local file are not in effect, with a hint", () => {
     const nodes = ["n1", "n2", "n3", "n4"].map((id) => ({ id }));
     const config = { file: "q.yaml", nodes, policy: { at_least: 3 } } as unknown as ClusterConfig;
-    const warned = (status: StatusJson) => shownOf(config, answersOf(status), null).warnings;
-    expect(warned(statusOf())).toEqual([
+    const warningsFor = (status: StatusJson) => statusWithWarnings(config, answersOf(status), null).warnings;
+    expect(warningsFor(statusOf())).toEqual([
       expect.stringMatching(/at_least: 3.*majority.*quorate policy set q\.yaml/),
       expect.stringContaining("quorate join n4"),
     ]);
     const troubles = [{ code: "policy_ignored", text: "its file says", next: "write" }];
-    expect(warned(statusOf({}, { n1: { troubles } }))).toHaveLength(1);
+    expect(warningsFor(statusOf({}, { n1: { troubles } }))).toHaveLength(1);
   });
 
   test("warns on platforms where local clients cannot be authenticated", () => {
     const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
-    const alone = { nodes, policy: "majority", insecure: false } as unknown as ClusterConfig;
-    const warned = (config: ClusterConfig, platform: NodeJS.Platform) =>
-      shownOf(config, answersOf(statusOf()), null, platform).warnings;
-    expect(warned(alone, "darwin")).toEqual([expect.stringMatching(/darwin.*quorate tls init/)]);
-    expect(warned(alone, "linux")).toEqual([]);
-    expect(warned({ ...alone, insecure: true }, "darwin")).toEqual([]);
+    const withoutTls = { nodes, policy: "majority", insecure: false } as unknown as ClusterConfig;
+    const warningsFor = (config: ClusterConfig, platform: NodeJS.Platform) =>
+      statusWithWarnings(config, answersOf(statusOf()), null, platform).warnings;
+    expect(warningsFor(withoutTls, "darwin")).toEqual([expect.stringMatching(/darwin.*quorate tls init/)]);
+    expect(warningsFor(withoutTls, "linux")).toEqual([]);
+    expect(warningsFor({ ...withoutTls, insecure: true }, "darwin")).toEqual([]);
   });
 
   test("a node that is not in the configuration is a usage error", async () => {

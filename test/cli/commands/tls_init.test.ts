@@ -15,11 +15,11 @@ tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
 const DAY_MS = 86_400_000;
 
 async function start(yaml = YAML) {
-  const folder = await tempDir();
-  const file = join(folder, "quorate.yaml");
+  const parentDir = await tempDir();
+  const file = join(parentDir, "quorate.yaml");
   await writeFile(file, yaml);
-  const dir = join(folder, "quorate-tls");
-  return { folder, file, dir, init: (...args: string[]) => cli(["tls", "init", "-c", file, ...args]) };
+  const dir = join(parentDir, "quorate-tls");
+  return { folder: parentDir, file, dir, init: (...args: string[]) => cli(["tls", "init", "-c", file, ...args]) };
 }
 
 const mode = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
@@ -29,27 +29,27 @@ describe("quorate tls init", () => {
     const { dir, init } = await start();
     const { code, stdout } = await init("-o", "json");
     expect(code).toBe(0);
-    const made = tlsShape.parse(JSON.parse(stdout));
-    expect(made.certificates.map(({ node, written }) => [node, written])).toEqual([
+    const created = tlsShape.parse(JSON.parse(stdout));
+    expect(created.certificates.map(({ node, written }) => [node, written])).toEqual([
       ["n1", true],
       ["n2", true],
       ["n3", true],
       [null, true],
     ]);
     const ca = new X509Certificate(await readFile(join(dir, "ca.crt")));
-    for (const [folder, identity, host] of [
+    for (const [parentDir, identity, host] of [
       ["nodes/n1", { kind: "node", node: "n1" }, "10.0.0.1"],
       ["nodes/n2", { kind: "node", node: "n2" }, "db2.example"],
       ["admin", { kind: "admin" }, null],
     ] as const) {
-      const cert = new X509Certificate(await readFile(join(dir, folder, "tls.crt")));
+      const cert = new X509Certificate(await readFile(join(dir, parentDir, "tls.crt")));
       expect(cert.verify(ca.publicKey) && cert.checkIssued(ca)).toBe(true);
       expect(identityOf(cert.subjectAltName, "shop")).toEqual(identity);
       if (host !== null) expect(cert.subjectAltName).toContain(host);
       expect(Date.parse(cert.validTo) - Date.now()).toBeGreaterThan(364 * DAY_MS);
-      expect(await readFile(join(dir, folder, "ca.crt"), "utf8")).toBe(await readFile(join(dir, "ca.crt"), "utf8"));
-      expect(await mode(join(dir, folder, "tls.key"))).toBe("600");
-      expect(await mode(join(dir, folder))).toBe("700");
+      expect(await readFile(join(dir, parentDir, "ca.crt"), "utf8")).toBe(await readFile(join(dir, "ca.crt"), "utf8"));
+      expect(await mode(join(dir, parentDir, "tls.key"))).toBe("600");
+      expect(await mode(join(dir, parentDir))).toBe("700");
     }
     expect([await mode(join(dir, "ca.key")), await mode(dir)]).toEqual(["600", "700"]);
   });
@@ -103,12 +103,12 @@ describe("quorate tls init", () => {
   });
 
   test("config check accepts the generated files on the host of the node", async () => {
-    const { folder, file, init } = await start();
+    const { folder: parentDir, file, init } = await start();
     // This host is 10.0.0.1, n1.
     const missing = await cli(["config", "check", file]);
     expect(missing.code).toBe(78);
     expect(missing.stderr).toMatch(/quorate.yaml:4:8 tls.ca: \S+tls\/ca.crt.*`quorate tls init`/);
-    await init("--dir", join(folder, "made"));
+    await init("--dir", join(parentDir, "made"));
     const as = (node: string) => writeFile(file, YAML.replaceAll("tls/", `made/nodes/${node}/`));
     await as("n1");
     const { code, stdout } = await cli(["config", "check", file]);
@@ -116,7 +116,7 @@ describe("quorate tls init", () => {
     expect(stdout).toMatch(/mTLS/);
     await as("n2");
     expect((await cli(["config", "check", file])).stderr).toMatch(/tls.cert: \S+ .*n2.*n1/);
-    await init("--dir", join(folder, "made"), "--renew", "--days", "20");
+    await init("--dir", join(parentDir, "made"), "--renew", "--days", "20");
     await as("n1");
     expect((await cli(["config", "check", file])).stdout).toMatch(/warning: .*tls\.cert.* n1 .*\b(19|20)\b/);
   });

@@ -10,7 +10,7 @@ import { servedCluster } from "../served_cluster.js";
 /**
  * A process that listens on a sidecar's port. It sends an HTTP/2 SETTINGS frame, and disconnects on the first request.
  */
-const SQUATS = `
+const LISTENER_SCRIPT = `
 require("node:net").createServer((socket) => {
   socket.on("error", () => undefined).on("data", () => {
     console.log("asked");
@@ -20,28 +20,28 @@ require("node:net").createServer((socket) => {
 }).listen(Number(process.argv[1]), "127.0.0.1", () => console.log("listens"));`;
 
 describe("a command on loopback without TLS", NEEDS_ROOT, () => {
-  async function askWhere(owner: number | null) {
+  async function runWithOwner(owner: number | null) {
     const { file, portOf } = await servedCluster();
-    const folder = join(dirname(file), "n1");
+    const parentDir = join(dirname(file), "n1");
     if (owner !== null) {
-      await mkdir(folder);
-      await chown(folder, owner, owner);
+      await mkdir(parentDir);
+      await chown(parentDir, owner, owner);
     }
-    const said = await listenAsAnotherUser(SQUATS, portOf("n1"));
+    const listenerOutput = await listenAsAnotherUser(LISTENER_SCRIPT, portOf("n1"));
     const { code, stderr } = await cli(["uri", "-c", file], [registerUri]);
     expect(code).toBe(3);
-    return { said: said(), stderr };
+    return { listenerOutput: listenerOutput(), stderr };
   }
 
   test.each([null, 0])("sends nothing to another user's listener if data_dir is owned by %s", async (owner) => {
-    const { said, stderr } = await askWhere(owner);
+    const { listenerOutput, stderr } = await runWithOwner(owner);
     expect(stderr).toMatch(/n1: [^;]*\b65534\b/);
-    expect(said).toBe("listens\n");
+    expect(listenerOutput).toBe("listens\n");
   });
 
   test("sends the request to a listener of the user who owns data_dir", async () => {
-    const { said, stderr } = await askWhere(ANOTHER_USER);
+    const { listenerOutput, stderr } = await runWithOwner(ANOTHER_USER);
     expect(stderr).not.toMatch(/\b65534\b/);
-    expect(said).toContain("asked");
+    expect(listenerOutput).toContain("asked");
   });
 });

@@ -1,11 +1,17 @@
 import { createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import { Polling } from "../../../src/admin/sidecars/status_polling.js";
+import { StatusPoller } from "../../../src/admin/sidecars/status_polling.js";
 import { watchShape } from "../../../src/api/inspection_schemas.js";
 import { registerWatch } from "../../../src/cli/commands/watch.js";
-import { fitLines, frameOver, paintFor, type StopReason, type Terminal } from "../../../src/cli/output/terminal.js";
-import { changesBetween, renderPicture } from "../../../src/cli/output/watch_screen.js";
+import {
+  fitLines,
+  overwriteScreen,
+  paintFor,
+  type StopReason,
+  type Terminal,
+} from "../../../src/cli/output/terminal.js";
+import { changesBetween, renderFrame } from "../../../src/cli/output/watch_screen.js";
 import { headline } from "../../../src/core/status/cluster_state.js";
 import { cli } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
@@ -76,9 +82,9 @@ describe("screen rendering", () => {
 
   test("shows the state, the nodes and the recent changes, newest first", { tags: ["wording"] }, () => {
     const status = statusOf();
-    const picture = renderPicture({ ...common, status, answers: answersOf(status), events: ["a", "b"] });
-    expect(picture).toMatch(/^shop: healthy\nnode .*\nn1 +leader +running/);
-    expect(picture).toMatch(/\nchanged lately\n {2}b\n {2}a\n\n12:00:00 {2}every 200 ms, Ctrl-C ends$/);
+    const frame = renderFrame({ ...common, status, answers: answersOf(status), events: ["a", "b"] });
+    expect(frame).toMatch(/^shop: healthy\nnode .*\nn1 +leader +running/);
+    expect(frame).toMatch(/\nchanged lately\n {2}b\n {2}a\n\n12:00:00 {2}every 200 ms, Ctrl-C ends$/);
   });
 
   test("80 columns and 10 rows fit every node and the complete next step", () => {
@@ -90,9 +96,9 @@ describe("screen rendering", () => {
       next_step: "bring n2 or n3 back: see on its host why the sidecar does not run",
     };
     const status = statusOf({ blocked, survives: [] }, { n2: { reachable: false }, n3: { reachable: false } });
-    const picture = renderPicture({ ...common, status, answers: answersOf(status) }, 80);
-    const lines = fitLines(picture, { columns: 80, rows: 10 });
-    expect(lines).toEqual(picture.split("\n").slice(0, 10));
+    const frame = renderFrame({ ...common, status, answers: answersOf(status) }, 80);
+    const lines = fitLines(frame, { columns: 80, rows: 10 });
+    expect(lines).toEqual(frame.split("\n").slice(0, 10));
     expect(lines[0]).toBe(`shop: ${headline(status)}`);
     for (const id of ["n1", "n2", "n3"]) expect(lines.some((line) => line.startsWith(`${id} `))).toBe(true);
     for (const sentence of [blocked.reason, blocked.next_step])
@@ -104,30 +110,30 @@ describe("screen rendering", () => {
     const red = `${ESC}[31mabcdef${ESC}[39m`;
     expect(fitLines(red, { columns: 7, rows: 1 })).toEqual([red]);
     expect(fitLines(red, { columns: 4, rows: 1 })).toEqual([`${ESC}[31mabc${ESC}[39m${ESC}[0m`]);
-    expect(frameOver(["a", "b"])).toBe(`${ESC}[Ha${ESC}[K\nb${ESC}[K${ESC}[J`);
+    expect(overwriteScreen(["a", "b"])).toBe(`${ESC}[Ha${ESC}[K\nb${ESC}[K${ESC}[J`);
   });
 });
 
 describe("polling", () => {
   test("an unresponsive node delays no other, and a node that stops responding is reported", async () => {
     const stop = new AbortController();
-    const asked = { n1: 0, n2: 0, n3: 0 };
+    const polls = { n1: 0, n2: 0, n3: 0 };
     const status = statusOf();
-    const polling = new Polling({
+    const polling = new StatusPoller({
       ids: ["n1", "n2", "n3"],
-      everyMs: 5,
+      intervalMs: 5,
       signal: stop.signal,
-      ask: async (id, signal) => {
-        asked[id as keyof typeof asked] += 1;
-        const hangs = id === "n2" || (id === "n3" && asked.n3 > 1);
+      fetchNode: async (id, signal) => {
+        polls[id as keyof typeof polls] += 1;
+        const hangs = id === "n2" || (id === "n3" && polls.n3 > 1);
         if (hangs) await new Promise((resolve) => signal.addEventListener("abort", resolve));
         return { id, status, reason: null, certificateUntilMs: null };
       },
     });
-    while (asked.n1 < 10) await sleep(1);
+    while (polls.n1 < 10) await sleep(1);
     expect(polling.answers().map((answer) => answer.reason)).toEqual([null, expect.any(String), null]);
-    expect([asked.n2, asked.n3]).toEqual([1, 2]);
-    const last = () => polling.answers().map(({ id, status: told }) => (told === null ? id : ""));
+    expect([polls.n2, polls.n3]).toEqual([1, 2]);
+    const last = () => polling.answers().map(({ id, status: reported }) => (reported === null ? id : ""));
     while (last()[2] === "") await sleep(10);
     expect(polling.answers()[2]?.reason).toMatch(/\b1(\.\d)? s\b/);
     stop.abort();
@@ -142,9 +148,9 @@ describe("quorate watch", () => {
   test("-o json prints one object per line, and is not delayed by a node that never responds", async () => {
     const { file, portOf, serve } = await servedCluster();
     await serve("n1", { snapshot: () => JSON.stringify(statusOf()) });
-    const taken: Socket[] = [];
-    const hole = createServer((socket) => taken.push(socket));
-    await new Promise<void>((resolve) => hole.listen(portOf("n2"), "127.0.0.1", resolve));
+    const accepted: Socket[] = [];
+    const unresponsiveServer = createServer((socket) => accepted.push(socket));
+    await new Promise<void>((resolve) => unresponsiveServer.listen(portOf("n2"), "127.0.0.1", resolve));
     const startedMs = performance.now();
     const { code, stdout } = await run(
       new FakeTerminal(false),
@@ -158,9 +164,9 @@ describe("quorate watch", () => {
       "3",
     );
     expect(performance.now() - startedMs).toBeLessThan(2500);
-    expect(taken.length).toBeGreaterThan(0);
-    for (const socket of taken) socket.destroy();
-    hole.close();
+    expect(accepted.length).toBeGreaterThan(0);
+    for (const socket of accepted) socket.destroy();
+    unresponsiveServer.close();
     expect(code).toBe(0);
     const lines = stdout
       .trimEnd()
@@ -173,15 +179,15 @@ describe("quorate watch", () => {
   test("on a terminal, uses the alternate screen, redraws on resize and keeps the last frame on Ctrl-C", async () => {
     const { file, serve } = await servedCluster();
     const terminal = new FakeTerminal(true);
-    let asked = 0;
+    let polls = 0;
     await serve("n1", {
       snapshot: () => {
-        asked += 1;
-        if (asked === 3) {
+        polls += 1;
+        if (polls === 3) {
           terminal.columns = 10;
           terminal.resize();
         }
-        if (asked === 4) terminal.stop("SIGINT");
+        if (polls === 4) terminal.stop("SIGINT");
         return JSON.stringify(statusOf());
       },
     });
@@ -189,21 +195,21 @@ describe("quorate watch", () => {
     expect(code).toBe(130);
     expect(stdout.startsWith(`${ESC}[?1049h`)).toBe(true);
     const [screen = "", after = ""] = stdout.split(`${ESC}[?1049l`);
-    const pictures = screen.split(`${ESC}[H`).slice(1);
-    expect(pictures[0]).toMatch(/n1 +leader +running/);
-    expect(pictures.at(-1)).not.toMatch(/leader +running/);
+    const frames = screen.split(`${ESC}[H`).slice(1);
+    expect(frames[0]).toMatch(/n1 +leader +running/);
+    expect(frames.at(-1)).not.toMatch(/leader +running/);
     expect(after).toMatch(/n1 +leader +running/);
   });
 
   test("on a pipe, prints one line for each change and exits when the pipe closes", async () => {
     const { file, serve } = await servedCluster();
     const terminal = new FakeTerminal(false);
-    let asked = 0;
+    let polls = 0;
     await serve("n1", {
       snapshot: () => {
-        asked += 1;
-        if (asked === 5) terminal.stop("closed");
-        return JSON.stringify(asked < 3 ? statusOf() : statusOf({ leader: "n3", term: 4 }));
+        polls += 1;
+        if (polls === 5) terminal.stop("closed");
+        return JSON.stringify(polls < 3 ? statusOf() : statusOf({ leader: "n3", term: 4 }));
       },
     });
     const { code, stdout } = await run(terminal, "-c", file, "--interval", "100ms");

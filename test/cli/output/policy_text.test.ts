@@ -1,16 +1,16 @@
 /** @module-tag wording */
 import { expect, test } from "vitest";
 import { lossLines } from "../../../src/cli/output/policy_text.js";
-import { lossesOf } from "../../../src/core/quorum/survival.js";
+import { failureScenarios } from "../../../src/core/quorum/survival.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { member } from "../../core/rulesets.js";
 
 const SIX = ["a1", "a2", "b1", "b2", "c1", "c2"].map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
-const LED = "writes go on if the leader is not among them, and no other can be elected";
+const NO_FAILOVER = "writes go on if the leader is not among them, and no other can be elected";
 
 test.each<[Policy, readonly string[]]>([
   ["majority", ["writes go on", "writes go on", "writes go on"]],
-  [{ at_least: 2 }, ["writes go on", LED, LED]],
+  [{ at_least: 2 }, ["writes go on", NO_FAILOVER, NO_FAILOVER]],
   [{ at_least: 6 }, ["writes stop", "writes stop", "writes stop"]],
   [
     { spread: "zone", at_least: 3 },
@@ -25,6 +25,6 @@ test.each<[Policy, readonly string[]]>([
     ],
   ],
 ])("%j on two nodes in each of three zones", (policy, outcomes) => {
-  const lines = lossLines(lossesOf({ policy, cohort: SIX }), SIX.length);
+  const lines = lossLines(failureScenarios({ policy, cohort: SIX }), SIX.length);
   expect(lines).toEqual(["one node lost", "one zone lost", "two nodes lost"].map((kind, i) => [kind, outcomes[i]]));
 });

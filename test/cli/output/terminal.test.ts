@@ -6,7 +6,7 @@ import { cli } from "../cli_run.js";
 
 const ESC = "\u001b";
 
-function says(text: string) {
+function printingCommand(text: string) {
   return (program: Command, context: CliContext) =>
     void program.command("say").action(() => {
       context.stdout.write(`${text}\n`);
@@ -16,7 +16,7 @@ function says(text: string) {
 
 test("control sequences from other nodes are escaped, except colors, newlines and tabs", async () => {
   const hostile = `${ESC}]0;title\u0007 ${ESC}[2J ${ESC}[31mred${ESC}[0m\r\t\u009b1A \u202ename\n\u00e9`;
-  const shown = `\\u001b]0;title\\u0007 \\u001b[2J ${ESC}[31mred${ESC}[0m\\u000d\t\\u009b1A \\u202ename\n\u00e9\n`;
-  const { stdout, stderr } = await cli(["say"], [says(hostile)]);
-  expect([stdout, stderr]).toEqual([shown, `${shown}error code: example\n`]);
+  const escaped = `\\u001b]0;title\\u0007 \\u001b[2J ${ESC}[31mred${ESC}[0m\\u000d\t\\u009b1A \\u202ename\n\u00e9\n`;
+  const { stdout, stderr } = await cli(["say"], [printingCommand(hostile)]);
+  expect([stdout, stderr]).toEqual([escaped, `${escaped}error code: example\n`]);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { decide } from "../../../src/core/proposal/decide.js";
-import { rulesWithout } from "../../../src/core/proposal/give_up.js";
+import { buildRemainingRuleset } from "../../../src/core/proposal/give_up.js";
 import type { InitialRuleset } from "../../../src/core/ruleset/ruleset.js";
 import { initialRulesetText } from "../../../src/core/ruleset/ruleset.js";
-import { freshDurable } from "../../../src/core/state/durable.js";
+import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
 import { timingsFrom } from "../../../src/core/timings.js";
@@ -22,7 +22,7 @@ describe("a witness", () => {
       voter: true,
       systemIdentifier: null,
       initial: initialRulesetText(INITIAL),
-      stranger: false,
+      unknownNode: false,
     }));
     const decision = decide(answers, INITIAL, (a, b) => (a < b ? -1 : 1));
     expect(decision).toMatchObject({ ok: true, proposal: { candidate: "n2", founding: true } });
@@ -53,7 +53,7 @@ describe("a witness", () => {
       witness: true,
     };
     const attempt = { node: "n2", nonce: "x" };
-    const durable = { ...freshDurable("shop", "n1", "n1-a"), promise: { term: 2n, attempt } };
+    const durable = { ...initialDurable("shop", "n1", "n1-a"), promise: { term: 2n, attempt } };
     const state = initialState(config, durable, { present: false, previousDataKept: false }, 0);
     const ruleset = { policy: INITIAL.policy, cohort: [] };
     const request = {
@@ -97,17 +97,17 @@ describe("a witness", () => {
       voter: true,
       systemIdentifier: "1",
       initial: initialRulesetText(INITIAL),
-      stranger: false,
+      unknownNode: false,
     });
     const byName = (a: string, b: string) => (a < b ? -1 : 1);
     const from = (walFrom: bigint) => decide([{ ...answer("n1", 90n), walFrom }, answer("n2", 50n)], INITIAL, byName);
     expect(from(50n)).toMatchObject({ ok: true, proposal: { candidate: "n2", catchUpFrom: "n1" } });
     expect(from(51n)).toMatchObject({ ok: false, blocked: { code: "needs_catch_up" } });
     const gone = ["n2", "n3"].map((id) => ({ id, incarnation: `${id}-a` }));
-    expect(rulesWithout(ruleset, gone, null)).toMatchObject({
+    expect(buildRemainingRuleset(ruleset, gone, null)).toMatchObject({
       ok: false,
       fault: { code: "invalid_ruleset", path: [], reason: expect.stringContaining("n1") },
     });
-    expect(rulesWithout(ruleset, gone.slice(1), null)).toMatchObject({ ok: true });
+    expect(buildRemainingRuleset(ruleset, gone.slice(1), null)).toMatchObject({ ok: true });
   });
 });

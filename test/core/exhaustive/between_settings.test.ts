@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { tryEverySwitch } from "./between_settings.js";
+import { checkEveryTransition } from "./between_settings.js";
 
 it("a gate between two settings prevents early commit release while walsenders reload one by one", () => {
-  const { unsafe, unsafeWithoutGate } = tryEverySwitch(4);
+  const { unsafe, unsafeWithoutGate } = checkEveryTransition(4);
   expect(unsafe).toEqual([]);
   expect(unsafeWithoutGate).toBeGreaterThan(50);
 });

@@ -1,7 +1,7 @@
-import type { NativeRule } from "../../../src/core/quorum/enforcement.js";
+import type { SyncStandbyRule } from "../../../src/core/quorum/enforcement.js";
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { bitsOf, everyCohort, everyPolicy, idsOf, ZONE_POLICIES } from "./every_cohort.js";
+import { bitsOf, everyMembership, everyPolicy, idsOf, ZONE_POLICIES } from "./every_cohort.js";
 import { count, Oracle, subsets } from "./oracle.js";
 
 /** `synchronous_standby_names` as one walsender has loaded it. */
@@ -24,9 +24,9 @@ function releases(earlier: Loaded, later: Loaded, reloaded: number, acknowledged
   return ((listed & reloaded) !== 0 && having >= later.need) || ((listed & ~reloaded) !== 0 && having >= earlier.need);
 }
 
-const loadedFrom = ({ need, followers }: NativeRule): Loaded => ({ need, followers: bitsOf(followers) });
+const loadedFrom = ({ need, followers }: SyncStandbyRule): Loaded => ({ need, followers: bitsOf(followers) });
 
-interface Switch {
+interface Transition {
   readonly ruleset: Ruleset;
   readonly leader: number;
   /** The settings before and after the set of available followers changed. */
@@ -35,14 +35,14 @@ interface Switch {
 }
 
 /** Every transition that a leader can make when followers disconnect or reconnect. */
-function everySwitch(nodesMax: number): Switch[] {
-  return everyCohort(nodesMax).flatMap((cohort) =>
+function everyTransition(nodesMax: number): Transition[] {
+  return everyMembership(nodesMax).flatMap((cohort) =>
     [...everyPolicy(cohort.length), ...ZONE_POLICIES].flatMap((policy) =>
       cohort.flatMap((member, leader) => {
         const ruleset = { policy, cohort };
         if (!member.eligible) return [];
-        const settings = subsets(2 ** cohort.length - 1 - (1 << leader)).flatMap((there) => {
-          const found = enforcementFor([ruleset], member.id, {}, idsOf(there));
+        const settings = subsets(2 ** cohort.length - 1 - (1 << leader)).flatMap((available) => {
+          const found = enforcementFor([ruleset], member.id, {}, idsOf(available));
           return found.ok ? [loadedFrom(found.rule)] : [];
         });
         const distinct = settings.filter(
@@ -57,7 +57,7 @@ function everySwitch(nodesMax: number): Switch[] {
 }
 
 /** Counts the mixtures of the two settings that release a commit with fewer acks than the policy requires. */
-function tooEarly({ ruleset, leader, earlier, later }: Switch): number {
+function countEarlyReleases({ ruleset, leader, earlier, later }: Transition): number {
   const oracle = new Oracle(ruleset);
   const followers = subsets(oracle.members & ~(1 << leader));
   let found = 0;
@@ -72,11 +72,13 @@ function tooEarly({ ruleset, leader, earlier, later }: Switch): number {
  * Checks every mixture of a setting and the gate. Also checks two settings without a gate, to show that the test can
  * fail.
  */
-export function tryEverySwitch(nodesMax: number) {
-  const switches = everySwitch(nodesMax);
+export function checkEveryTransition(nodesMax: number) {
+  const switches = everyTransition(nodesMax);
   return {
     switches: switches.length,
-    unsafe: switches.filter((s) => tooEarly({ ...s, later: GATE }) + tooEarly({ ...s, earlier: GATE }) > 0),
-    unsafeWithoutGate: switches.filter((s) => tooEarly(s) > 0).length,
+    unsafe: switches.filter(
+      (s) => countEarlyReleases({ ...s, later: GATE }) + countEarlyReleases({ ...s, earlier: GATE }) > 0,
+    ),
+    unsafeWithoutGate: switches.filter((s) => countEarlyReleases(s) > 0).length,
   };
 }

@@ -7,7 +7,7 @@ import { perLeader } from "../policy_oracle.js";
  * the quorum logic compares names only for equality. Name order can break ties between equally weak settings, so each
  * membership is also returned in reverse order.
  */
-export function everyCohort(sizeMax: number): Member[][] {
+export function everyMembership(sizeMax: number): Member[][] {
   const cohorts: Member[][] = [];
   for (let size = 1; size <= sizeMax; size++) {
     for (const zones of layouts(size, 3)) {

@@ -1,5 +1,5 @@
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { isEnough } from "../policy_oracle.js";
+import { satisfiesPolicy } from "../policy_oracle.js";
 import { bitsOf } from "./every_cohort.js";
 
 /**
@@ -24,7 +24,7 @@ export class Oracle {
     const { policy, cohort } = this.ruleset;
     const held = cohort.filter((m) => has(set, Number(m.id.slice(1))));
     const own = held.find((m) => m.id === `n${leader}`);
-    return own !== undefined && isEnough(policy, own, held, cohort);
+    return own !== undefined && satisfiesPolicy(policy, own, held, cohort);
   });
 
   /**

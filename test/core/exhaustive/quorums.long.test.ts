@@ -1,14 +1,22 @@
 import { describe, expect, it } from "vitest";
 import type { Lsn } from "../../../src/core/log/lsn.js";
 import { quorumLsn, satisfied } from "../../../src/core/quorum/policy.js";
-import { carries, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
+import { meetsCandidacy, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { byDepth } from "../../depth.js";
-import { bitsOf, everyCohort, everyPerLeader, everyPolicy, idsOf, memberNamed, ZONE_POLICIES } from "./every_cohort.js";
+import {
+  bitsOf,
+  everyMembership,
+  everyPerLeader,
+  everyPolicy,
+  idsOf,
+  memberNamed,
+  ZONE_POLICIES,
+} from "./every_cohort.js";
 import { has, Oracle, subsets } from "./oracle.js";
 
 const NODES_MAX = byDepth(5, 6);
-const counting: Ruleset[] = everyCohort(NODES_MAX).flatMap((cohort) =>
+const counting: Ruleset[] = everyMembership(NODES_MAX).flatMap((cohort) =>
   [...everyPolicy(cohort.length), ...ZONE_POLICIES].map((policy) => ({ policy, cohort })),
 );
 /** These policies ignore zones and name order. Either all members are eligible, or all but the last. */
@@ -23,12 +31,12 @@ const perLeader: Ruleset[] = Array.from({ length: NODES_MAX }, (_, i) => i + 1).
 const rulesets = [...counting, ...perLeader];
 
 /** All members plus one other node, because the leader may not be a member. */
-const peopleOf = (ruleset: Ruleset) => 2 ** (ruleset.cohort.length + 1) - 1;
+const nodesOf = (ruleset: Ruleset) => 2 ** (ruleset.cohort.length + 1) - 1;
 const SETS = Array.from({ length: 2 ** (NODES_MAX + 1) }, (_, bits) => new Set(idsOf(bits)));
 const setOf = (bits: number) => SETS[bits] ?? new Set<string>();
 
 /** Defines a test that checks every ruleset, counts the comparisons and reports the first mismatch with the oracle. */
-function all(what: string, check: (ruleset: Ruleset, oracle: Oracle) => number): void {
+function itForEveryRuleset(what: string, check: (ruleset: Ruleset, oracle: Oracle) => number): void {
   it(what, () => {
     let compared = 0;
     for (const ruleset of rulesets) compared += check(ruleset, new Oracle(ruleset));
@@ -37,23 +45,23 @@ function all(what: string, check: (ruleset: Ruleset, oracle: Oracle) => number):
   }, 900_000);
 }
 
-function differs(ruleset: Ruleset, ...rest: unknown[]): never {
+function throwMismatch(ruleset: Ruleset, ...rest: unknown[]): never {
   throw new Error(
     `differs from the oracle: ${JSON.stringify(ruleset)} ${rest.map((r) => JSON.stringify(r)).join(" ")}`,
   );
 }
 
 describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to three zones`, () => {
-  all(
+  itForEveryRuleset(
     "a set satisfies a leader's policy if and only if it contains a quorum, and so does every superset",
     (ruleset, oracle) => {
       let compared = 0;
       for (let leader = 0; leader <= ruleset.cohort.length; leader++) {
-        const holds = subsets(peopleOf(ruleset)).map((set) => oracle.holds(leader, set));
-        for (const set of subsets(peopleOf(ruleset))) {
-          if (satisfied(ruleset, `n${leader}`, setOf(set)) !== holds[set]) differs(ruleset, leader, idsOf(set));
+        const holds = subsets(nodesOf(ruleset)).map((set) => oracle.holds(leader, set));
+        for (const set of subsets(nodesOf(ruleset))) {
+          if (satisfied(ruleset, `n${leader}`, setOf(set)) !== holds[set]) throwMismatch(ruleset, leader, idsOf(set));
           for (let more = 0; more <= ruleset.cohort.length; more++)
-            if (holds[set] && !holds[set | (1 << more)]) differs(ruleset, leader, idsOf(set), "and", more);
+            if (holds[set] && !holds[set | (1 << more)]) throwMismatch(ruleset, leader, idsOf(set), "and", more);
           compared++;
         }
       }
@@ -61,40 +69,48 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
     },
   );
 
-  all("revocation and candidacy match the oracle for member and non-member candidates", (ruleset, oracle) => {
-    let compared = 0;
-    for (const recruited of subsets(peopleOf(ruleset))) {
-      const revoked = oracle.revokes(recruited);
-      if (revokes(ruleset, setOf(recruited)) !== revoked) differs(ruleset, "revokes", idsOf(recruited));
-      for (let candidate = 0; candidate <= ruleset.cohort.length; candidate++) {
-        const carried = oracle.carries(recruited, candidate);
-        const answer = [
-          carries(ruleset, setOf(recruited), `n${candidate}`),
-          suffices([ruleset], setOf(recruited), `n${candidate}`),
-        ];
-        if (answer[0] !== carried || answer[1] !== (carried && revoked)) differs(ruleset, idsOf(recruited), candidate);
-        compared++;
+  itForEveryRuleset(
+    "revocation and candidacy match the oracle for member and non-member candidates",
+    (ruleset, oracle) => {
+      let compared = 0;
+      for (const recruited of subsets(nodesOf(ruleset))) {
+        const revoked = oracle.revokes(recruited);
+        if (revokes(ruleset, setOf(recruited)) !== revoked) throwMismatch(ruleset, "revokes", idsOf(recruited));
+        for (let candidate = 0; candidate <= ruleset.cohort.length; candidate++) {
+          const carried = oracle.carries(recruited, candidate);
+          const answer = [
+            meetsCandidacy(ruleset, setOf(recruited), `n${candidate}`),
+            suffices([ruleset], setOf(recruited), `n${candidate}`),
+          ];
+          if (answer[0] !== carried || answer[1] !== (carried && revoked))
+            throwMismatch(ruleset, idsOf(recruited), candidate);
+          compared++;
+        }
       }
-    }
-    return compared;
-  });
+      return compared;
+    },
+  );
 
-  all("any two sufficient recruitments intersect, and a revoking recruitment intersects every quorum", (ruleset) => {
-    const members = subsets(2 ** ruleset.cohort.length - 1);
-    const candidates = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
-    const sufficient = members.filter((set) => candidates.some((c) => suffices([ruleset], setOf(set), c)));
-    const revoking = members.filter((set) => revokes(ruleset, setOf(set)));
-    // Include the quorums of a non-member, because the leader may have been removed.
-    const leaders = [...ruleset.cohort.map((m) => m.id), `n${ruleset.cohort.length}`];
-    const quorums = members.filter((set) => leaders.some((l) => satisfied(ruleset, l, setOf(set))));
-    for (const one of sufficient)
-      for (const other of sufficient) if ((one & other) === 0) differs(ruleset, idsOf(one), idsOf(other));
-    for (const set of revoking)
-      for (const quorum of quorums) if ((set & quorum) === 0) differs(ruleset, idsOf(set), "misses", idsOf(quorum));
-    return sufficient.length ** 2 + revoking.length * quorums.length;
-  });
+  itForEveryRuleset(
+    "any two sufficient recruitments intersect, and a revoking recruitment intersects every quorum",
+    (ruleset) => {
+      const members = subsets(2 ** ruleset.cohort.length - 1);
+      const candidates = ruleset.cohort.filter((m) => m.eligible).map((m) => m.id);
+      const sufficient = members.filter((set) => candidates.some((c) => suffices([ruleset], setOf(set), c)));
+      const revoking = members.filter((set) => revokes(ruleset, setOf(set)));
+      // Include the quorums of a non-member, because the leader may have been removed.
+      const leaders = [...ruleset.cohort.map((m) => m.id), `n${ruleset.cohort.length}`];
+      const quorums = members.filter((set) => leaders.some((l) => satisfied(ruleset, l, setOf(set))));
+      for (const one of sufficient)
+        for (const other of sufficient) if ((one & other) === 0) throwMismatch(ruleset, idsOf(one), idsOf(other));
+      for (const set of revoking)
+        for (const quorum of quorums)
+          if ((set & quorum) === 0) throwMismatch(ruleset, idsOf(set), "misses", idsOf(quorum));
+      return sufficient.length ** 2 + revoking.length * quorums.length;
+    },
+  );
 
-  all("the missing sets are exactly the smallest additions that allow a promotion", (ruleset, oracle) => {
+  itForEveryRuleset("the missing sets are exactly the smallest additions that allow a promotion", (ruleset, oracle) => {
     let compared = 0;
     for (const recruited of subsets(oracle.members)) {
       const additions = subsets(oracle.members & ~recruited).filter((extra) =>
@@ -103,23 +119,24 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
       const smallest = Math.min(...additions.map((extra) => idsOf(extra).length));
       const expected = additions.filter((extra) => idsOf(extra).length === smallest);
       const found = missingFor([ruleset], setOf(recruited)).map(bitsOf);
-      if ([...found].sort().join() !== [...expected].sort().join()) differs(ruleset, idsOf(recruited), found, expected);
+      if ([...found].sort().join() !== [...expected].sort().join())
+        throwMismatch(ruleset, idsOf(recruited), found, expected);
       compared += 1 + expected.length;
     }
     return compared;
   });
 
-  all("the quorum LSN is the highest LSN that a quorum has flushed", (ruleset, oracle) => {
+  itForEveryRuleset("the quorum LSN is the highest LSN that a quorum has flushed", (ruleset, oracle) => {
     // Zones are covered above, so one zone is enough here.
     if (ruleset.cohort.some((m) => m.labels.zone !== "a")) return 0;
     const size = ruleset.cohort.length;
     const levels = size < NODES_MAX ? 4 : 3;
     let compared = 0;
     for (let leader = 0; leader <= size; leader++) {
-      const people = leader === size ? size + 1 : size;
-      for (let code = 0; code < levels ** people; code++) {
+      const nodeCount = leader === size ? size + 1 : size;
+      for (let code = 0; code < levels ** nodeCount; code++) {
         const flushed = new Map<string, Lsn>();
-        for (let i = 0; i < people; i++) {
+        for (let i = 0; i < nodeCount; i++) {
           const level = Math.floor(code / levels ** i) % levels;
           if (level > 0) flushed.set(`n${i}`, BigInt(level));
         }
@@ -129,7 +146,7 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
           if (lsn > highest && oracle.holds(leader, having)) highest = lsn;
         }
         if (quorumLsn([ruleset], `n${leader}`, flushed) !== highest)
-          differs(ruleset, leader, [...flushed.keys()], code);
+          throwMismatch(ruleset, leader, [...flushed.keys()], code);
         compared++;
       }
     }
@@ -138,7 +155,7 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
 });
 
 it("the generated memberships cover all sizes, one to three zones, and ineligible members", () => {
-  const cohorts = everyCohort(NODES_MAX);
+  const cohorts = everyMembership(NODES_MAX);
   const shapes = new Set(cohorts.map((c) => `${c.length}/${new Set(c.map((m) => m.labels.zone)).size}`));
   expect(shapes).toEqual(
     new Set(

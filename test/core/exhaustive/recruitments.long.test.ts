@@ -6,7 +6,7 @@ import { missingFor, suffices } from "../../../src/core/quorum/sufficiency.js";
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { sameRuleset } from "../../../src/core/ruleset/ruleset.js";
-import type { Answer } from "../../../src/core/state/election.js";
+import type { NodeReply } from "../../../src/core/state/election.js";
 import { bitsOf, everyRulesetOver, idsOf } from "./every_cohort.js";
 import { has, Oracle, subsets } from "./oracle.js";
 
@@ -62,7 +62,7 @@ it("with two rulesets, both apply, winning recruitments intersect, and missing s
 
 /** A point in the timeline tree, with its effective rulesets listed explicitly. */
 interface Point {
-  readonly position: Answer["position"];
+  readonly position: NodeReply["position"];
   readonly records: readonly RulesetRecord[];
   readonly inForce: readonly Ruleset[];
   readonly newest: Ruleset;
@@ -72,7 +72,7 @@ interface Point {
  * A is decided on the trunk. One branch proposes B and later decides it. On a second branch, a newer leader that never
  * received B proposes A again. On a third branch, a still newer leader has voided B.
  */
-function logTree(a: Ruleset, b: Ruleset): Point[] {
+function timelineTree(a: Ruleset, b: Ruleset): Point[] {
   const record = (term: number, subterm: number, state: RulesetRecord["state"], ruleset: Ruleset | null) => ({
     number: { term: BigInt(term), subterm },
     state,
@@ -91,26 +91,35 @@ function logTree(a: Ruleset, b: Ruleset): Point[] {
   ];
 }
 
-function answer(node: number, point: Point, voter: boolean): Answer {
+function answer(node: number, point: Point, voter: boolean): NodeReply {
   const id = `n${node}`;
   const { position, records: rulesets } = point;
-  return { id, incarnation: `${id}-a`, position, rulesets, voter, systemIdentifier: "s", initial: "", stranger: false };
+  return {
+    id,
+    incarnation: `${id}-a`,
+    position,
+    rulesets,
+    voter,
+    systemIdentifier: "s",
+    initial: "",
+    unknownNode: false,
+  };
 }
 
 /**
  * Lists every subset of the responses that allows one of its nodes to be promoted, with the point and the candidate.
  */
-function possible(
-  standing: readonly (Point | null)[],
+function possiblePromotions(
+  nodePoints: readonly (Point | null)[],
 ): { point: Point; candidate: number; set: number; inForce: readonly Ruleset[]; holdsIt: boolean }[] {
-  const answering = bitsOf(standing.flatMap((point, i) => (point === null ? [] : [`n${i}`])));
+  const answering = bitsOf(nodePoints.flatMap((point, i) => (point === null ? [] : [`n${i}`])));
   return subsets(answering).flatMap((set) => {
-    const there = standing.filter((point, i): point is Point => point !== null && has(set, i));
+    const there = nodePoints.filter((point, i): point is Point => point !== null && has(set, i));
     const point = there.sort((x, y) =>
       Number(y.position.timeline - x.position.timeline || y.position.lsn - x.position.lsn),
     )[0];
     if (point === undefined) return [];
-    return [point, ...voided(standing, set, point)].flatMap(({ inForce, newest }) => {
+    return [point, ...voided(nodePoints, set, point)].flatMap(({ inForce, newest }) => {
       const rules = [...inForce, newest];
       return (
         [0, 1, 2, 3]
@@ -118,7 +127,7 @@ function possible(
           .filter((c) => has(set, c))
           .filter((c) => newest.cohort.some((m) => m.id === `n${c}` && m.eligible))
           .filter((c) => rules.every((r) => oracleOf(r).suffices(set, c)) && enforcementFor(rules, `n${c}`).ok)
-          .map((candidate) => ({ point, candidate, set, inForce, holdsIt: standing[candidate] === point }))
+          .map((candidate) => ({ point, candidate, set, inForce, holdsIt: nodePoints[candidate] === point }))
       );
     });
   });
@@ -129,17 +138,18 @@ function possible(
  * (docs/development/protocol.md#voiding-a-change).
  */
 function voided(
-  standing: readonly (Point | null)[],
+  nodePoints: readonly (Point | null)[],
   set: number,
   { inForce }: Point,
 ): Pick<Point, "inForce" | "newest">[] {
   const [decided, undecided] = inForce;
-  if (decided === undefined || undecided === undefined || !has(set, 0) || standing[0]?.inForce.length !== 2) return [];
+  if (decided === undefined || undecided === undefined || !has(set, 0) || nodePoints[0]?.inForce.length !== 2)
+    return [];
   if (!inForce.some(({ cohort }) => cohort.some((m) => m.id === "n0"))) return [];
   return [{ inForce: [decided], newest: decided }];
 }
 
-const COHORTS = everyRulesetOver(4, "all").filter(({ cohort, policy }) => {
+const RULESETS = everyRulesetOver(4, "all").filter(({ cohort, policy }) => {
   // The pairs cover grown, shrunk, disjoint and overlapping memberships, with policies of two acks, all and a majority.
   const names = cohort.map((m) => m.id).join("");
   return (
@@ -152,22 +162,26 @@ it("elects a leader if and only if some subset of the responses allows it, at th
   let elected = 0;
   const initial = { policy: "majority" as const, nodes: [] };
   const byName = (x: string, y: string) => (x < y ? -1 : 1);
-  for (const a of COHORTS)
-    for (const b of COHORTS) {
+  for (const a of RULESETS)
+    for (const b of RULESETS) {
       if (sameRuleset(a, b)) continue;
-      const points = [null, ...logTree(a, b)];
+      const points = [null, ...timelineTree(a, b)];
       for (let code = 0; code < points.length ** 4; code++) {
-        const standing = [0, 1, 2, 3].map((i) => points[Math.floor(code / points.length ** i) % points.length] ?? null);
-        const answers = standing.flatMap((point, i) => (point === null ? [] : [answer(i, point, true)]));
+        const nodePoints = [0, 1, 2, 3].map(
+          (i) => points[Math.floor(code / points.length ** i) % points.length] ?? null,
+        );
+        const answers = nodePoints.flatMap((point, i) => (point === null ? [] : [answer(i, point, true)]));
         if (answers.length === 0) continue;
         // A non-voter counts no more than a node that did not respond.
-        const mute = answers.map((a, i) => ({ ...a, voter: i > 0 }));
-        const others = standing.map((point, i) => (`n${i}` === answers[0]?.id ? null : point));
-        if (decide(mute, initial, byName).ok !== possible(others).length > 0) throw new Error(JSON.stringify(code));
+        const withNonVoter = answers.map((a, i) => ({ ...a, voter: i > 0 }));
+        const others = nodePoints.map((point, i) => (`n${i}` === answers[0]?.id ? null : point));
+        if (decide(withNonVoter, initial, byName).ok !== possiblePromotions(others).length > 0)
+          throw new Error(JSON.stringify(code));
         cases++;
-        const allowed = possible(standing);
+        const allowed = possiblePromotions(nodePoints);
         const decision = decide(answers, initial, byName);
-        const what = () => JSON.stringify({ a, b, standing, decision }, (_, v) => (typeof v === "bigint" ? `${v}` : v));
+        const what = () =>
+          JSON.stringify({ a, b, standing: nodePoints, decision }, (_, v) => (typeof v === "bigint" ? `${v}` : v));
         if (decision.ok !== allowed.length > 0) throw new Error(what());
         if (!decision.ok) continue;
         elected++;

@@ -3,7 +3,7 @@ import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import {
   bitsOf,
-  everyCohort,
+  everyMembership,
   everyPerLeader,
   everyPolicy,
   everyRulesetOver,
@@ -68,28 +68,28 @@ function tally(): Record<"exact" | "stricter" | "none", number> {
 
 describe("synchronous_standby_names compared with the policy for every set of acks", () => {
   it("matches for every membership of up to six nodes, every policy, and member and non-member leaders", () => {
-    const seen = tally();
-    for (const cohort of everyCohort(6))
+    const counts = tally();
+    for (const cohort of everyMembership(6))
       for (const policy of [...everyPolicy(cohort.length), ...ZONE_POLICIES])
-        for (let leader = 0; leader <= cohort.length; leader++) seen[check([{ policy, cohort }], leader)]++;
-    process.stdout.write(`exhaustive: settings for one ruleset: ${JSON.stringify(seen)}\n`);
-    expect(seen.exact).toBeGreaterThan(1000);
-    expect(seen.none).toBeGreaterThan(0);
+        for (let leader = 0; leader <= cohort.length; leader++) counts[check([{ policy, cohort }], leader)]++;
+    process.stdout.write(`exhaustive: settings for one ruleset: ${JSON.stringify(counts)}\n`);
+    expect(counts.exact).toBeGreaterThan(1000);
+    expect(counts.none).toBeGreaterThan(0);
   });
 
   it("compiles per-leader quorums exactly where `ANY k` can express them, and never more weakly", () => {
-    const seen = tally();
+    const counts = tally();
     for (const size of [2, 3, 4, 5, 6])
       for (const policy of everyPerLeader(size)) {
         const cohort = Array.from({ length: size }, (_, n) => memberNamed(`n${n}`, "a", true));
-        for (let leader = 0; leader <= size; leader++) seen[check([{ policy, cohort }], leader)]++;
+        for (let leader = 0; leader <= size; leader++) counts[check([{ policy, cohort }], leader)]++;
       }
-    process.stdout.write(`exhaustive: settings for quorums per leader: ${JSON.stringify(seen)}\n`);
-    expect(Math.min(seen.exact, seen.stricter, seen.none)).toBeGreaterThan(0);
+    process.stdout.write(`exhaustive: settings for quorums per leader: ${JSON.stringify(counts)}\n`);
+    expect(Math.min(counts.exact, counts.stricter, counts.none)).toBeGreaterThan(0);
   });
 
   it("matches for every pair of rulesets over three nodes of any eligibility or four eligible nodes", () => {
-    const seen = tally();
+    const counts = tally();
     for (const [universe, eligibilities] of [
       [3, "mixed"],
       [4, "all"],
@@ -97,10 +97,10 @@ describe("synchronous_standby_names compared with the policy for every set of ac
       const rulesets = everyRulesetOver(universe, eligibilities);
       for (const old of rulesets)
         for (const next of rulesets)
-          for (let leader = 0; leader < universe; leader++) seen[check([old, next], leader)]++;
+          for (let leader = 0; leader < universe; leader++) counts[check([old, next], leader)]++;
     }
-    process.stdout.write(`exhaustive: settings for two rulesets at once: ${JSON.stringify(seen)}\n`);
-    expect(Math.min(seen.exact, seen.stricter, seen.none)).toBeGreaterThan(0);
+    process.stdout.write(`exhaustive: settings for two rulesets at once: ${JSON.stringify(counts)}\n`);
+    expect(Math.min(counts.exact, counts.stricter, counts.none)).toBeGreaterThan(0);
   });
 
   it("finds no setting for a ruleset without members", () => {

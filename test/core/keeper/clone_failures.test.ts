@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { cloneDueMs, nextCloneText, withFailure } from "../../../src/core/keeper/next_clone.js";
+import { cloneDueMs, describeCloneRetry, withFailure } from "../../../src/core/keeper/next_clone.js";
 import { CLONE_PAUSE_MAX_MS, CLONES_FAILED_PER_HOUR_MAX } from "../../../src/core/limits.js";
 import type { CloneFailure } from "../../../src/core/state/postgres.js";
 
@@ -55,7 +55,7 @@ describe("the backoff between failed clones", () => {
   it("is described in the status", { tags: ["wording"] }, () => {
     const failed = failures(times(3));
     const nowMs = failed.at(-1)?.atMs ?? 0;
-    expect(nextCloneText(failed, 3n, RETRY_MS, nowMs)).toBe(
+    expect(describeCloneRetry(failed, 3n, RETRY_MS, nowMs)).toBe(
       "3 of at most 30 clones failed within the hour, the next begins in 1 s",
     );
   });

@@ -12,12 +12,12 @@ const FACTS: RejoinChoiceFacts = {
   checkpointWithinMs: 15_000,
 };
 
-const way = (facts: Partial<RejoinChoiceFacts>) => chooseRejoinMethod({ ...FACTS, ...facts });
+const methodFor = (facts: Partial<RejoinChoiceFacts>) => chooseRejoinMethod({ ...FACTS, ...facts });
 
 describe("the rejoin method of a diverged node", () => {
   it("is a rewind if all preconditions hold", () => {
-    expect(way({})).toEqual({ way: "rewind" });
-    expect(way({ waitedMs: 60_000 })).toEqual({ way: "rewind" });
+    expect(methodFor({})).toEqual({ method: "rewind" });
+    expect(methodFor({ waitedMs: 60_000 })).toEqual({ method: "rewind" });
   });
 
   const clones: readonly [Partial<RejoinChoiceFacts>, string][] = [
@@ -32,18 +32,18 @@ describe("the rejoin method of a diverged node", () => {
   ];
   for (const [facts, code] of clones)
     it(`is a clone because of ${code}: ${JSON.stringify(facts)}`, () => {
-      expect(way(facts)).toMatchObject({ way: "clone", code });
+      expect(methodFor(facts)).toMatchObject({ method: "clone", code });
     });
 
   it("is a rewind even for small data if there is no disk space for a clone", () => {
-    const means = { bytes: 4999, noRewind: null, noClone: "3 MB are free" };
-    expect(way({ rejoinOptions: means })).toEqual({ way: "rewind" });
-    expect(way({ rejoinOptions: means, others: "too_few" })).toMatchObject({ way: "clone" });
+    const options = { bytes: 4999, noRewind: null, noClone: "3 MB are free" };
+    expect(methodFor({ rejoinOptions: options })).toEqual({ method: "rewind" });
+    expect(methodFor({ rejoinOptions: options, others: "too_few" })).toMatchObject({ method: "clone" });
   });
 
   it("waits for the checkpoint and for reachable nodes that are not yet streaming", () => {
-    expect(way({ checkpointed: false, waitedMs: 14_999 })).toEqual({ way: "wait" });
-    expect(way({ others: "not_yet", waitedMs: 1499 })).toEqual({ way: "wait" });
+    expect(methodFor({ checkpointed: false, waitedMs: 14_999 })).toEqual({ method: "wait" });
+    expect(methodFor({ others: "not_yet", waitedMs: 1499 })).toEqual({ method: "wait" });
   });
 });
 

@@ -1,33 +1,36 @@
 import { expect, test } from "vitest";
-import { noteStream } from "../../../src/core/keeper/reports.js";
+import { trackStreaming } from "../../../src/core/keeper/reports.js";
 import type { StepContext } from "../../../src/core/state/step_context.js";
 import { nodeAt } from "../term/lease_nodes.js";
 
 /** A follower that connected at time 0. */
 function follower(): StepContext {
   const ctx = nodeAt("n2", 0);
-  ctx.setPostgres({ receiver: { leader: "n1", term: 2n, dialledMs: 0, streamsSinceMs: null }, streaming: false });
+  ctx.setPostgres({
+    receiver: { leader: "n1", term: 2n, connectStartedMs: 0, streamsSinceMs: null },
+    streaming: false,
+  });
   return ctx;
 }
 
-function seen(ctx: StepContext, nowMs: number, streaming: boolean): number | undefined {
+function observeStream(ctx: StepContext, nowMs: number, streaming: boolean): number | undefined {
   ctx.set({ nowMs });
-  noteStream(ctx, streaming);
+  trackStreaming(ctx, streaming);
   ctx.setPostgres({ streaming });
-  return ctx.postgres.receiver?.dialledMs;
+  return ctx.postgres.receiver?.connectStartedMs;
 }
 
 test("restarts the connection timeout when an established stream ends", () => {
   const ctx = follower();
-  seen(ctx, 100, true);
-  seen(ctx, 50_000, true);
-  expect(seen(ctx, 60_000, false)).toBe(60_000);
+  observeStream(ctx, 100, true);
+  observeStream(ctx, 50_000, true);
+  expect(observeStream(ctx, 60_000, false)).toBe(60_000);
 });
 
 test("does not count connections that end immediately as streaming, as when the WAL was removed", () => {
   const ctx = follower();
   for (let nowMs = 1000; nowMs < 30_000; nowMs += 5000) {
-    seen(ctx, nowMs, true);
-    expect(seen(ctx, nowMs + 300, false)).toBe(0);
+    observeStream(ctx, nowMs, true);
+    expect(observeStream(ctx, nowMs + 300, false)).toBe(0);
   }
 });

@@ -1,16 +1,16 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { rulesetWanted } from "../../../src/core/leader/change/wanted.js";
+import { buildTargetRuleset } from "../../../src/core/leader/change/wanted.js";
 import { LSN_ZERO } from "../../../src/core/log/lsn.js";
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
 import { quorumLsn } from "../../../src/core/quorum/policy.js";
 import type { LiveIncarnations } from "../../../src/core/ruleset/members.js";
 import { followersOf, withLiveIncarnations } from "../../../src/core/ruleset/members.js";
-import { namesLeader, type Policy } from "../../../src/core/ruleset/policy.js";
+import { allowsLeader, type Policy } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { sameRuleset } from "../../../src/core/ruleset/ruleset.js";
-import type { RulesWanted } from "../../../src/core/state/change.js";
-import { isEnough } from "../policy_oracle.js";
+import type { RequestedRuleset } from "../../../src/core/state/change.js";
+import { satisfiesPolicy } from "../policy_oracle.js";
 import { anyRuleset, everySubset, member } from "../rulesets.js";
 
 /** Rulesets in which some members have another incarnation: the same name, but a different node. */
@@ -34,7 +34,7 @@ function holds(ruleset: Ruleset, leader: string, nodes: readonly string[]): bool
   const leads = ruleset.cohort.some((m) => m.eligible && node(m) === leader);
   const counting = ruleset.cohort.filter((m) => nodes.includes(node(m)) && (leads || node(m) !== leader));
   const may = ruleset.cohort.filter((m) => m.eligible && counting.includes(m) && (!leads || node(m) === leader));
-  return may.some((m) => isEnough(ruleset.policy, m, counting, ruleset.cohort));
+  return may.some((m) => satisfiesPolicy(ruleset.policy, m, counting, ruleset.cohort));
 }
 
 describe("rulesets that contain two incarnations of a node", () => {
@@ -108,57 +108,61 @@ const policies: fc.Arbitrary<Policy | null> = fc.oneof(
   fc.constant("majority" as const),
   fc.integer({ min: -1, max: 6 }).map((copies) => ({ at_least: copies }) as const),
 );
-const wantedMember = fc.record({
+const anyRequestedMember = fc.record({
   id: fc.nat(6).map((n) => `n${n}`),
-  again: fc.boolean(),
+  readmit: fc.boolean(),
   labels: fc.constantFrom(null, { zone: "a" }),
   eligible: fc.constantFrom(null, true, false),
   priority: fc.constant(null),
 });
-const AS_IT_IS = { again: false, labels: null, eligible: null, priority: null };
-const request = fc.record({ policy: policies, cohort: fc.option(fc.array(wantedMember, { maxLength: 11 })) });
+const UNCHANGED = { readmit: false, labels: null, eligible: null, priority: null };
+const request = fc.record({ policy: policies, cohort: fc.option(fc.array(anyRequestedMember, { maxLength: 11 })) });
 /** n5 and n6 are unreachable; n1 was wiped. */
-const shown = (id: string) => (id === "n5" || id === "n6" ? undefined : id === "n1" ? "n1-b" : `${id}-a`);
+const reportedIncarnation = (id: string) => (id === "n5" || id === "n6" ? undefined : id === "n1" ? "n1-b" : `${id}-a`);
 
 describe("the ruleset that an operator requests", () => {
   it("lets each eligible member lead, or is rejected with a reason and a hint", () => {
-    const seen = new Set<string>();
+    const outcomes = new Set<string>();
     fc.assert(
-      fc.property(anyRuleset, request, (current, asked) => {
-        const wanted = rulesetWanted(current, asked, shown);
+      fc.property(anyRuleset, request, (current, change) => {
+        const wanted = buildTargetRuleset(current, change, reportedIncarnation);
         if (!wanted.ok) {
-          seen.add(wanted.refusal.code);
+          outcomes.add(wanted.refusal.code);
           expect(wanted.refusal.reason).not.toBe("");
           expect(wanted.refusal.nextStep).not.toBe("");
           return;
         }
-        seen.add("ok");
+        outcomes.add("ok");
         const { ruleset } = wanted;
         if (sameRuleset(ruleset, current)) return;
-        const { cohort } = asked;
-        const leaders = ruleset.cohort.filter((m) => m.eligible && namesLeader(ruleset.policy, m.id));
+        const { cohort } = change;
+        const leaders = ruleset.cohort.filter((m) => m.eligible && allowsLeader(ruleset.policy, m.id));
         for (const m of leaders) expect(enforcementFor([ruleset], m.id).ok).toBe(true);
         expect(leaders).not.toEqual([]);
         const ids = ruleset.cohort.map((m) => m.id);
         expect(ids).toEqual([...new Set(ids)].sort());
         for (const m of ruleset.cohort) {
           const old = current.cohort.find((o) => o.id === m.id);
-          const order = cohort?.find(({ id }) => id === m.id);
-          expect(m.incarnation).toBe(order?.again === true ? shown(m.id) : (old?.incarnation ?? shown(m.id)));
+          const requestedMember = cohort?.find(({ id }) => id === m.id);
+          expect(m.incarnation).toBe(
+            requestedMember?.readmit === true
+              ? reportedIncarnation(m.id)
+              : (old?.incarnation ?? reportedIncarnation(m.id)),
+          );
         }
       }),
       { numRuns: 3000 },
     );
-    expect([...seen].sort()).toEqual(["invalid_ruleset", "member_unknown", "not_enforceable", "ok"]);
+    expect([...outcomes].sort()).toEqual(["invalid_ruleset", "member_unknown", "not_enforceable", "ok"]);
   });
 
   it("keeps the policy, labels, eligibility and incarnations that the request omits", () => {
     fc.assert(
       fc.property(anyRuleset, (current) => {
-        const nothing: Pick<RulesWanted, "policy" | "cohort"> = { policy: null, cohort: null };
-        expect(rulesetWanted(current, nothing, shown)).toEqual({ ok: true, ruleset: current });
-        const same = current.cohort.map(({ id }) => ({ ...AS_IT_IS, id }));
-        expect(rulesetWanted(current, { policy: null, cohort: same.reverse() }, () => undefined)).toEqual({
+        const nothing: Pick<RequestedRuleset, "policy" | "cohort"> = { policy: null, cohort: null };
+        expect(buildTargetRuleset(current, nothing, reportedIncarnation)).toEqual({ ok: true, ruleset: current });
+        const same = current.cohort.map(({ id }) => ({ ...UNCHANGED, id }));
+        expect(buildTargetRuleset(current, { policy: null, cohort: same.reverse() }, () => undefined)).toEqual({
           ok: true,
           ruleset: current,
         });
@@ -168,21 +172,21 @@ describe("the ruleset that an operator requests", () => {
 
   it("is retried only for transient blockers", () => {
     const current: Ruleset = { policy: "majority", cohort: [member("n1"), member("n2"), member("n3")] };
-    const cohort = (...ids: string[]) => ids.map((id) => ({ ...AS_IT_IS, id }));
-    const ask = (asked: Partial<Pick<RulesWanted, "policy" | "cohort">>) =>
-      rulesetWanted(current, { policy: null, cohort: null, ...asked }, shown);
-    expect(ask({ cohort: cohort("n1", "n2", "n6") })).toMatchObject({
+    const cohort = (...ids: string[]) => ids.map((id) => ({ ...UNCHANGED, id }));
+    const requestChange = (change: Partial<Pick<RequestedRuleset, "policy" | "cohort">>) =>
+      buildTargetRuleset(current, { policy: null, cohort: null, ...change }, reportedIncarnation);
+    expect(requestChange({ cohort: cohort("n1", "n2", "n6") })).toMatchObject({
       ok: false,
-      passing: true,
+      isTransient: true,
       refusal: { code: "member_unknown", missing: ["n6"] },
     });
-    for (const [asked, code] of [
+    for (const [change, code] of [
       [{ cohort: cohort("n1", "n1") }, "invalid_ruleset"],
       [{ cohort: [] }, "invalid_ruleset"],
       [{ policy: { at_least: 4 } }, "invalid_ruleset"],
       [{ policy: { at_least: 1 } }, "not_enforceable"],
       [{ cohort: cohort("n2") }, "not_enforceable"],
     ] as const)
-      expect(ask(asked)).toMatchObject({ ok: false, passing: false, refusal: { code } });
+      expect(requestChange(change)).toMatchObject({ ok: false, isTransient: false, refusal: { code } });
   });
 });

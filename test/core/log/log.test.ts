@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { History } from "../../../src/core/log/history.js";
-import { contains, historyFault, switchPoint } from "../../../src/core/log/history.js";
+import { contains, switchPoint, validateHistory } from "../../../src/core/log/history.js";
 import { formatLsn, maxLsn, minLsn, parseLsn } from "../../../src/core/log/lsn.js";
 import type { Position } from "../../../src/core/log/position.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../../../src/core/log/position.js";
@@ -142,7 +142,7 @@ describe("a history", () => {
 
   it("must have increasing timelines and non-decreasing LSNs", () => {
     const a = (timeline: bigint, end: bigint) => ({ timeline, end });
-    expect(historyFault({ timeline: 4n, ancestors: [a(1n, 5n), a(3n, 5n)] })).toBeUndefined();
+    expect(validateHistory({ timeline: 4n, ancestors: [a(1n, 5n), a(3n, 5n)] })).toBeUndefined();
     for (const ancestors of [
       [a(4n, 5n)],
       [a(5n, 5n)],
@@ -150,6 +150,6 @@ describe("a history", () => {
       [a(3n, 5n), a(2n, 6n)],
       [a(1n, 5n), a(2n, 4n)],
     ])
-      expect(historyFault({ timeline: 4n, ancestors })).toBeTypeOf("string");
+      expect(validateHistory({ timeline: 4n, ancestors })).toBeTypeOf("string");
   });
 });

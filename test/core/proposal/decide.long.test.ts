@@ -3,11 +3,11 @@ import { describe, expect, it } from "vitest";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { decide } from "../../../src/core/proposal/decide.js";
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
-import { inForce } from "../../../src/core/ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../../../src/core/ruleset/in_force.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { initialRulesetText } from "../../../src/core/ruleset/ruleset.js";
-import type { Answer } from "../../../src/core/state/election.js";
-import { anyRuleset, everySubset, holdsCopy, ids } from "../rulesets.js";
+import type { NodeReply } from "../../../src/core/state/election.js";
+import { anyRuleset, everySubset, ids, satisfiesRuleset } from "../rulesets.js";
 
 const INITIAL: InitialRuleset = {
   policy: "majority",
@@ -16,7 +16,7 @@ const INITIAL: InitialRuleset = {
 const byName = (a: string, b: string) => (a < b ? -1 : 1);
 
 /** The WAL at each point of a small timeline tree. All nodes at one point have the same WAL. */
-const logTree = fc
+const timelineTree = fc
   .tuple(
     anyRuleset,
     fc.array(fc.tuple(anyRuleset, fc.boolean(), fc.boolean(), fc.nat(6)), { minLength: 1, maxLength: 3 }),
@@ -43,7 +43,7 @@ const logTree = fc
     return points;
   });
 
-const answersOver = logTree.chain((points) =>
+const answersOver = timelineTree.chain((points) =>
   fc
     .uniqueArray(
       fc.record({
@@ -55,7 +55,7 @@ const answersOver = logTree.chain((points) =>
       }),
       { selector: (a) => a.n, minLength: 1, maxLength: 7 },
     )
-    .map((nodes): Answer[] =>
+    .map((nodes): NodeReply[] =>
       nodes.map(({ n, at, wiped, voter }) => {
         const point = points[at - 1];
         return {
@@ -66,7 +66,7 @@ const answersOver = logTree.chain((points) =>
           voter,
           systemIdentifier: point === undefined ? null : "s",
           initial: initialRulesetText(INITIAL),
-          stranger: false,
+          unknownNode: false,
         };
       }),
     ),
@@ -76,26 +76,33 @@ const answersOver = logTree.chain((points) =>
  * The nodes that a set of responses allows to be promoted at its highest position, directly or after a catch-up. A
  * literal implementation of docs/development/protocol.md#sufficient-recruitments.
  */
-function candidatesOf(set: readonly Answer[], takeBack: boolean): string[] {
+function candidatesOf(set: readonly NodeReply[], voidChange: boolean): string[] {
   const newest = [...set].sort((a, b) => comparePositions(b.position, a.position))[0];
-  const found = newest === undefined || isEmptyPosition(newest.position) ? undefined : inForce(newest.rulesets);
+  const found =
+    newest === undefined || isEmptyPosition(newest.position) ? undefined : effectiveRulesetsOf(newest.rulesets);
   if (newest === undefined || found === undefined) return [];
-  if (takeBack && !provenVoid(newest.rulesets, set)) return [];
-  const rules = takeBack ? { newest: found.decided, rulesInForce: [found.decided] } : found;
+  if (voidChange && !provenVoid(newest.rulesets, set)) return [];
+  const rules = voidChange ? { newest: found.decided, effectiveRulesets: [found.decided] } : found;
   return set
     .filter((a) => !isEmptyPosition(a.position))
     .filter((a) => rules.newest.cohort.some((m) => m.id === a.id && m.incarnation === a.incarnation && m.eligible))
-    .filter((a) => enforcementFor(rules.rulesInForce, a.id).ok)
+    .filter((a) => enforcementFor(rules.effectiveRulesets, a.id).ok)
     .map((a) => a.id)
     .filter((candidate) =>
-      rules.rulesInForce.every((ruleset) => {
+      rules.effectiveRulesets.every((ruleset) => {
         const known = set
           .filter((a) => ruleset.cohort.some((m) => m.id === a.id && m.incarnation === a.incarnation))
           .map((a) => a.id);
         const left = ids(ruleset).filter((id) => !known.includes(id));
-        const rogue = ruleset.cohort.some((m) => m.eligible && left.includes(m.id) && holdsCopy(ruleset, m.id, left));
+        const rogue = ruleset.cohort.some(
+          (m) => m.eligible && left.includes(m.id) && satisfiesRuleset(ruleset, m.id, left),
+        );
         const member = ids(ruleset).includes(candidate);
-        return !rogue && (!member || known.includes(candidate)) && holdsCopy(ruleset, candidate, [...known, candidate]);
+        return (
+          !rogue &&
+          (!member || known.includes(candidate)) &&
+          satisfiesRuleset(ruleset, candidate, [...known, candidate])
+        );
       }),
     );
 }
@@ -104,7 +111,7 @@ function candidatesOf(set: readonly Answer[], takeBack: boolean): string[] {
  * Whether each writer of an undecided ruleset has responded and has no marker in its own WAL
  * (docs/development/protocol.md#voiding-a-change).
  */
-function provenVoid(log: readonly RulesetRecord[], set: readonly Answer[]): boolean {
+function provenVoid(log: readonly RulesetRecord[], set: readonly NodeReply[]): boolean {
   const text = (r: Ruleset | null) => JSON.stringify(r);
   const marked = (records: readonly RulesetRecord[]) => {
     const last = records.findLastIndex((r) => r.state === "decided");
@@ -138,7 +145,7 @@ describe("decide", () => {
     let found = 0;
     let none = 0;
     let caughtUp = 0;
-    let taken = 0;
+    let voided = 0;
     fc.assert(
       fc.property(answersOver, (answers) => {
         const voters = answers.filter((a) => a.voter);
@@ -159,7 +166,7 @@ describe("decide", () => {
         const candidates = candidatesOf(set, voids !== null);
         expect(founding).toBe(false);
         expect(candidates).toContain(candidate);
-        if (voids !== null) taken++;
+        if (voids !== null) voided++;
         // A change is voided only if it cannot be completed.
         if (voids !== null) expect(candidatesOf(set, false)).toEqual([]);
         const holders = set.filter((a) => comparePositions(a.position, position) === 0).map((a) => a.id);
@@ -170,9 +177,10 @@ describe("decide", () => {
         if (able.length > 0) expect([able.includes(candidate), catchUpFrom]).toEqual([true, null]);
         else expect(holders).toContain(catchUpFrom);
         if (catchUpFrom !== null) caughtUp++;
-        const rules = inForce(set.find((a) => a.id === (catchUpFrom ?? candidate))?.rulesets ?? []);
-        const wanted = voids === null ? [rules?.rulesInForce, rules?.newest] : [[rules?.decided], rules?.decided];
-        expect([rulesInForce, ruleset]).toEqual(wanted);
+        const rules = effectiveRulesetsOf(set.find((a) => a.id === (catchUpFrom ?? candidate))?.rulesets ?? []);
+        const expected =
+          voids === null ? [rules?.effectiveRulesets, rules?.newest] : [[rules?.decided], rules?.decided];
+        expect([rulesInForce, ruleset]).toEqual(expected);
         if (voids !== null) expect(voids).toEqual(rules?.newestNumber);
         // The position is the highest of any sufficient subset, so no WAL is discarded unnecessarily.
         for (const other of sets) {
@@ -183,7 +191,7 @@ describe("decide", () => {
       { numRuns: 3000 },
     );
     expect(Math.min(found, none, caughtUp)).toBeGreaterThan(100);
-    expect(taken).toBeGreaterThan(5);
+    expect(voided).toBeGreaterThan(5);
   });
 
   it("ignores non-voters", () => {

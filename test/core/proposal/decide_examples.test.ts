@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { decide } from "../../../src/core/proposal/decide.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
-import { FOUNDS_NOTHING, foundersNamed, initialRulesetText } from "../../../src/core/ruleset/ruleset.js";
-import type { Answer } from "../../../src/core/state/election.js";
+import { BOOTSTRAP_DISABLED, initialRulesetText, parseBootstrapNodes } from "../../../src/core/ruleset/ruleset.js";
+import type { NodeReply } from "../../../src/core/state/election.js";
 import { everySubset } from "../rulesets.js";
 
 const INITIAL: InitialRuleset = {
@@ -14,14 +14,14 @@ const INITIAL: InitialRuleset = {
 const failedFrom = (source: string, ...candidates: string[]) => candidates.map((candidate) => ({ candidate, source }));
 const byName = (a: string, b: string) => (a < b ? -1 : 1);
 
-const empty = (id: string, change: Partial<Answer> = {}): Answer => ({
+const empty = (id: string, change: Partial<NodeReply> = {}): NodeReply => ({
   id,
   incarnation: `${id}-a`,
   position: POSITION_EMPTY,
   rulesets: [],
   voter: true,
   systemIdentifier: null,
-  stranger: false,
+  unknownNode: false,
   initial: initialRulesetText(INITIAL),
   ...change,
 });
@@ -54,7 +54,7 @@ describe("bootstrap", () => {
   });
 
   it("is rejected if a node has lost its data, has data or is configured differently", () => {
-    const but = (change: Partial<Answer>) => [empty("n0"), empty("n1"), empty("n2", change)];
+    const withThirdNode = (change: Partial<NodeReply>) => [empty("n0"), empty("n1"), empty("n2", change)];
     const rulesets: RulesetRecord[] = [
       {
         number: { term: 2n, subterm: 0 },
@@ -65,13 +65,13 @@ describe("bootstrap", () => {
     ];
     for (const [change, code] of [
       [{ voter: false }, "founding_incomplete"],
-      [{ initial: FOUNDS_NOTHING }, "founded_already"],
+      [{ initial: BOOTSTRAP_DISABLED }, "founded_already"],
       // The node's data is missing or unreadable, but it still has the system identifier.
       [{ voter: false, systemIdentifier: "s" }, "founded_already"],
       [{ initial: "majority; n2{}" }, "different_configuration"],
       [{ position: { timeline: 2n, lsn: 1n }, rulesets, systemIdentifier: "s" }, "needs_catch_up"],
     ] as const)
-      expect(decide(but(change), INITIAL, byName)).toMatchObject({ ok: false, blocked: { code } });
+      expect(decide(withThirdNode(change), INITIAL, byName)).toMatchObject({ ok: false, blocked: { code } });
   });
 });
 
@@ -85,23 +85,23 @@ describe("the nodes of an initial ruleset", () => {
         (names, label, witness) => {
           const nodes = names.map((id) => ({ id, labels: { zone: label }, witness }));
           const text = initialRulesetText({ policy: { at_least: 2 }, nodes });
-          expect(foundersNamed(text)).toEqual([...names].sort());
+          expect(parseBootstrapNodes(text)).toEqual([...names].sort());
         },
       ),
     );
-    expect(foundersNamed(FOUNDS_NOTHING)).toBeNull();
+    expect(parseBootstrapNodes(BOOTSTRAP_DISABLED)).toBeNull();
   });
 });
 
 describe("an unknown node", () => {
   it("prevents bootstrap if it has data, and does not replace a configured node", () => {
-    const founders = ["n0", "n1", "n2"].map((id) => empty(id));
-    const data = { position: { timeline: 9n, lsn: 9n }, systemIdentifier: "s", stranger: true };
-    expect(decide([...founders, empty("n9", data)], INITIAL, byName)).toMatchObject({
+    const bootstrapNodes = ["n0", "n1", "n2"].map((id) => empty(id));
+    const data = { position: { timeline: 9n, lsn: 9n }, systemIdentifier: "s", unknownNode: true };
+    expect(decide([...bootstrapNodes, empty("n9", data)], INITIAL, byName)).toMatchObject({
       ok: false,
       blocked: { code: "founded_already" },
     });
-    expect(decide([...founders, empty("n9", { stranger: true })], INITIAL, byName).ok).toBe(true);
+    expect(decide([...bootstrapNodes, empty("n9", { unknownNode: true })], INITIAL, byName).ok).toBe(true);
   });
 });
 
@@ -111,40 +111,42 @@ describe("a wiped node", () => {
     cohort: ["n0", "n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true })),
   };
   const rulesets: RulesetRecord[] = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n0" }];
-  const held = (id: string, change: Partial<Answer> = {}) =>
+  const withData = (id: string, change: Partial<NodeReply> = {}) =>
     empty(id, { position: { timeline: 2n, lsn: 5n }, rulesets, systemIdentifier: "s", ...change });
 
   it("does not count under its old name, and is reported (H8)", () => {
-    expect(decide([held("n0"), empty("n1", { incarnation: "n1-b" })], INITIAL, byName)).toMatchObject({
+    expect(decide([withData("n0"), empty("n1", { incarnation: "n1-b" })], INITIAL, byName)).toMatchObject({
       ok: false,
       blocked: { code: "wiped_node", missing: ["n1"] },
     });
   });
 
   it("is not a candidate even if it has the highest position", () => {
-    const newest = held("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
-    const decision = decide([held("n0"), held("n2"), newest], INITIAL, byName);
+    const newest = withData("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
+    const decision = decide([withData("n0"), withData("n2"), newest], INITIAL, byName);
     expect(decision).toMatchObject({
       ok: true,
       proposal: { candidate: "n0", position: { lsn: 9n }, catchUpFrom: "n1" },
     });
     // If the catch-up failed, the highest position of an eligible node is used.
-    expect(decide([held("n0"), held("n2"), newest], INITIAL, byName, failedFrom("n1", "n0", "n2"))).toMatchObject({
+    expect(
+      decide([withData("n0"), withData("n2"), newest], INITIAL, byName, failedFrom("n1", "n0", "n2")),
+    ).toMatchObject({
       ok: true,
       proposal: { candidate: "n0", position: { lsn: 5n }, catchUpFrom: null },
     });
   });
 
   it("is not a catch-up candidate while empty, because it needs a clone", () => {
-    const newest = held("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
-    expect(decide([empty("n0"), held("n2"), newest], INITIAL, byName, failedFrom("n1", "n2"))).toMatchObject({
+    const newest = withData("n1", { incarnation: "n1-b", position: { timeline: 2n, lsn: 9n } });
+    expect(decide([empty("n0"), withData("n2"), newest], INITIAL, byName, failedFrom("n1", "n2"))).toMatchObject({
       ok: true,
       proposal: { candidate: "n2", position: { lsn: 5n } },
     });
   });
 
   it("is rejected if it has another system identifier", () => {
-    expect(decide([held("n0"), held("n1", { systemIdentifier: "t" })], INITIAL, byName)).toMatchObject({
+    expect(decide([withData("n0"), withData("n1", { systemIdentifier: "t" })], INITIAL, byName)).toMatchObject({
       ok: false,
       blocked: { code: "mixed_clusters" },
     });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { decide } from "../../../src/core/proposal/decide.js";
 import { anyNode } from "../../../src/core/proposal/decide_again.js";
-import { decideGivingUp, rulesWithout } from "../../../src/core/proposal/give_up.js";
+import { buildRemainingRuleset, decideForceRemoval } from "../../../src/core/proposal/give_up.js";
 import type { InitialRuleset, NodeId, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
-import type { Answer, Decision } from "../../../src/core/state/election.js";
+import type { Decision, NodeReply } from "../../../src/core/state/election.js";
 import { everySubset, ids, member } from "../rulesets.js";
 
 const INITIAL: InitialRuleset = { policy: "majority", nodes: [] };
@@ -18,7 +18,7 @@ const proposed = (subterm: number, ruleset: Ruleset): RulesetRecord => ({
   writtenBy: "n0",
 });
 
-const answer = (id: NodeId, rulesets: readonly RulesetRecord[], lsn: bigint): Answer => ({
+const answer = (id: NodeId, rulesets: readonly RulesetRecord[], lsn: bigint): NodeReply => ({
   id,
   incarnation: `${id}-a`,
   position: { timeline: 2n, lsn },
@@ -26,17 +26,17 @@ const answer = (id: NodeId, rulesets: readonly RulesetRecord[], lsn: bigint): An
   voter: true,
   systemIdentifier: "s",
   initial: "",
-  stranger: false,
+  unknownNode: false,
 });
 
 function givenUp(
-  answers: readonly Answer[],
+  answers: readonly NodeReply[],
   gone: readonly NodeId[],
   policy: Ruleset["policy"] | null = null,
 ): Decision {
   const ordinary = decide(answers, INITIAL, byName);
   const members = gone.map((id) => ({ id, incarnation: `${id}-a` }));
-  return decideGivingUp(
+  return decideForceRemoval(
     ordinary,
     answers,
     { members, policy, observers: [] },
@@ -84,7 +84,7 @@ describe("a force-removal proposal", () => {
 
 describe("the ruleset of the remaining members", () => {
   const without = (ruleset: Ruleset, gone: readonly NodeId[], policy: Ruleset["policy"] | null = null) =>
-    rulesWithout(
+    buildRemainingRuleset(
       ruleset,
       gone.map((id) => ({ id, incarnation: `${id}-a` })),
       policy,

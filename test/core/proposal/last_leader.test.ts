@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type HeardNode, type LastLeaderFacts, whyNotLastLeader } from "../../../src/core/proposal/last_leader.js";
+import { checkLastLeader, type LastLeaderFacts, type ReachableNode } from "../../../src/core/proposal/last_leader.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 
 const ids = ["n1", "n2", "n3"];
@@ -9,7 +9,7 @@ function record(policy: "majority" | "all", term = 4n): RulesetRecord {
   return { number: { term, subterm: 0 }, state: "proposed", ruleset: { policy, cohort }, writtenBy: "n1" };
 }
 
-const heard = (id: string, change: Partial<HeardNode> = {}): HeardNode => ({
+const heard = (id: string, change: Partial<ReachableNode> = {}): ReachableNode => ({
   id,
   member: true,
   paused: true,
@@ -41,9 +41,9 @@ test.each<[string, string | null, Partial<LastLeaderFacts>]>([
   ["the other nodes are not paused", "not_paused", { heard: [heard("n2", { paused: false })] }],
   ["the node has no ruleset", "no_rules", { records: [] }],
 ])("%s: %s", (_, code, change) => {
-  expect(whyNotLastLeader({ ...FACTS, ...change })?.code ?? null).toBe(code);
+  expect(checkLastLeader({ ...FACTS, ...change })?.code ?? null).toBe(code);
 });
 
 test("a follower reports which node was the leader", () => {
-  expect(whyNotLastLeader({ ...FACTS, self: "n2", promotionStarted: 2n })?.reason).toContain("n1");
+  expect(checkLastLeader({ ...FACTS, self: "n2", promotionStarted: 2n })?.reason).toContain("n1");
 });

@@ -1,16 +1,16 @@
 import { describe, expect, it } from "vitest";
-import { kindsOf } from "../../../src/core/quorum/alike.js";
-import { copiesNeeded, copiesToLead } from "../../../src/core/quorum/copies_needed.js";
+import { equivalenceClasses } from "../../../src/core/quorum/alike.js";
+import { requiredAcks, requiredAcksForAnyLeader } from "../../../src/core/quorum/copies_needed.js";
 import { enforcementFor, implies } from "../../../src/core/quorum/enforcement.js";
-import { isBetter, meritOf, settingBySteps } from "../../../src/core/quorum/setting_by_steps.js";
-import { survivalOf } from "../../../src/core/quorum/survival.js";
+import { greedySetting, isBetter, rankSetting } from "../../../src/core/quorum/setting_by_steps.js";
+import { faultToleranceOf } from "../../../src/core/quorum/survival.js";
 import { followersOf } from "../../../src/core/ruleset/members.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { drawRuleset } from "../exhaustive/random_policies.js";
-import { everySubset, holdsCopy, member } from "../rulesets.js";
+import { everySubset, member, satisfiesRuleset } from "../rulesets.js";
 
-interface Asked {
+interface TestCase {
   readonly rulesets: readonly Ruleset[];
   /** Often a non-member or an ineligible member. */
   readonly leader: string;
@@ -18,7 +18,7 @@ interface Asked {
   readonly more: readonly string[];
 }
 
-function drawn(seed: number): Asked {
+function drawCase(seed: number): TestCase {
   const rulesets = [drawRuleset(seed, 6), ...(seed % 3 === 0 ? [drawRuleset(seed + 1, 6)] : [])];
   const leader = `n${seed % 7}`;
   const followers = followersOf(rulesets, leader);
@@ -27,10 +27,10 @@ function drawn(seed: number): Asked {
 }
 
 const holdAll = (rulesets: readonly Ruleset[], leader: string, set: readonly string[]) =>
-  rulesets.every((r) => holdsCopy(r, leader, [leader, ...set]));
+  rulesets.every((r) => satisfiesRuleset(r, leader, [leader, ...set]));
 
 /** Computes the bounds by brute force over all subsets. */
-function counted(more: readonly string[], holds: (set: readonly string[]) => boolean) {
+function bruteForceBounds(more: readonly string[], holds: (set: readonly string[]) => boolean) {
   const sizes = { enough: [more.length + 1], short: [-1] };
   for (const set of everySubset(more)) sizes[holds(set) ? "enough" : "short"].push(set.length);
   return { least: Math.min(...sizes.enough), always: Math.max(...sizes.short) + 1 };
@@ -38,35 +38,39 @@ function counted(more: readonly string[], holds: (set: readonly string[]) => boo
 
 describe("the required ack counts", () => {
   it("are safe bounds of the brute-force result, and nearly always equal to it", () => {
-    const seen = { cases: 0, same: 0 };
-    const compare = (found: ReturnType<typeof counted>, truth: ReturnType<typeof counted>, of: unknown) => {
+    const counts = { cases: 0, same: 0 };
+    const compare = (
+      found: ReturnType<typeof bruteForceBounds>,
+      truth: ReturnType<typeof bruteForceBounds>,
+      of: unknown,
+    ) => {
       if (found.least > truth.least || found.always < truth.always)
         throw new Error(`${JSON.stringify({ found, truth })} of ${JSON.stringify(of)}`);
-      seen.cases++;
-      if (found.least === truth.least && found.always === truth.always) seen.same++;
+      counts.cases++;
+      if (found.least === truth.least && found.always === truth.always) counts.same++;
     };
     for (let seed = 1; seed <= 600; seed++) {
-      const testCase = drawn(seed);
+      const testCase = drawCase(seed);
       const { rulesets, leader, held, more } = testCase;
-      const truth = counted(more, (set) => holdAll(rulesets, leader, [...held, ...set]));
-      compare(copiesNeeded(rulesets, leader, more, held), truth, testCase);
-      const toLead = counted(more, (set) => {
+      const truth = bruteForceBounds(more, (set) => holdAll(rulesets, leader, [...held, ...set]));
+      compare(requiredAcks(rulesets, leader, more, held), truth, testCase);
+      const toLead = bruteForceBounds(more, (set) => {
         const ids = [...held, ...set];
-        return ids.some((id) => rulesets.every((r) => holdsCopy(r, id, ids)));
+        return ids.some((id) => rulesets.every((r) => satisfiesRuleset(r, id, ids)));
       });
-      compare(copiesToLead(rulesets, more, held), toLead, testCase);
+      compare(requiredAcksForAnyLeader(rulesets, more, held), toLead, testCase);
     }
-    expect(seen.same / seen.cases).toBeGreaterThan(0.95);
+    expect(counts.same / counts.cases).toBeGreaterThan(0.95);
   });
 
   it("yield a setting that never releases a commit early and is nearly always optimal", () => {
-    const seen = { cases: 0, best: 0 };
+    const counts = { cases: 0, best: 0 };
     for (let seed = 1; seed <= 600; seed++) {
-      const { rulesets, leader } = drawn(seed);
+      const { rulesets, leader } = drawCase(seed);
       const all = followersOf(rulesets, leader);
       const best = enforcementFor(rulesets, leader);
       if (!best.ok || all.length === 0) continue;
-      const setting = settingBySteps(rulesets, leader, kindsOf(rulesets, all));
+      const setting = greedySetting(rulesets, leader, equivalenceClasses(rulesets, all));
       const { need, followers, exact } = setting;
       for (const set of everySubset(all)) {
         const releases = followers.filter((id) => set.includes(id)).length >= need;
@@ -74,12 +78,12 @@ describe("the required ack counts", () => {
         if (releases ? !holds : exact && holds)
           throw new Error(`${JSON.stringify({ rulesets, leader, setting })} with ${set}`);
       }
-      seen.cases++;
-      const [its, merit] = [best.rule, setting].map((s) => meritOf(s.followers.length, s.need, all.length));
-      if (its !== undefined && merit !== undefined && !isBetter(its, merit)) seen.best++;
+      counts.cases++;
+      const [bestRank, rank] = [best.rule, setting].map((s) => rankSetting(s.followers.length, s.need, all.length));
+      if (bestRank !== undefined && rank !== undefined && !isBetter(bestRank, rank)) counts.best++;
     }
-    expect(seen.cases).toBeGreaterThan(300);
-    expect(seen.best / seen.cases).toBeGreaterThan(0.95);
+    expect(counts.cases).toBeGreaterThan(300);
+    expect(counts.best / counts.cases).toBeGreaterThan(0.95);
   });
 });
 
@@ -91,7 +95,7 @@ function racks(nodes: number): Ruleset["cohort"] {
   return Array.from({ length: nodes }, (_, i) => ({ ...member(`n${i + 10}`), labels: { rack: `r${i}` } }));
 }
 
-it.each<[string, number, Policy, string, ReturnType<typeof survivalOf>]>([
+it.each<[string, number, Policy, string, ReturnType<typeof faultToleranceOf>]>([
   ["12 nodes, a majority in 3 racks", 12, threeRacks, "ANY 6 of 11 exactly", { copies: 7, followers: 5, nodes: 5 }],
   ["14 nodes, a majority in 3 racks", 14, threeRacks, "ANY 7 of 13 exactly", { copies: 8, followers: 6, nodes: 6 }],
   ["25 nodes, a majority in 3 racks", 25, threeRacks, "ANY 12 of 24 exactly", { copies: 13, followers: 12, nodes: 12 }],
@@ -112,5 +116,5 @@ it.each<[string, number, Policy, string, ReturnType<typeof survivalOf>]>([
   expect(`ANY ${need} of ${followers.length}${exact ? " exactly" : ""}`).toBe(setting);
   expect(implies([rules], "n10", found.rule)).toBe(true);
   expect(implies([rules], "n10", { followers, need: need - 1 })).toBe(false);
-  expect(survivalOf(rules)).toEqual(survival);
+  expect(faultToleranceOf(rules)).toEqual(survival);
 });

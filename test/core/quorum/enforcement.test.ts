@@ -1,33 +1,33 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { NativeRule } from "../../../src/core/quorum/enforcement.js";
-import { enforcementFor, ownCopy } from "../../../src/core/quorum/enforcement.js";
-import { formatNames } from "../../../src/core/quorum/sync_standby_names.js";
+import type { SyncStandbyRule } from "../../../src/core/quorum/enforcement.js";
+import { enforcementFor, selfAckName } from "../../../src/core/quorum/enforcement.js";
+import { formatSyncStandbyNames } from "../../../src/core/quorum/sync_standby_names.js";
 import { followersOf } from "../../../src/core/ruleset/members.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids, member } from "../rulesets.js";
+import { anyRuleset, everyRuleset, everySubset, ids, member, satisfiesRuleset } from "../rulesets.js";
 
 /** Whether PostgreSQL releases a commit under `ANY need (followers)`. */
-function releases(rule: Pick<NativeRule, "need" | "followers">, set: readonly string[]): boolean {
+function releases(rule: Pick<SyncStandbyRule, "need" | "followers">, set: readonly string[]): boolean {
   return rule.followers.filter((id) => set.includes(id)).length >= rule.need;
 }
 
 function holdAll(rulesets: readonly Ruleset[], leader: string, set: readonly string[]): boolean {
-  return rulesets.every((r) => holdsCopy(r, leader, [leader, ...set]));
+  return rulesets.every((r) => satisfiesRuleset(r, leader, [leader, ...set]));
 }
 
 const several = fc.array(anyRuleset, { minLength: 1, maxLength: 3 });
 
 describe("the synchronous_standby_names setting for a list of rulesets", () => {
   it("releases a commit only for sets that satisfy every ruleset, and for all of them if exact", () => {
-    const seen = { exact: 0, stricter: 0 };
+    const counts = { exact: 0, stricter: 0 };
     fc.assert(
       fc.property(several, fc.nat(6), (rulesets, n) => {
         const leader = `n${n}`;
         const found = enforcementFor(rulesets, leader);
         if (!found.ok || followersOf(rulesets, leader).length === 0) return;
-        seen[found.rule.exact ? "exact" : "stricter"]++;
+        counts[found.rule.exact ? "exact" : "stricter"]++;
         for (const set of everySubset(followersOf(rulesets, leader))) {
           if (releases(found.rule, set)) expect(holdAll(rulesets, leader, set)).toBe(true);
           else if (found.rule.exact) expect(holdAll(rulesets, leader, set)).toBe(false);
@@ -35,36 +35,36 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
       }),
       { numRuns: 700 },
     );
-    expect(Math.min(seen.exact, seen.stricter)).toBeGreaterThan(50);
+    expect(Math.min(counts.exact, counts.stricter)).toBeGreaterThan(50);
   });
 
   it("maximizes the tolerated single failures, then the number of accepted sets", () => {
     fc.assert(
-      fc.property(several, fc.nat(6), fc.nat(63), (rulesets, n, away) => {
+      fc.property(several, fc.nat(6), fc.nat(63), (rulesets, n, downMask) => {
         const leader = `n${n}`;
-        const there = followersOf(rulesets, leader).filter((_, i) => (away & (1 << i)) === 0);
-        if (there.length === 0 || !holdAll(rulesets, leader, there)) return;
-        const sets = everySubset(there);
-        const merit = (rule: Pick<NativeRule, "need" | "followers">) => {
+        const available = followersOf(rulesets, leader).filter((_, i) => (downMask & (1 << i)) === 0);
+        if (available.length === 0 || !holdAll(rulesets, leader, available)) return;
+        const sets = everySubset(available);
+        const rank = (rule: Pick<SyncStandbyRule, "need" | "followers">) => {
           const accepted = sets.filter((set) => releases(rule, set)).length;
           return (
-            there.filter((lost) =>
+            available.filter((lost) =>
               releases(
                 rule,
-                there.filter((id) => id !== lost),
+                available.filter((id) => id !== lost),
               ),
             ).length *
               1000 +
             accepted
           );
         };
-        const found = enforcementFor(rulesets, leader, {}, there);
+        const found = enforcementFor(rulesets, leader, {}, available);
         if (!found.ok) return expect.unreachable(found.reason);
         for (const among of sets)
           for (let need = 1; need <= among.length; need++) {
-            const would = sets.filter((set) => releases({ need, followers: among }, set));
-            if (would.every((set) => holdAll(rulesets, leader, set)))
-              expect(merit(found.rule)).toBeGreaterThanOrEqual(merit({ need, followers: among }));
+            const acceptedSets = sets.filter((set) => releases({ need, followers: among }, set));
+            if (acceptedSets.every((set) => holdAll(rulesets, leader, set)))
+              expect(rank(found.rule)).toBeGreaterThanOrEqual(rank({ need, followers: among }));
           }
       }),
       { numRuns: 200 },
@@ -80,7 +80,7 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
         expect(found.ok).toBe(holdAll(rulesets, leader, followers));
         // The last member has only its self-ack.
         if (found.ok && followers.length === 0)
-          expect(found.rule).toMatchObject({ need: 1, followers: [ownCopy(leader)] });
+          expect(found.rule).toMatchObject({ need: 1, followers: [selfAckName(leader)] });
         if (found.ok) expect(found.rule.need).toBeGreaterThanOrEqual(1);
       }),
       { numRuns: 300 },
@@ -100,12 +100,12 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
 
   it("follows PostgreSQL's grammar: a count and a non-empty list of quoted names with the term", () => {
     const rule = { need: 2, followers: ["n-1", "n2", "db"], exact: true };
-    expect(formatNames(rule, 7n)).toBe('ANY 2 ("n-1@7", "n2@7", "db@7")');
+    expect(formatSyncStandbyNames(rule, 7n)).toBe('ANY 2 ("n-1@7", "n2@7", "db@7")');
     fc.assert(
       fc.property(several, fc.nat(6), fc.bigInt(2n, (1n << 31n) - 1n), (rulesets, n, term) => {
         const result = enforcementFor(rulesets, `n${n}`);
         if (!result.ok) return;
-        const text = formatNames(result.rule, term);
+        const text = formatSyncStandbyNames(result.rule, term);
         expect(text).toMatch(/^ANY [1-9]\d* \("[a-z][a-z0-9-]*(\/own)?@\d+"(, "[a-z][a-z0-9-]*@\d+")*\)$/);
         const names = [...text.matchAll(/"([^"]+)"/g)].map((m) => m[1]);
         expect(new Set(names).size).toBe(names.length);

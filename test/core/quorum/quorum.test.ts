@@ -2,9 +2,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { subsetsOfSize } from "../../../src/core/quorum/alike.js";
 import { quorumLsn, satisfied } from "../../../src/core/quorum/policy.js";
-import { carries, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
+import { meetsCandidacy, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import { followersOf } from "../../../src/core/ruleset/members.js";
-import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids } from "../rulesets.js";
+import { anyRuleset, everyRuleset, everySubset, ids, satisfiesRuleset } from "../rulesets.js";
 
 const SIZES = [1, 2, 3, 4, 5, 6];
 
@@ -13,7 +13,7 @@ describe("a policy, for every membership of up to six nodes", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const leader of [...ids(ruleset), "stranger"])
         for (const set of everySubset([...ids(ruleset), "stranger"]))
-          if (satisfied(ruleset, leader, new Set(set)) !== holdsCopy(ruleset, leader, set))
+          if (satisfied(ruleset, leader, new Set(set)) !== satisfiesRuleset(ruleset, leader, set))
             expect.unreachable(`${JSON.stringify(ruleset)} ${leader} ${set}`);
   });
 
@@ -38,12 +38,12 @@ describe("the quorum LSN", () => {
         fc.array(anyRuleset, { minLength: 1, maxLength: 3 }),
         fc.nat(6),
         flushed,
-        (rulesets, leader, seen) => {
-          const map = new Map(seen.map(([n, lsn]) => [`n${n}`, lsn] as const));
+        (rulesets, leader, entries) => {
+          const map = new Map(entries.map(([n, lsn]) => [`n${n}`, lsn] as const));
           let best = 0n;
           for (const lsn of map.values()) {
             const holders = [...map].filter(([, at]) => at >= lsn).map(([id]) => id);
-            if (rulesets.every((r) => holdsCopy(r, `n${leader}`, holders)) && lsn > best) best = lsn;
+            if (rulesets.every((r) => satisfiesRuleset(r, `n${leader}`, holders)) && lsn > best) best = lsn;
           }
           expect(quorumLsn(rulesets, `n${leader}`, map)).toBe(best);
         },
@@ -54,8 +54,8 @@ describe("the quorum LSN", () => {
 
   it("never decreases when a node flushes more", () => {
     fc.assert(
-      fc.property(anyRuleset, flushed, fc.nat(6), fc.bigInt(0n, 9n), (ruleset, seen, who, more) => {
-        const before = new Map(seen.map(([n, lsn]) => [`n${n}`, lsn] as const));
+      fc.property(anyRuleset, flushed, fc.nat(6), fc.bigInt(0n, 9n), (ruleset, entries, who, more) => {
+        const before = new Map(entries.map(([n, lsn]) => [`n${n}`, lsn] as const));
         const after = new Map(before).set(`n${who}`, (before.get(`n${who}`) ?? 0n) + more);
         const leader = ids(ruleset)[0] ?? "";
         expect(quorumLsn([ruleset], leader, after) >= quorumLsn([ruleset], leader, before)).toBe(true);
@@ -65,11 +65,11 @@ describe("the quorum LSN", () => {
 });
 
 /** Brute-force definition of revocation: no eligible leader outside R has a quorum outside R. */
-function revokesByHand(ruleset: Parameters<typeof revokes>[0], recruited: readonly string[]): boolean {
+function revokesByBruteForce(ruleset: Parameters<typeof revokes>[0], recruited: readonly string[]): boolean {
   const left = ids(ruleset).filter((id) => !recruited.includes(id));
   for (const quorum of everySubset(left))
     for (const member of ruleset.cohort)
-      if (member.eligible && quorum.includes(member.id) && holdsCopy(ruleset, member.id, quorum)) return false;
+      if (member.eligible && quorum.includes(member.id) && satisfiesRuleset(ruleset, member.id, quorum)) return false;
   return true;
 }
 
@@ -77,7 +77,7 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
   it("revokes if and only if no quorum remains", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset)))
-        if (revokes(ruleset, new Set(set)) !== revokesByHand(ruleset, set))
+        if (revokes(ruleset, new Set(set)) !== revokesByBruteForce(ruleset, set))
           expect.unreachable(`${JSON.stringify(ruleset)} ${set}`);
   });
 
@@ -85,8 +85,8 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
     for (const ruleset of SIZES.slice(0, 4).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset)))
         for (const candidate of [...ids(ruleset), "stranger"])
-          expect(carries(ruleset, new Set(set), candidate)).toBe(
-            set.includes(candidate) && holdsCopy(ruleset, candidate, set),
+          expect(meetsCandidacy(ruleset, new Set(set), candidate)).toBe(
+            set.includes(candidate) && satisfiesRuleset(ruleset, candidate, set),
           );
   });
 
@@ -122,7 +122,7 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
         for (const { id, eligible } of ruleset.cohort) {
           if (!eligible) continue;
           for (const quorum of everySubset(ids(ruleset)))
-            if (holdsCopy(ruleset, id, quorum) && !quorum.some((q) => set.includes(q)))
+            if (satisfiesRuleset(ruleset, id, quorum) && !quorum.some((q) => set.includes(q)))
               expect.unreachable(`{${set}} misses {${quorum}}`);
         }
       }

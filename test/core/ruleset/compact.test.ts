@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { compact, inForce, recordsInForce } from "../../../src/core/ruleset/in_force.js";
+import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../../../src/core/ruleset/in_force.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 
 function ruleset(copies: number): Ruleset {
@@ -43,7 +43,7 @@ describe("compacted ruleset records", () => {
     fc.assert(
       fc.property(histories, (records) => {
         const short = compact(records);
-        expect(inForce(short)).toEqual(inForce(records));
+        expect(effectiveRulesetsOf(short)).toEqual(effectiveRulesetsOf(records));
         expect(compact(short)).toEqual(short);
       }),
       { numRuns: 2000 },
@@ -58,7 +58,7 @@ describe("compacted ruleset records", () => {
           left.some((r) => r.state === "proposed" && r.number === s.number),
         );
         if (holdsAll) return;
-        expect(compact([...left, ...recordsInForce(records)])).toEqual(compact(records));
+        expect(compact([...left, ...effectiveRecordsOf(records)])).toEqual(compact(records));
       }),
       { numRuns: 2000 },
     );

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { compact, inForce } from "../../../src/core/ruleset/in_force.js";
+import { compact, effectiveRulesetsOf } from "../../../src/core/ruleset/in_force.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { compareNumbers, initialRulesetText, sameRuleset } from "../../../src/core/ruleset/ruleset.js";
 import { anyRuleset, member } from "../rulesets.js";
@@ -32,84 +32,113 @@ const voided = (term: bigint, subterm: number): RulesetRecord => ({
 
 describe("the effective rulesets", () => {
   it("are undefined if no ruleset was proposed", () => {
-    expect(inForce([])).toBeUndefined();
-    expect(inForce([decided(2n, 0), voided(2n, 1)])).toBeUndefined();
+    expect(effectiveRulesetsOf([])).toBeUndefined();
+    expect(effectiveRulesetsOf([decided(2n, 0), voided(2n, 1)])).toBeUndefined();
   });
 
   it("treat the first ruleset as decided", () => {
-    expect(inForce([proposed(2n, 0, A)])).toMatchObject({
+    expect(effectiveRulesetsOf([proposed(2n, 0, A)])).toMatchObject({
       decided: A,
       newest: A,
       newestDecided: true,
-      rulesInForce: [A],
+      effectiveRulesets: [A],
     });
   });
 
   it("treat a force-removal ruleset as decided, superseding all earlier ones", () => {
     const givenUp = [{ id: "n1", incarnation: "n1-a" }];
     const records = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), { ...proposed(3n, 0, C), givenUp }];
-    expect(inForce(records)).toMatchObject({ decided: C, newestDecided: true, rulesInForce: [C], pending: [] });
+    expect(effectiveRulesetsOf(records)).toMatchObject({
+      decided: C,
+      newestDecided: true,
+      effectiveRulesets: [C],
+      pending: [],
+    });
     const later = [...records, proposed(4n, 0, C), decided(4n, 0)];
-    expect(inForce(later)).toMatchObject({ decidedNumber: { term: 4n }, givenUpBy: { givenUp, number: { term: 3n } } });
+    expect(effectiveRulesetsOf(later)).toMatchObject({
+      decidedNumber: { term: 4n },
+      forceRemovedBy: { givenUp, number: { term: 3n } },
+    });
     // When rewritten after a newer ruleset, it supersedes nothing.
     const again = [proposed(4n, 0, B), { ...proposed(3n, 0, C), givenUp }, proposed(4n, 0, B), decided(4n, 0)];
-    expect(inForce(again)).toMatchObject({ decided: B, rulesInForce: [B], givenUpBy: { givenUp } });
+    expect(effectiveRulesetsOf(again)).toMatchObject({
+      decided: B,
+      effectiveRulesets: [B],
+      forceRemovedBy: { givenUp },
+    });
   });
 
   it("include an undecided ruleset, which a new leader proposes again", () => {
-    const rules = inForce([proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B)]);
-    expect(rules).toMatchObject({ decided: A, newest: B, newestDecided: false, rulesInForce: [A, B] });
+    const rules = effectiveRulesetsOf([proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B)]);
+    expect(rules).toMatchObject({ decided: A, newest: B, newestDecided: false, effectiveRulesets: [A, B] });
     expect(rules?.newestNumber).toEqual({ term: 2n, subterm: 1 });
   });
 
   it("include intermediate undecided rulesets (H2)", () => {
-    const rules = inForce([proposed(2n, 0, A), proposed(2n, 1, B), proposed(5n, 0, C)]);
-    expect(rules).toMatchObject({ decided: A, newest: C, rulesInForce: [A, B, C] });
+    const rules = effectiveRulesetsOf([proposed(2n, 0, A), proposed(2n, 1, B), proposed(5n, 0, C)]);
+    expect(rules).toMatchObject({ decided: A, newest: C, effectiveRulesets: [A, B, C] });
   });
 
   it("drop the rulesets before a decided one and keep those after it", () => {
     const log = [proposed(2n, 0, A), proposed(2n, 1, B), proposed(3n, 0, B), proposed(3n, 1, C), decided(3n, 0)];
-    expect(inForce(log)).toMatchObject({ decided: B, newest: C, rulesInForce: [B, C] });
-    expect(inForce([...log, decided(3n, 1)])).toMatchObject({ decided: C, newest: C, rulesInForce: [C] });
+    expect(effectiveRulesetsOf(log)).toMatchObject({ decided: B, newest: C, effectiveRulesets: [B, C] });
+    expect(effectiveRulesetsOf([...log, decided(3n, 1)])).toMatchObject({
+      decided: C,
+      newest: C,
+      effectiveRulesets: [C],
+    });
   });
 
   it("drop a voided proposal and those before it, but keep a later leader's proposal", () => {
     const log = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), proposed(3n, 0, A), voided(2n, 1)];
-    expect(inForce(log)).toMatchObject({ newestNumber: { term: 3n, subterm: 0 }, rulesInForce: [A] });
-    expect(inForce([...log, decided(3n, 0)])).toMatchObject({
+    expect(effectiveRulesetsOf(log)).toMatchObject({ newestNumber: { term: 3n, subterm: 0 }, effectiveRulesets: [A] });
+    expect(effectiveRulesetsOf([...log, decided(3n, 0)])).toMatchObject({
       decidedNumber: { term: 3n, subterm: 0 },
-      rulesInForce: [A],
+      effectiveRulesets: [A],
     });
-    expect(inForce([...log, voided(3n, 0)])).toMatchObject({
+    expect(effectiveRulesetsOf([...log, voided(3n, 0)])).toMatchObject({
       newestNumber: { term: 2n, subterm: 0 },
-      rulesInForce: [A],
+      effectiveRulesets: [A],
     });
     expect(compact(log)).toEqual([proposed(2n, 0, A), proposed(3n, 0, A)]);
   });
 
   it("revert to the last decided ruleset after a void", () => {
     const log = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), voided(2n, 1)];
-    expect(inForce(log)).toMatchObject({ decided: A, newest: A, newestDecided: true, rulesInForce: [A] });
-    expect(inForce([...log, proposed(2n, 2, C)])).toMatchObject({ decided: A, newest: C, rulesInForce: [A, C] });
+    expect(effectiveRulesetsOf(log)).toMatchObject({
+      decided: A,
+      newest: A,
+      newestDecided: true,
+      effectiveRulesets: [A],
+    });
+    expect(effectiveRulesetsOf([...log, proposed(2n, 2, C)])).toMatchObject({
+      decided: A,
+      newest: C,
+      effectiveRulesets: [A, C],
+    });
   });
 
   it("ignore a duplicate marker and a marker without a proposal", () => {
     const log = [proposed(2n, 0, A), proposed(2n, 1, B)];
-    expect(inForce([...log, decided(9n, 9)])).toEqual(inForce(log));
-    expect(inForce([...log, decided(2n, 1), decided(2n, 1)])).toEqual(inForce([...log, decided(2n, 1)]));
-    expect(inForce([...log, decided(2n, 1), decided(2n, 0)])).toEqual(inForce([...log, decided(2n, 1)]));
+    expect(effectiveRulesetsOf([...log, decided(9n, 9)])).toEqual(effectiveRulesetsOf(log));
+    expect(effectiveRulesetsOf([...log, decided(2n, 1), decided(2n, 1)])).toEqual(
+      effectiveRulesetsOf([...log, decided(2n, 1)]),
+    );
+    expect(effectiveRulesetsOf([...log, decided(2n, 1), decided(2n, 0)])).toEqual(
+      effectiveRulesetsOf([...log, decided(2n, 1)]),
+    );
   });
 
   it("count a duplicate record once, before and after its marker", () => {
     const log = [proposed(2n, 0, A), decided(2n, 0), proposed(3n, 0, A)];
-    expect(inForce([...log, proposed(3n, 0, A)])).toEqual(inForce(log));
+    expect(effectiveRulesetsOf([...log, proposed(3n, 0, A)])).toEqual(effectiveRulesetsOf(log));
     const marked = [...log, decided(3n, 0)];
-    expect(inForce([...marked, proposed(3n, 0, A)])).toEqual(inForce(marked));
+    expect(effectiveRulesetsOf([...marked, proposed(3n, 0, A)])).toEqual(effectiveRulesetsOf(marked));
   });
 
   it("count a ruleset once if several leaders propose it again", () => {
-    const rules = inForce([proposed(2n, 0, A), decided(2n, 0), proposed(3n, 0, A), proposed(4n, 0, A)]);
-    expect(rules?.rulesInForce).toEqual([A]);
+    const rules = effectiveRulesetsOf([proposed(2n, 0, A), decided(2n, 0), proposed(3n, 0, A), proposed(4n, 0, A)]);
+    expect(rules?.effectiveRulesets).toEqual([A]);
     expect(rules).toMatchObject({ newestNumber: { term: 4n, subterm: 0 }, newestDecided: false });
   });
 
@@ -128,17 +157,18 @@ describe("the effective rulesets", () => {
           if (state === "proposed") return proposed(term, subterm, r);
           return state === "decided" ? decided(term, subterm) : voided(term, subterm);
         });
-        const rules = inForce(log);
+        const rules = effectiveRulesetsOf(log);
         expect(rules === undefined).toBe(!log.some((l) => l.state === "proposed"));
         if (rules === undefined) return;
-        expect(sameRuleset(rules.rulesInForce[0] ?? A, rules.decided)).toBe(true);
-        expect(rules.rulesInForce.some((r) => sameRuleset(r, rules.newest))).toBe(true);
+        expect(sameRuleset(rules.effectiveRulesets[0] ?? A, rules.decided)).toBe(true);
+        expect(rules.effectiveRulesets.some((r) => sameRuleset(r, rules.newest))).toBe(true);
         expect(rules.newestDecided).toBe(compareNumbers(rules.newestNumber, rules.decidedNumber) === 0);
-        for (const [i, a] of rules.rulesInForce.entries())
-          for (const b of rules.rulesInForce.slice(i + 1)) expect(sameRuleset(a, b)).toBe(false);
+        for (const [i, a] of rules.effectiveRulesets.entries())
+          for (const b of rules.effectiveRulesets.slice(i + 1)) expect(sameRuleset(a, b)).toBe(false);
         // Appending a proposal never removes an effective ruleset.
-        const more = inForce([...log, proposed(term + 1n, 0, C)]);
-        for (const r of rules.rulesInForce) expect(more?.rulesInForce.some((m) => sameRuleset(m, r))).toBe(true);
+        const more = effectiveRulesetsOf([...log, proposed(term + 1n, 0, C)]);
+        for (const r of rules.effectiveRulesets)
+          expect(more?.effectiveRulesets.some((m) => sameRuleset(m, r))).toBe(true);
       }),
       { numRuns: 1000 },
     );

@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { readPolicyArgument } from "../../../src/cli/commands/policy.js";
-import { faultOfRules } from "../../../src/core/quorum/fault_of_rules.js";
+import { validateRuleset } from "../../../src/core/quorum/fault_of_rules.js";
 import { readPolicy } from "../../../src/core/ruleset/read_policy.js";
 import { member } from "../rulesets.js";
 
 const cohort = ["a", "b", "c", "d"].map((zone, i) => ({ ...member(`n${i + 1}`), labels: { zone, rack: zone } }));
 
 /** Pairs of an invalid configuration value and the policy suggested for it. */
-const WRITTEN: readonly (readonly [written: string, policy: string])[] = [
+const SUGGESTIONS: readonly (readonly [written: string, policy: string])[] = [
   ...["async", "asynchronous", "none", "off", "local", "false", "0", "1", "-1", "2.5", "{ synchronous_mode: off }"].map(
     (written) => [written, "{ at_least: 2 }"] as const,
   ),
@@ -36,21 +36,21 @@ const WRITTEN: readonly (readonly [written: string, policy: string])[] = [
   ["{ at_least: 0, of: { zone: b } }", "{ all: [{ at_least: 2 }, { at_least: 1, of: { zone: b } }] }"],
 ];
 
-it.each(WRITTEN)("the hint for %s is %s", { tags: ["wording"] }, (written, instead) => {
+it.each(SUGGESTIONS)("the hint for %s is %s", { tags: ["wording"] }, (written, suggested) => {
   const refused = readPolicy(parse(written));
   if (refused.ok) return expect.unreachable("expected an invalid policy");
   expect(refused.message).toMatch(/^[^;]+; write /);
-  expect(refused.message.split("; write ")[1]?.replace(/ for a copy on .*/, "")).toBe(instead);
+  expect(refused.message.split("; write ")[1]?.replace(/ for a copy on .*/, "")).toBe(suggested);
   // The command line gives the same hint, with or without braces.
-  expect(() => readPolicyArgument(written.replaceAll('"', ""))).toThrow(`; write ${instead}`);
+  expect(() => readPolicyArgument(written.replaceAll('"', ""))).toThrow(`; write ${suggested}`);
 });
 
-it.each(WRITTEN)("%s is rejected, and four nodes can satisfy the suggested %s", (written, instead) => {
+it.each(SUGGESTIONS)("%s is rejected, and four nodes can satisfy the suggested %s", (written, suggested) => {
   const refused = readPolicy(parse(written));
-  expect(refused).toMatchObject({ ok: false, message: expect.stringContaining(instead) });
-  const read = readPolicy(parse(instead));
+  expect(refused).toMatchObject({ ok: false, message: expect.stringContaining(suggested) });
+  const read = readPolicy(parse(suggested));
   if (!read.ok) return expect.unreachable(read.message);
-  expect(faultOfRules({ policy: read.policy, cohort })).toBeNull();
+  expect(validateRuleset({ policy: read.policy, cohort })).toBeNull();
 });
 
 it("lists all valid forms for an unrecognized value", { tags: ["wording"] }, () => {

@@ -39,16 +39,16 @@ const likePolicies = fc.letrec((tie) => ({
 })).node;
 
 it("returns an error message for invalid input and never throws", () => {
-  const seen = { policies: 0, faults: 0 };
+  const counts = { policies: 0, faults: 0 };
   fc.assert(
     fc.property(fc.oneof(fc.jsonValue(), likePolicies), (value) => {
       const read = readPolicy(value);
-      seen[read.ok ? "policies" : "faults"]++;
+      counts[read.ok ? "policies" : "faults"]++;
       // The result is normalized, so parsing it again changes nothing.
       if (read.ok) expect(readPolicy(read.policy)).toEqual(read);
       else expect(read.message).toMatch(/./);
     }),
     { numRuns: 3000 },
   );
-  expect(Math.min(seen.policies, seen.faults)).toBeGreaterThan(20);
+  expect(Math.min(counts.policies, counts.faults)).toBeGreaterThan(20);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { leaseTimings } from "../../../src/core/lease_bounds.js";
-import { type FuseWord, fuseWord } from "../../../src/core/sidecar_restart/restart_record.js";
+import { buildWatchdogUpdate, type WatchdogUpdate } from "../../../src/core/sidecar_restart/restart_record.js";
 import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 
@@ -8,22 +8,25 @@ import { World } from "../../datadriven/world.js";
 const START_MS = new World().clock.nowMs;
 const DETECT_MS = 3000;
 
-function led(more: readonly string[]): { readonly script: Script; readonly word: (node?: string) => FuseWord } {
+function startCluster(more: readonly string[]): {
+  readonly script: Script;
+  readonly watchdogUpdate: (node?: string) => WatchdogUpdate;
+} {
   const world = new World();
   const script = new Script(world);
   script.run(["cluster n1 n2 n3 leases", "start n1 n2 n3", "advance 3000", ...more].join("\n"));
-  const word = (node = "n1") => {
+  const watchdogUpdate = (node = "n1") => {
     const { loop } = world.machine(node);
     if (loop === null) throw new Error(`${node} is down`);
-    return fuseWord(loop.state, world.clock.nowMs);
+    return buildWatchdogUpdate(loop.state, world.clock.nowMs);
   };
-  return { script, word };
+  return { script, watchdogUpdate };
 }
 
 describe("the fencing watchdog update", () => {
   it("of a leader contains its lease, its term and the last decided ruleset number", () => {
-    const { script, word } = led([]);
-    const { allowanceMs, graceMs, left } = word();
+    const { script, watchdogUpdate } = startCluster([]);
+    const { allowanceMs, graceMs, left } = watchdogUpdate();
     // The grace period must fit into the time reserved for fencing, because others may elect once the lease expires.
     expect(graceMs).toBeLessThanOrEqual(leaseTimings(DETECT_MS).leaseFenceMs / 2);
     expect(left).toEqual({
@@ -34,31 +37,37 @@ describe("the fencing watchdog update", () => {
     expect(allowanceMs).toBeGreaterThan(0);
     expect(allowanceMs).toBeLessThan(3000);
     script.run("change n1 c1 at_least 2 {n1 n2 n3}\nadvance 500");
-    expect(word().left?.settled).toEqual({ term: 2n, subterm: 1 });
+    expect(watchdogUpdate().left?.settled).toEqual({ term: 2n, subterm: 1 });
   });
 
   it("of a follower has a grace period for a suspended sidecar to resume", () => {
-    const { word } = led([]);
-    expect(word("n2")).toMatchObject({ graceMs: 500, left: null });
+    const { watchdogUpdate } = startCluster([]);
+    expect(watchdogUpdate("n2")).toMatchObject({ graceMs: 500, left: null });
   });
 
   it("of a reattached leader that has since lost its term equals that of a follower", () => {
-    const { script, word } = led(["cut n2->n1", "cut n3->n1", "sidecar-dies n1", "start n1", "advance 10"]);
-    expect(word().left?.term).toBe(2n);
-    expect(word().allowanceMs).toBeLessThan(3000);
+    const { script, watchdogUpdate } = startCluster([
+      "cut n2->n1",
+      "cut n3->n1",
+      "sidecar-dies n1",
+      "start n1",
+      "advance 10",
+    ]);
+    expect(watchdogUpdate().left?.term).toBe(2n);
+    expect(watchdogUpdate().allowanceMs).toBeLessThan(3000);
     script.run("advance 9000\nheal\nadvance 9000");
-    expect(word("n1").left).toBe(null);
-    expect(word("n1").allowanceMs).toBe(4 * DETECT_MS);
+    expect(watchdogUpdate("n1").left).toBe(null);
+    expect(watchdogUpdate("n1").allowanceMs).toBe(4 * DETECT_MS);
   });
 
   it("of a leader that stepped down allows no more time until PostgreSQL is fenced", () => {
-    const { script, word } = led([
+    const { script, watchdogUpdate } = startCluster([
       ...["hold pg n1 emergency_fence", "hold pg n1 revoke"],
       // Prevent the followers from receiving the remaining WAL first.
       ...["hold wal n1->n2", "hold wal n1->n3", "settle", "names n1", "write n1 x"],
     ]);
-    expect(word()).toEqual({ allowanceMs: null, graceMs: 0, left: null });
+    expect(watchdogUpdate()).toEqual({ allowanceMs: null, graceMs: 0, left: null });
     script.run("release");
-    expect(word().allowanceMs).toBeGreaterThan(0);
+    expect(watchdogUpdate().allowanceMs).toBeGreaterThan(0);
   });
 });

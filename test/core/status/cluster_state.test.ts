@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { clusterState, headline, type Judged } from "../../../src/core/status/cluster_state.js";
+import { clusterState, type HealthInput, headline } from "../../../src/core/status/cluster_state.js";
 
 const node = {
   reachable: true,
@@ -10,7 +10,7 @@ const node = {
   streaming: true,
   troubles: [],
 };
-const healthy: Judged = {
+const healthy: HealthInput = {
   leader: "n1",
   established: true,
   term: 4,
@@ -22,27 +22,27 @@ const healthy: Judged = {
   ],
 };
 
-function withTroubles(id: string): Judged {
+function withProblemOn(id: string): HealthInput {
   const nodes = healthy.nodes.map((n) => (n.id === id ? { ...n, troubles: [{ code: "hba" }] } : n));
   return { ...healthy, nodes: [...nodes, { ...node, id: "n9", role: "observer", troubles: id === "n9" ? [{}] : [] }] };
 }
 
 it("is degraded while a member reports a problem, even if all nodes are up", () => {
   expect(clusterState(healthy)).toBe("healthy");
-  expect(clusterState(withTroubles("n1"))).toBe("degraded");
-  expect(clusterState(withTroubles("n2"))).toBe("degraded");
+  expect(clusterState(withProblemOn("n1"))).toBe("degraded");
+  expect(clusterState(withProblemOn("n2"))).toBe("degraded");
 });
 
 it("ignores the problems of a non-member", () => {
-  expect(clusterState(withTroubles("n9"))).toBe("healthy");
+  expect(clusterState(withProblemOn("n9"))).toBe("healthy");
 });
 
 it("stays healthy with a warning that an administrator cannot fix, so that other problems are visible", () => {
   const told = [{ code: "logical_slot_kept_by_leader_alone" }];
-  const among = (troubles: Judged["nodes"][number]["troubles"]) =>
+  const stateWith = (troubles: HealthInput["nodes"][number]["troubles"]) =>
     clusterState({ ...healthy, nodes: healthy.nodes.map((n) => ({ ...n, troubles })) });
-  expect(among(told)).toBe("healthy");
-  expect(among([...told, { code: "hba" }])).toBe("degraded");
+  expect(stateWith(told)).toBe("healthy");
+  expect(stateWith([...told, { code: "hba" }])).toBe("degraded");
 });
 
 const three = ["n1", "n2", "n3"];
@@ -53,10 +53,10 @@ const ofThree = {
 };
 
 it("is degraded if fault tolerance is below what the policy allows, except during a ruleset change", () => {
-  const stiff = { ...ofThree, survives: [] };
+  const noTolerance = { ...ofThree, survives: [] };
   expect(clusterState({ ...ofThree, survives: [["n1"], ["n2"], ["n3"]] })).toBe("healthy");
-  expect(clusterState(stiff)).toBe("degraded");
-  expect(clusterState({ ...stiff, change: { stage: "marking" } })).toBe("healthy");
+  expect(clusterState(noTolerance)).toBe("degraded");
+  expect(clusterState({ ...noTolerance, change: { stage: "marking" } })).toBe("healthy");
 });
 
 const two = { ...healthy, ruleset: { cohort: ["n1", "n2"], policy: "majority" }, survives: [], blocked: null };
@@ -75,7 +75,7 @@ it("the headline reports how many nodes may fail", { tags: ["wording"] }, () => 
 });
 
 it("the headline reports the most severe condition", { tags: ["wording"] }, () => {
-  const told = (change: Partial<Judged> & { readonly blocked?: { readonly code: string } }) =>
+  const told = (change: Partial<HealthInput> & { readonly blocked?: { readonly code: string } }) =>
     headline({ ...ofThree, blocked: null, ...change });
   expect(told({ leader: null })).toBe("no leader: no writes");
   expect(told({ leader: null, blocked: { code: "not_adopted" } })).toBe(

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sightOf, withSight } from "../../../src/core/status/lately.js";
+import { appendSample, takeStatusSample } from "../../../src/core/status/lately.js";
 
 const STATUS = {
   leader: "n1",
@@ -12,13 +12,16 @@ const STATUS = {
 };
 
 test("a sample has the established leader and the lag of the reachable nodes", () => {
-  expect(sightOf(STATUS, 5.4)).toEqual({ at_ms: 5, leader: "n1", waits: false, behind: { n1: 0, n2: null } });
-  expect(sightOf({ ...STATUS, blocked: {} }, 5)).toMatchObject({ leader: "n1", waits: true });
-  expect(sightOf({ ...STATUS, established: false, blocked: {} }, 5)).toMatchObject({ leader: null, waits: false });
+  expect(takeStatusSample(STATUS, 5.4)).toEqual({ at_ms: 5, leader: "n1", waits: false, behind: { n1: 0, n2: null } });
+  expect(takeStatusSample({ ...STATUS, blocked: {} }, 5)).toMatchObject({ leader: "n1", waits: true });
+  expect(takeStatusSample({ ...STATUS, established: false, blocked: {} }, 5)).toMatchObject({
+    leader: null,
+    waits: false,
+  });
 });
 
 test("the number of samples is bounded", () => {
-  const many = Array.from({ length: 2000 }, (_, i) => sightOf(STATUS, i + 1));
-  const kept = many.reduce<ReturnType<typeof withSight>>((all, sight) => withSight(all, sight), []);
+  const many = Array.from({ length: 2000 }, (_, i) => takeStatusSample(STATUS, i + 1));
+  const kept = many.reduce<ReturnType<typeof appendSample>>((all, sight) => appendSample(all, sight), []);
   expect([kept.length, kept.at(-1)?.at_ms]).toEqual([720, 2000]);
 });

@@ -105,19 +105,19 @@ describe("the evidence that a leader collects for its term", () => {
     ...change,
   });
 
-  function leaderOf5(coordinator: string, told: ElectionPhases | null, change: Partial<Volatile> = {}) {
+  function leaderOf5(coordinator: string, coordinatorPhases: ElectionPhases | null, change: Partial<Volatile> = {}) {
     const ctx = nodeAt("n2", nowMs);
     const request = { attempt: { node: coordinator, nonce: "x" }, cause: "silence", recruited: ["n2", "n3"] };
     const leading = { term: 5n, stage: "established", establishedMs: nowMs - 100, request } as unknown as Leading;
     const other = statusOf(nodeAt("n3", nowMs).state());
-    const status: NodeStatus = { ...other, facts: { ...other.facts, phases: told } };
+    const status: NodeStatus = { ...other, facts: { ...other.facts, phases: coordinatorPhases } };
     ctx.set({ leading, phases: phases({}), peers: { n3: { status } as Peer }, ...change });
     return ctx.state();
   }
 
   test("combines the leader's phases with those that the coordinator reported", () => {
-    const told = phases({ startedUnixMs: 900, detectMs: 10, recruitMs: 20, promoteMs: 0, establishMs: 0 });
-    expect(termEvidence(leaderOf5("n3", told))).toMatchObject({
+    const coordinatorPhases = phases({ startedUnixMs: 900, detectMs: 10, recruitMs: 20, promoteMs: 0, establishMs: 0 });
+    expect(termEvidence(leaderOf5("n3", coordinatorPhases))).toMatchObject({
       term: 5n,
       leader: "n2",
       coordinator: "n3",

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
-import { largestLoss } from "../../../src/core/quorum/survival.js";
-import { outlookText, type PolicyShown, rulesShown } from "../../../src/core/status/outlook.js";
+import { largestToleratedFailure } from "../../../src/core/quorum/survival.js";
+import { describeFaultTolerance, type PolicyOutput, rulesetFromStatus } from "../../../src/core/status/outlook.js";
 
 /** Builds a status in which n1 and n2 are in zone a, n3 and n4 in zone b, and so on. */
-function shown(policy: PolicyShown, members: number) {
+function buildStatus(policy: PolicyOutput, members: number) {
   const nodes = Array.from({ length: members }, (_, i) => {
     return { id: `n${i + 1}`, labels: { zone: "abcde".charAt(i / 2) }, eligible: true };
   });
   return { ruleset: { policy, cohort: nodes.map(({ id }) => id) }, nodes };
 }
 
-test.each<[PolicyShown, number, number | null]>([
+test.each<[PolicyOutput, number, number | null]>([
   ["majority", 1, 0],
   ["majority", 2, 0],
   ["majority", 3, 1],
@@ -25,14 +25,14 @@ test.each<[PolicyShown, number, number | null]>([
   [{ spread: "zone", at_least: 2 }, 6, 2],
   [{ moons: {} }, 3, null],
 ])("%j on %i nodes survives the loss of %j", (policy, members, losses) => {
-  const rules = rulesShown(shown(policy, members));
-  expect(rules === null ? null : largestLoss(rules)).toBe(losses);
+  const rules = rulesetFromStatus(buildStatus(policy, members));
+  expect(rules === null ? null : largestToleratedFailure(rules)).toBe(losses);
 });
 
 test("describes the fault tolerance, or what a cluster without any depends on", { tags: ["wording"] }, () => {
-  const text = (policy: PolicyShown, members: number) => {
-    const rules = rulesShown(shown(policy, members));
-    return rules === null ? null : outlookText(rules);
+  const text = (policy: PolicyOutput, members: number) => {
+    const rules = rulesetFromStatus(buildStatus(policy, members));
+    return rules === null ? null : describeFaultTolerance(rules);
   };
   expect(text("majority", 2)).toBe("every commit needs both nodes: if one of them fails, writes stop");
   expect(text({ at_least: 1 }, 3)).toBe("if the leader fails, no node can take over");
@@ -43,9 +43,9 @@ test("describes the fault tolerance, or what a cluster without any depends on", 
 });
 
 test("prefers the labels in the ruleset to those in a node's configuration file", () => {
-  const { ruleset, nodes } = shown({ spread: "zone", at_least: 2 }, 3);
+  const { ruleset, nodes } = buildStatus({ spread: "zone", at_least: 2 }, 3);
   const members = nodes.map(({ id }) => ({ id, labels: { zone: id }, lead: id !== "n3" }));
-  const rules = rulesShown({ ruleset: { ...ruleset, members }, nodes });
+  const rules = rulesetFromStatus({ ruleset: { ...ruleset, members }, nodes });
   expect(rules?.cohort.map(({ labels, eligible }) => [labels.zone, eligible])).toEqual([
     ["n1", true],
     ["n2", true],

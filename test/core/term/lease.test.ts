@@ -1,29 +1,29 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { holdMs, LEASE_DETECT_MIN_MS, lateMaxMs, leaseTimings } from "../../../src/core/lease_bounds.js";
+import { holdMs, LEASE_DETECT_MIN_MS, leaseTimings, maxGrantDelayMs } from "../../../src/core/lease_bounds.js";
 import { blocks } from "../../../src/core/quorum/sufficiency.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { heldUntilMs } from "../../../src/core/term/lease_held.js";
 import { timingsFrom } from "../../../src/core/timings.js";
-import { anyRuleset, everyRuleset, everySubset, holdsCopy, ids } from "../rulesets.js";
+import { anyRuleset, everyRuleset, everySubset, ids, satisfiesRuleset } from "../rulesets.js";
 
 const DETECT_MS = 3000;
 
 /**
  * Whether R is sufficient, by brute force: no leader outside R has a quorum outside R, and some candidate has one in R.
  */
-function winsByHand(ruleset: Ruleset, recruited: readonly string[]): boolean {
+function winsByBruteForce(ruleset: Ruleset, recruited: readonly string[]): boolean {
   const left = ids(ruleset).filter((id) => !recruited.includes(id));
   const revoked = !everySubset(left).some((set) =>
-    ruleset.cohort.some((m) => m.eligible && set.includes(m.id) && holdsCopy(ruleset, m.id, set)),
+    ruleset.cohort.some((m) => m.eligible && set.includes(m.id) && satisfiesRuleset(ruleset, m.id, set)),
   );
-  return revoked && recruited.some((candidate) => holdsCopy(ruleset, candidate, recruited));
+  return revoked && recruited.some((candidate) => satisfiesRuleset(ruleset, candidate, recruited));
 }
 
 describe("blocking, for every membership of up to five nodes, policy and mix of eligibility", () => {
   it("means that no subset of the other nodes can win an election", () => {
     for (const ruleset of [1, 2, 3, 4, 5].flatMap((n) => everyRuleset(n))) {
-      const winners = everySubset(ids(ruleset)).filter((set) => winsByHand(ruleset, set));
+      const winners = everySubset(ids(ruleset)).filter((set) => winsByBruteForce(ruleset, set));
       for (const refusing of everySubset(ids(ruleset))) {
         const free = winners.every((set) => set.some((id) => refusing.includes(id)));
         if (blocks(ruleset, new Set(refusing)) !== free)
@@ -61,7 +61,7 @@ describe("the expiry of a leader's lease", () => {
           const known = given.filter(([, untilMs, wiped]) => untilMs > at && !wiped).map(([n]) => `n${n}`);
           const refusing = [leader.id, ...known];
           return rulesets.every(
-            (r) => !everySubset(ids(r).filter((id) => !refusing.includes(id))).some((set) => winsByHand(r, set)),
+            (r) => !everySubset(ids(r).filter((id) => !refusing.includes(id))).some((set) => winsByBruteForce(r, set)),
           );
         };
         const until = heldUntilMs(rulesets, leader, held);
@@ -99,7 +99,7 @@ describe("the lease duration", () => {
   it("tolerates one lost message and one late message", () => {
     fc.assert(
       fc.property(detects, (detectMs) => {
-        expect(lateMaxMs(leaseTimings(detectMs))).toBeGreaterThan(detectMs / 10);
+        expect(maxGrantDelayMs(leaseTimings(detectMs))).toBeGreaterThan(detectMs / 10);
       }),
     );
   });

@@ -3,18 +3,24 @@ import { describe, expect, it } from "vitest";
 import { CLOCK_LAG_MAX_MS, CLOCK_RATIO_MAX, holdMs } from "../../../src/core/lease_bounds.js";
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { changedVolatile } from "../../../src/core/state/copies.js";
-import { freshDurable } from "../../../src/core/state/durable.js";
+import { copyVolatile } from "../../../src/core/state/copies.js";
+import { initialDurable } from "../../../src/core/state/durable.js";
 import type { Leading } from "../../../src/core/state/leading.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { StepContext } from "../../../src/core/state/step_context.js";
 import { statusOf } from "../../../src/core/status/status.js";
-import { grantLease, leasesLeft } from "../../../src/core/term/lease_granted.js";
-import { beginLease, holdGrant, mustFenceAtMs, rulesOf, stillAwaited } from "../../../src/core/term/lease_held.js";
+import { grantLease, unexpiredGrants } from "../../../src/core/term/lease_granted.js";
+import {
+  awaitedLeases,
+  beginLease,
+  leaseRulesets,
+  mustFenceAtMs,
+  recordGrant,
+} from "../../../src/core/term/lease_held.js";
 import { leaseOf } from "../../../src/core/term/lease_limits.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import { everyRuleset } from "../rulesets.js";
-import { asks, follows, leads, nodeAt } from "./lease_nodes.js";
+import { leaseRequestStatus, makeFollower, makeLeader, nodeAt } from "./lease_nodes.js";
 
 const DETECT_MS = 3000;
 
@@ -36,18 +42,18 @@ function overlapMs({ rates, lagMs, travelMs, recruitedAfterMs, answerTravelMs }:
   const [l, f, c] = rates;
   const stampMs = 1_000_000 * l;
   const follower = nodeAt("n2", 50_000 + travelMs * f);
-  follows(follower);
-  grantLease(follower, "n1", asks(stampMs));
+  makeFollower(follower);
+  grantLease(follower, "n1", leaseRequestStatus(stampMs));
   const leader = nodeAt("n1", stampMs);
-  leads(leader, stampMs);
-  holdGrant(leader, "n2", statusOf(follower.state()));
+  makeLeader(leader, stampMs);
+  recordGrant(leader, "n2", statusOf(follower.state()));
   const fencedMs =
     (mustFenceAtMs(leader.state(), [{ ...(leader.volatile.leading?.ruleset as Ruleset) }]) - stampMs + lagMs) / l;
   // The recruited follower reports the remaining time of its grant by its own clock.
   follower.set({ nowMs: follower.nowMs + recruitedAfterMs * f, following: null });
   const successor = nodeAt("n3", 70_000);
-  beginLease(successor, leasesLeft(follower.state()));
-  const waits = Math.max(0, ...stillAwaited(successor).map((a) => a.untilMs - successor.nowMs));
+  beginLease(successor, unexpiredGrants(follower.state()));
+  const waits = Math.max(0, ...awaitedLeases(successor).map((a) => a.untilMs - successor.nowMs));
   const establishedMs = travelMs + recruitedAfterMs + answerTravelMs + waits / c;
   return fencedMs + timingsFrom(DETECT_MS, { leases: true }).leaseFenceMs / l - establishedMs;
 }
@@ -93,75 +99,75 @@ describe("stale reads with the maximum permitted clock drift", () => {
 describe("a grant", () => {
   it("echoes the timestamp, runs from its first receipt and is reported until it expires", () => {
     const ctx = nodeAt("n2", 10_000);
-    follows(ctx);
-    grantLease(ctx, "n1", asks(700));
+    makeFollower(ctx);
+    grantLease(ctx, "n1", leaseRequestStatus(700));
     expect(statusOf(ctx.state()).leaseGrant).toEqual({ leader: "n1", term: 2n, stampMs: 700, leaseMs: 2676 });
     ctx.set({ nowMs: 10_100 });
-    grantLease(ctx, "n1", asks(700));
-    grantLease(ctx, "n1", asks(600));
-    expect(leasesLeft(ctx.state())).toEqual([{ leader: "n1", term: 2n, ms: holdMs(2676) - 100 }]);
+    grantLease(ctx, "n1", leaseRequestStatus(700));
+    grantLease(ctx, "n1", leaseRequestStatus(600));
+    expect(unexpiredGrants(ctx.state())).toEqual([{ leader: "n1", term: 2n, ms: holdMs(2676) - 100 }]);
     ctx.set({ nowMs: 10_000 + holdMs(2676) });
-    expect(leasesLeft(ctx.state())).toEqual([]);
+    expect(unexpiredGrants(ctx.state())).toEqual([]);
   });
 
   it.each([
-    ["that follows no leader", (ctx: StepContext) => ctx.set({ following: null }), asks(1)],
+    ["that follows no leader", (ctx: StepContext) => ctx.set({ following: null }), leaseRequestStatus(1)],
     [
       "that promised a newer term",
       (ctx: StepContext) => ctx.promise({ promise: { term: 3n, attempt: null } }),
-      asks(1),
+      leaseRequestStatus(1),
     ],
-    ["if the request is from a leader of another term", () => {}, asks(1, { term: 3n })],
-    ["if the request is not from a leader", () => {}, asks(1, { role: "none" })],
-    ["whose leader requests no lease", () => {}, asks(1, { leaseAsk: null })],
+    ["if the request is from a leader of another term", () => {}, leaseRequestStatus(1, { term: 3n })],
+    ["if the request is not from a leader", () => {}, leaseRequestStatus(1, { role: "none" })],
+    ["whose leader requests no lease", () => {}, leaseRequestStatus(1, { leaseAsk: null })],
   ])("is refused by a node %s", (_, change, status) => {
     const ctx = nodeAt("n2", 10_000);
-    follows(ctx);
+    makeFollower(ctx);
     change(ctx);
     grantLease(ctx, "n1", status);
-    expect(leasesLeft(ctx.state())).toEqual([]);
+    expect(unexpiredGrants(ctx.state())).toEqual([]);
     expect(statusOf(ctx.state()).leaseGrant).toBeNull();
   });
 
   it("is given only to the leader, and only if leases are enabled", () => {
     const ctx = nodeAt("n2", 10_000);
-    follows(ctx);
-    grantLease(ctx, "n3", asks(1));
-    expect(leasesLeft(ctx.state())).toEqual([]);
+    makeFollower(ctx);
+    grantLease(ctx, "n3", leaseRequestStatus(1));
+    expect(unexpiredGrants(ctx.state())).toEqual([]);
     const without = new StepContext({ ...ctx.state(), config: { ...ctx.config, timings: timingsFrom(DETECT_MS) } });
-    grantLease(without, "n1", asks(1));
-    expect(leasesLeft(without.state())).toEqual([]);
+    grantLease(without, "n1", leaseRequestStatus(1));
+    expect(unexpiredGrants(without.state())).toEqual([]);
   });
 
   it("is limited to the shorter of the two configured durations", () => {
     const ctx = nodeAt("n2", 10_000);
-    follows(ctx);
-    grantLease(ctx, "n1", asks(700, { leaseAsk: { stampMs: 700, leaseMs: 50 } }));
+    makeFollower(ctx);
+    grantLease(ctx, "n1", leaseRequestStatus(700, { leaseAsk: { stampMs: 700, leaseMs: 50 } }));
     expect(statusOf(ctx.state()).leaseGrant?.leaseMs).toBe(50);
-    grantLease(ctx, "n1", asks(800, { leaseAsk: { stampMs: 800, leaseMs: 9_000_000 } }));
+    grantLease(ctx, "n1", leaseRequestStatus(800, { leaseAsk: { stampMs: 800, leaseMs: 9_000_000 } }));
     expect(statusOf(ctx.state()).leaseGrant?.leaseMs).toBe(2676);
   });
 
   it("is reported in full after a restart, for an unknown leader of at most the promised term", () => {
     const ctx = nodeAt("n2", 1_000_000);
-    expect(leasesLeft({ ...ctx.state(), volatile: changedVolatile(ctx.volatile, { nowMs: 100 }) })).toEqual([
+    expect(unexpiredGrants({ ...ctx.state(), volatile: copyVolatile(ctx.volatile, { nowMs: 100 }) })).toEqual([
       { leader: null, term: ctx.durable.promise.term, ms: holdMs(2676) - 100 },
     ]);
     const never = initialState(
       ctx.config,
-      freshDurable("shop", "n2", "n2-a"),
+      initialDurable("shop", "n2", "n2-a"),
       { present: false, previousDataKept: false },
       0,
     );
-    expect(leasesLeft(never)).toEqual([]);
+    expect(unexpiredGrants(never)).toEqual([]);
   });
 });
 
 describe("a leader's lease", () => {
   it("must hold under the effective rulesets and the proposed one", () => {
     const [old, proposed] = [everyRuleset(3, "all")[2], everyRuleset(3, "all")[1]];
-    const leading = { rulesInForce: [old], ruleset: proposed, change: null } as unknown as Leading;
-    expect(rulesOf(leading)).toEqual([old, proposed]);
+    const leading = { effectiveRulesets: [old], ruleset: proposed, change: null } as unknown as Leading;
+    expect(leaseRulesets(leading)).toEqual([old, proposed]);
   });
 
   const granted = (change: Partial<NonNullable<NodeStatus["leaseGrant"]>>, incarnation = "n2-a") => ({
@@ -169,16 +175,16 @@ describe("a leader's lease", () => {
     incarnation,
     leaseGrant: { leader: "n1", term: 2n, stampMs: 500, leaseMs: 2676, ...change },
   });
-  const fenceAt = (ctx: StepContext) => mustFenceAtMs(ctx.state(), ctx.volatile.leading?.rulesInForce ?? []);
+  const fenceAt = (ctx: StepContext) => mustFenceAtMs(ctx.state(), ctx.volatile.leading?.effectiveRulesets ?? []);
 
   it("runs from the request's timestamp, not from the response, and never shortens", () => {
     const ctx = nodeAt("n1", 900);
-    leads(ctx, 800);
-    holdGrant(ctx, "n2", granted({ stampMs: 500 }));
+    makeLeader(ctx, 800);
+    recordGrant(ctx, "n2", granted({ stampMs: 500 }));
     expect(fenceAt(ctx)).toBe(500 + 2676 - 200);
-    holdGrant(ctx, "n2", granted({ stampMs: 300 }));
+    recordGrant(ctx, "n2", granted({ stampMs: 300 }));
     expect(fenceAt(ctx)).toBe(500 + 2676 - 200);
-    holdGrant(ctx, "n2", granted({ stampMs: 800, leaseMs: 9_000_000 }));
+    recordGrant(ctx, "n2", granted({ stampMs: 800, leaseMs: 9_000_000 }));
     expect(fenceAt(ctx)).toBe(800 + 2676 - 200);
   });
 
@@ -189,26 +195,26 @@ describe("a leader's lease", () => {
     ["from a wiped node under its old name", granted({}, "n2-b")],
   ])("ignores a grant %s", (_, status) => {
     const ctx = nodeAt("n1", 900);
-    leads(ctx, 800);
-    holdGrant(ctx, "n2", status);
+    makeLeader(ctx, 800);
+    recordGrant(ctx, "n2", status);
     expect(fenceAt(ctx)).toBe(Number.NEGATIVE_INFINITY);
   });
 
   it("ignores a grant from a restored node, which may have lost a promise that an election counted", () => {
     const ctx = nodeAt("n1", 900);
-    leads(ctx, 800);
-    holdGrant(ctx, "n2", granted({}));
+    makeLeader(ctx, 800);
+    recordGrant(ctx, "n2", granted({}));
     const peer = { ...granted({}) };
-    const past = { id: "n2", status: peer, connected: true, lost: null, electingSinceMs: 0, forgotPromise: true };
-    ctx.set({ peers: { n2: { ...past, seen: null } } });
+    const restored = { id: "n2", status: peer, connected: true, lost: null, electingSinceMs: 0, lostPromise: true };
+    ctx.set({ peers: { n2: { ...restored, seen: null } } });
     expect(fenceAt(ctx)).toBe(Number.NEGATIVE_INFINITY);
   });
 
   it("is reported in the leader's status only, with the followers that did not renew it", () => {
     const ctx = nodeAt("n1", 900);
-    leads(ctx, 800);
+    makeLeader(ctx, 800);
     expect(leaseOf(ctx.state())).toEqual({ leftMs: 0, lacks: ["n2", "n3"] });
-    holdGrant(ctx, "n2", granted({ stampMs: 500 }));
+    recordGrant(ctx, "n2", granted({ stampMs: 500 }));
     expect(leaseOf(ctx.state())).toEqual({ leftMs: 500 + 2676 - 200 - 900, lacks: ["n3"] });
     ctx.set({ nowMs: 4000 });
     expect(leaseOf(ctx.state())).toEqual({ leftMs: 0, lacks: ["n2", "n3"] });

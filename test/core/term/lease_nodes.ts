@@ -1,6 +1,6 @@
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { freshDurable } from "../../../src/core/state/durable.js";
+import { initialDurable } from "../../../src/core/state/durable.js";
 import type { Leading } from "../../../src/core/state/leading.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { StepContext } from "../../../src/core/state/step_context.js";
@@ -13,7 +13,7 @@ const DETECT_MS = 3000;
 /** Creates a node of a three-node cluster at the given local time. */
 export function nodeAt(self: string, nowMs: number): StepContext {
   const nodes = ["n1", "n2", "n3"].map((id) => ({ id, labels: {} }));
-  const durable = { ...freshDurable("shop", self, `${self}-a`), promise: { term: 2n, attempt: null } };
+  const durable = { ...initialDurable("shop", self, `${self}-a`), promise: { term: 2n, attempt: null } };
   const config = {
     self,
     sidecarStart: `${self}.1`,
@@ -35,27 +35,27 @@ export function nodeAt(self: string, nowMs: number): StepContext {
   return ctx;
 }
 
-export function leads(ctx: StepContext, askedMs: number): void {
+export function makeLeader(ctx: StepContext, askedMs: number): void {
   const cohort = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
   const ruleset: Ruleset = { policy: "majority", cohort };
   const leading = {
     term: 2n,
     stage: "established",
-    rulesInForce: [ruleset],
+    effectiveRulesets: [ruleset],
     ruleset,
     change: null,
   } as unknown as Leading;
   beginLease(ctx, []);
-  ctx.set({ leading, lease: { ...ctx.volatile.lease, askedMs } });
+  ctx.set({ leading, lease: { ...ctx.volatile.lease, requestedMs: askedMs } });
 }
 
-export function follows(ctx: StepContext): void {
+export function makeFollower(ctx: StepContext): void {
   const attempt = { node: "n9", nonce: "x" };
   const following = { term: 2n, attempt, leader: "n1", ready: null, beginsAt: null, sinceMs: 0, calledMs: 0 };
   ctx.set({ following });
 }
 
-export function asks(stampMs: number, change: Partial<NodeStatus> = {}): NodeStatus {
+export function leaseRequestStatus(stampMs: number, change: Partial<NodeStatus> = {}): NodeStatus {
   const { leaseMs } = timingsFrom(DETECT_MS, { leases: true });
   return { ...statusOf(nodeAt("n1", 0).state()), role: "leader", term: 2n, leaseAsk: { stampMs, leaseMs }, ...change };
 }

@@ -4,11 +4,11 @@ import { freshState } from "../../runtime/scripted_ports.js";
 
 it("attributes WAL received between two polls to its leader's timeline, even if the stream has ended", () => {
   const state = freshState();
-  const receiver = { leader: "n2", term: 3n, dialledMs: 0, streamsSinceMs: null };
-  const seen = (flushLsn: bigint) => {
+  const receiver = { leader: "n2", term: 3n, connectStartedMs: 0, streamsSinceMs: null };
+  const positionAt = (flushLsn: bigint) => {
     const postgres = { ...state.volatile.postgres, receiver, position: { timeline: 2n, lsn: 100n }, flushLsn };
     return currentPosition({ ...state, volatile: { ...state.volatile, postgres } });
   };
-  expect(seen(100n)).toEqual({ timeline: 2n, lsn: 100n });
-  expect(seen(120n)).toEqual({ timeline: 3n, lsn: 120n });
+  expect(positionAt(100n)).toEqual({ timeline: 2n, lsn: 100n });
+  expect(positionAt(120n)).toEqual({ timeline: 3n, lsn: 120n });
 });

@@ -4,7 +4,7 @@ import { chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { hasCode } from "../../../src/platform/errors.js";
-import { chooseOsUser, giveTo, type OsUser, spawnIdentity } from "../../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser, type OsUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { clusterBinaries } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";
 
@@ -13,27 +13,27 @@ const STANZA = "tested";
 
 /** Returns null if pgBackRest is not installed. */
 export function findBackrest(): string | null {
-  const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin"];
-  return folders.map((folder) => join(folder, "pgbackrest")).find((path) => existsSync(path)) ?? null;
+  const directories = [...(process.env.PATH ?? "").split(delimiter), "/usr/bin"];
+  return directories.map((directory) => join(directory, "pgbackrest")).find((path) => existsSync(path)) ?? null;
 }
 
 /** The distribution's pgBackRest with one repository for all nodes. Records which node archived which file. */
 export class Backrest {
   private constructor(
-    private readonly program: string,
-    private readonly folder: string,
+    private readonly binary: string,
+    private readonly directory: string,
     private readonly user: OsUser,
   ) {}
 
   /** Call this before the cluster is configured. The repository is created in `folder`. */
-  static async create(program: string, folder: string): Promise<Backrest> {
+  static async create(binary: string, directory: string): Promise<Backrest> {
     const user = await chooseOsUser({});
-    const backrest = new Backrest(program, folder, user);
-    for (const path of [folder, backrest.repository]) {
+    const backrest = new Backrest(binary, directory, user);
+    for (const path of [directory, backrest.repository]) {
       await mkdir(path, { mode: 0o700 });
-      await giveTo(user, path);
+      await chownToUser(user, path);
     }
-    await writeFile(backrest.script, ARCHIVE.replaceAll("FOLDER", folder).replaceAll("PROGRAM", program));
+    await writeFile(backrest.script, ARCHIVE_SCRIPT.replaceAll("FOLDER", directory).replaceAll("PROGRAM", binary));
     await chmod(backrest.script, 0o755);
     return backrest;
   }
@@ -43,25 +43,25 @@ export class Backrest {
   }
 
   private get script(): string {
-    return join(this.folder, "archive.sh");
+    return join(this.directory, "archive.sh");
   }
 
   private get repository(): string {
-    return join(this.folder, "repository");
+    return join(this.directory, "repository");
   }
 
   /** Makes archiving fail until `open` is called. */
-  async shut(): Promise<void> {
-    await writeFile(join(this.folder, "shut"), "");
+  async blockArchiving(): Promise<void> {
+    await writeFile(join(this.directory, "shut"), "");
   }
 
-  async open(): Promise<void> {
-    await rm(join(this.folder, "shut"));
+  async unblockArchiving(): Promise<void> {
+    await rm(join(this.directory, "shut"));
   }
 
   /** The archived files in order, each with the node that archived it. */
   async archived(): Promise<readonly { readonly node: string; readonly file: string }[]> {
-    const text = await readFile(join(this.folder, "log"), "utf8").catch((error: unknown) => {
+    const text = await readFile(join(this.directory, "log"), "utf8").catch((error: unknown) => {
       if (hasCode(error, "ENOENT")) return "";
       throw error;
     });
@@ -83,7 +83,7 @@ export class Backrest {
       const lines = [
         "[global]",
         `repo1-path=${this.repository}`,
-        `lock-path=${join(this.folder, "lock")}`,
+        `lock-path=${join(this.directory, "lock")}`,
         "log-level-file=off",
         "log-level-console=warn",
         "compress-type=none",
@@ -99,35 +99,35 @@ export class Backrest {
     }
   }
 
-  async do(id: string, command: string, ...args: readonly string[]): Promise<void> {
-    await this.asUser(this.program, [`--config=${this.config(id)}`, `--stanza=${STANZA}`, ...args, command]);
+  async runCommand(id: string, command: string, ...args: readonly string[]): Promise<void> {
+    await this.asUser(this.binary, [`--config=${this.config(id)}`, `--stanza=${STANZA}`, ...args, command]);
   }
 
   /** Restores to a named restore point on a timeline and starts the server. @returns its socket directory. */
-  async restored(options: { id: string; point: string; timeline: number; dir: string; port: number }): Promise<string> {
+  async restore(options: { id: string; point: string; timeline: number; dir: string; port: number }): Promise<string> {
     const { id, point, timeline, dir, port } = options;
     await mkdir(dir, { mode: 0o700 });
-    await giveTo(this.user, dir);
+    await chownToUser(this.user, dir);
     const target = ["--type=name", `--target=${point}`, `--target-timeline=${timeline}`, "--target-action=promote"];
-    await this.do(id, "restore", `--pg1-path=${dir}`, ...target);
-    const hba = join(this.folder, "restored_hba.conf");
+    await this.runCommand(id, "restore", `--pg1-path=${dir}`, ...target);
+    const hba = join(this.directory, "restored_hba.conf");
     await writeFile(hba, "local all all trust\n", { mode: 0o644 });
     const settings = {
       listen_addresses: "",
       port: String(port),
-      unix_socket_directories: this.folder,
+      unix_socket_directories: this.directory,
       hba_file: hba,
       archive_mode: "off",
       synchronous_standby_names: "",
     };
-    const assigned = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
+    const assignments = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
     const { binDir } = await clusterBinaries();
-    const log = join(this.folder, "restored.log");
-    const start = ["-D", dir, "-l", log, "-t", "120", "-w", "-o", assigned.join(" "), "start"];
+    const log = join(this.directory, "restored.log");
+    const start = ["-D", dir, "-l", log, "-t", "120", "-w", "-o", assignments.join(" "), "start"];
     await this.asUser(join(binDir, "pg_ctl"), start).catch(async (error: unknown) => {
       throw new Error(`could not start the restored server: ${await readFile(log, "utf8")}`, { cause: error });
     });
-    return this.folder;
+    return this.directory;
   }
 
   async stopRestored(dir: string): Promise<void> {
@@ -136,17 +136,17 @@ export class Backrest {
     await this.asUser(join(binDir, "pg_ctl"), ["-D", dir, "-m", "immediate", "-w", "stop"]);
   }
 
-  private async asUser(program: string, args: readonly string[]): Promise<void> {
-    await run(program, [...args], { ...spawnIdentity(this.user), cwd: this.folder });
+  private async asUser(binary: string, args: readonly string[]): Promise<void> {
+    await run(binary, [...args], { ...spawnIdentity(this.user), cwd: this.directory });
   }
 
   private config(id: string): string {
-    return join(this.folder, `${id}.conf`);
+    return join(this.directory, `${id}.conf`);
   }
 }
 
 /** PostgreSQL runs this script in the data directory, `.../NODE/pgdata`. */
-const ARCHIVE = `#!/bin/sh
+const ARCHIVE_SCRIPT = `#!/bin/sh
 test -e FOLDER/shut && exit 1
 node=$(basename "$(dirname "$PWD")")
 echo "$node $(basename "$1")" >>FOLDER/log

@@ -9,7 +9,7 @@ const PACKAGE_ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 /** Holds files that are expensive to create and that later runs can reuse. */
 export const CACHE = process.env.QUORATE_TEST_CACHE ?? join(tmpdir(), "quorate-test-cache");
 
-const found = new Map<string, Promise<Binaries>>();
+const binariesByChoice = new Map<string, Promise<Binaries>>();
 
 /**
  * The PostgreSQL binaries for this run. QUORATE_TEST_POSTGRES is `system`, `npm` or a bin directory. The default is the
@@ -17,8 +17,8 @@ const found = new Map<string, Promise<Binaries>>();
  */
 export function clusterBinaries(): Promise<Binaries> {
   const choice = process.env.QUORATE_TEST_POSTGRES ?? "";
-  const binaries = found.get(choice) ?? find(choice);
-  found.set(choice, binaries);
+  const binaries = binariesByChoice.get(choice) ?? find(choice);
+  binariesByChoice.set(choice, binaries);
   return binaries;
 }
 

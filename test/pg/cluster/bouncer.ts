@@ -4,21 +4,21 @@ import pg from "pg";
 import { onTestFinished } from "vitest";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
-  type BouncerPlace,
-  endChild,
+  type BouncerOptions,
+  findBinary,
+  killChild,
   prepareBouncer,
-  programNamed,
   runBouncer,
   runPooler,
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { answers } from "../../../src/pooler/agent.js";
+import { isPostgresReachable } from "../../../src/pooler/agent.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
 /** Null if PgBouncer is not installed. */
-export const PGBOUNCER = programNamed("pgbouncer");
+export const PGBOUNCER = findBinary("pgbouncer");
 
 /** KILL_CLIENT exists since PgBouncer 1.24. */
 export const KILLS_CLIENTS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 124;
@@ -37,14 +37,14 @@ const STARTED_MS = 30_000;
 /** A PgBouncer and its pooler agent. Both run as the PostgreSQL user until the test ends. */
 export class Bouncer {
   private process: ChildProcess | null = null;
-  private said = "";
+  private agentLog = "";
 
   private constructor(
-    private readonly place: BouncerPlace,
+    private readonly place: BouncerOptions,
     readonly agent: ChildProcess,
   ) {
     agent.stderr?.on("data", (chunk: Buffer) => {
-      this.said += chunk.toString();
+      this.agentLog += chunk.toString();
     });
   }
 
@@ -55,19 +55,19 @@ export class Bouncer {
   static async start(
     cluster: TestCluster,
     hold = "60s",
-    more: readonly string[] = [],
+    extraArgs: readonly string[] = [],
     settings = "",
   ): Promise<Bouncer> {
     const [port = 0] = await freePorts(1);
     const folder = join(cluster.home.dir, "bouncer");
-    const place = { program: PGBOUNCER ?? "", folder, port, user: await chooseOsUser({}) };
+    const place = { binary: PGBOUNCER ?? "", directory: folder, port, user: await chooseOsUser({}) };
     await prepareBouncer(place, settings);
-    const options = ["--hold", hold, "--name", "app1", ...more];
+    const options = ["--hold", hold, "--name", "app1", ...extraArgs];
     const bouncer = new Bouncer(place, runPooler(place, cluster.home.config, options));
     onTestFinished(() => bouncer.stop());
     await bouncer.run();
     await waitFor(
-      () => `the agent to find the leader: ${bouncer.said}`,
+      () => `the agent to find the leader: ${bouncer.agentLog}`,
       STARTED_MS,
       () => bouncer.hasLogged("route_loaded"),
     );
@@ -75,23 +75,23 @@ export class Bouncer {
   }
 
   hasLogged(event: string): boolean {
-    return this.tells(`"mark":"${event}"`);
+    return this.logContains(`"mark":"${event}"`);
   }
 
   /** Whether the last route that the agent loaded points to the server on this port. */
   routesTo(port: number): boolean {
-    const loaded = this.said.split("\n").findLast((line) => line.includes('"mark":"route_loaded"'));
+    const loaded = this.agentLog.split("\n").findLast((line) => line.includes('"mark":"route_loaded"'));
     return loaded?.includes(`:${port}`) === true;
   }
 
   /** Whether the agent's log contains this text. */
-  tells(text: string): boolean {
-    return this.said.includes(text);
+  logContains(text: string): boolean {
+    return this.agentLog.includes(text);
   }
 
   /** Restarts PgBouncer as a package upgrade does: clients are disconnected, and the new process is not paused. */
   async restart(): Promise<void> {
-    await endChild(this.process);
+    await killChild(this.process);
     await this.run();
   }
 
@@ -106,12 +106,12 @@ export class Bouncer {
 
   private async run(): Promise<void> {
     this.process = runBouncer(this.place);
-    const at = { host: HOST, port: this.place.port };
-    await waitFor("PgBouncer to accept connections", STARTED_MS, () => answers(at, STARTED_MS));
+    const address = { host: HOST, port: this.place.port };
+    await waitFor("PgBouncer to accept connections", STARTED_MS, () => isPostgresReachable(address, STARTED_MS));
   }
 
   private async stop(): Promise<void> {
-    await endChild(this.agent);
-    await endChild(this.process);
+    await killChild(this.agent);
+    await killChild(this.process);
   }
 }

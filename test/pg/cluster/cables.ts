@@ -4,18 +4,18 @@ import { join } from "node:path";
 import { configText, HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
-interface Pair {
-  readonly near: Socket;
-  readonly far: Socket;
+interface SocketPair {
+  readonly inbound: Socket;
+  readonly outbound: Socket;
 }
 
 /**
  * A TCP proxy through which one node reaches one port of another. While it is cut, no data passes and no error is
  * raised, as in a network partition.
  */
-export class Cable {
+export class NetworkLink {
   readonly #server: Server;
-  readonly #pairs = new Set<Pair>();
+  readonly #pairs = new Set<SocketPair>();
   #cut = false;
 
   private constructor(
@@ -23,13 +23,13 @@ export class Cable {
     readonly to: number,
   ) {
     // Allow half-open connections: neither end may notice a close while the link is cut.
-    this.#server = createServer({ allowHalfOpen: true }, (near) => this.#join(near, to));
+    this.#server = createServer({ allowHalfOpen: true }, (inbound) => this.#accept(inbound, to));
   }
 
-  static async lay(ends: readonly [string, string], to: number): Promise<Cable> {
-    const cable = new Cable(ends, to);
-    await new Promise<void>((resolve) => cable.#server.listen(0, HOST, resolve));
-    return cable;
+  static async create(ends: readonly [string, string], to: number): Promise<NetworkLink> {
+    const link = new NetworkLink(ends, to);
+    await new Promise<void>((resolve) => link.#server.listen(0, HOST, resolve));
+    return link;
   }
 
   get port(): number {
@@ -38,21 +38,21 @@ export class Cable {
 
   set cut(cut: boolean) {
     this.#cut = cut;
-    for (const pair of this.#pairs) this.#flow(pair);
+    for (const pair of this.#pairs) this.#updateFlow(pair);
   }
 
   async close(): Promise<void> {
-    for (const { near, far } of this.#pairs) for (const socket of [near, far]) socket.destroy();
+    for (const { inbound, outbound } of this.#pairs) for (const socket of [inbound, outbound]) socket.destroy();
     await new Promise<void>((resolve) => this.#server.close(() => resolve()));
   }
 
-  #join(near: Socket, to: number): void {
-    const far = connect({ host: HOST, port: to, allowHalfOpen: true });
-    const pair: Pair = { near, far };
+  #accept(inbound: Socket, to: number): void {
+    const outbound = connect({ host: HOST, port: to, allowHalfOpen: true });
+    const pair: SocketPair = { inbound, outbound };
     this.#pairs.add(pair);
     for (const [from, other] of [
-      [near, far],
-      [far, near],
+      [inbound, outbound],
+      [outbound, inbound],
     ] as const) {
       from.setNoDelay(true);
       from.on("data", (bytes) => other.write(bytes));
@@ -61,11 +61,11 @@ export class Cable {
       from.on("error", () => other.destroy());
       from.on("close", () => this.#pairs.delete(pair));
     }
-    this.#flow(pair);
+    this.#updateFlow(pair);
   }
 
-  #flow({ near, far }: Pair): void {
-    for (const socket of [near, far]) {
+  #updateFlow({ inbound, outbound }: SocketPair): void {
+    for (const socket of [inbound, outbound]) {
       if (this.#cut) socket.pause();
       else socket.resume();
     }
@@ -73,19 +73,19 @@ export class Cable {
 }
 
 /** Proxies all traffic between the nodes of a cluster. Clients and commands connect directly. */
-export class Cables {
-  readonly #cables: readonly Cable[];
+export class TestNetwork {
+  readonly #links: readonly NetworkLink[];
 
-  private constructor(cables: readonly Cable[]) {
-    this.#cables = cables;
+  private constructor(links: readonly NetworkLink[]) {
+    this.#links = links;
   }
 
   /**
    * Call this before the first start. Each node gets its own configuration, which has proxy ports for the other nodes.
    */
-  static async lay(cluster: TestCluster): Promise<Cables> {
+  static async create(cluster: TestCluster): Promise<TestNetwork> {
     const { plan, home } = cluster;
-    const cables: Cable[] = [];
+    const links: NetworkLink[] = [];
     for (const self of plan.nodes) {
       const nodes = [];
       for (const node of plan.nodes) {
@@ -93,34 +93,34 @@ export class Cables {
           nodes.push(node);
           continue;
         }
-        const port = await Cable.lay([self.id, node.id], node.port);
-        const pgPort = await Cable.lay([self.id, node.id], node.pgPort);
-        cables.push(port, pgPort);
+        const port = await NetworkLink.create([self.id, node.id], node.port);
+        const pgPort = await NetworkLink.create([self.id, node.id], node.pgPort);
+        links.push(port, pgPort);
         nodes.push({ ...node, port: port.port, pgPort: pgPort.port });
       }
       const file = join(home.dir, `as-${self.id}-sees-it.yaml`);
       await writeFile(file, configText({ ...plan, nodes }));
       cluster.configs.set(self.id, file);
     }
-    return new Cables(cables);
+    return new TestNetwork(links);
   }
 
   /** Partitions this node from all others, in both directions. */
   isolate(id: string): void {
-    for (const cable of this.#cables) if (cable.ends.includes(id)) cable.cut = true;
+    for (const link of this.#links) if (link.ends.includes(id)) link.cut = true;
   }
 
   /** Blocks connections from `from` to the PostgreSQL port of the given node, as a firewall would. */
-  closePostgres(from: string, { id, pgPort }: { readonly id: string; readonly pgPort: number }): void {
-    for (const cable of this.#cables)
-      if (cable.ends[0] === from && cable.ends[1] === id && cable.to === pgPort) cable.cut = true;
+  blockPostgresPort(from: string, { id, pgPort }: { readonly id: string; readonly pgPort: number }): void {
+    for (const link of this.#links)
+      if (link.ends[0] === from && link.ends[1] === id && link.to === pgPort) link.cut = true;
   }
 
-  mend(): void {
-    for (const cable of this.#cables) cable.cut = false;
+  heal(): void {
+    for (const link of this.#links) link.cut = false;
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#cables.map((cable) => cable.close()));
+    await Promise.all(this.#links.map((link) => link.close()));
   }
 }

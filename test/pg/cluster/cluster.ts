@@ -2,35 +2,40 @@ import { existsSync } from "node:fs";
 import { cp, readdir, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
-import { askCluster, type DemoStatus, isHealthy, trouble } from "../../../src/local_cluster/cluster_status.js";
-import { endDemo } from "../../../src/local_cluster/ending.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
+import {
+  describeProblem,
+  fetchClusterStatus,
+  isHealthy,
+  type LocalStatus,
+} from "../../../src/local_cluster/cluster_status.js";
+import { destroyLocalCluster } from "../../../src/local_cluster/ending.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { type DemoHome, makeHome } from "../../../src/local_cluster/home.js";
+import { type ClusterPaths, createClusterDir } from "../../../src/local_cluster/home.js";
 import {
   type ClusterPlan,
   configText,
   HOST,
+  LOW_MEMORY_SETTINGS,
   type NodePlan,
   planNodes,
   portsNeeded,
-  SMALL,
 } from "../../../src/local_cluster/plan.js";
 import { type ProcEntry, readEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../src/local_cluster/sidecars.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { clusterBinaries } from "./binaries.js";
 import { type CommandResult, quorate } from "./command.js";
-import { type LogEntry, readLog, story } from "./log_reader.js";
+import { formatLogTail, type LogEntry, readLog } from "./log_reader.js";
 import { killAll, killOne, listNode, listPostgresOf } from "./processes.js";
 import { waitForValue } from "./waiting.js";
 
 /** Adds properties such as labels to the planned nodes, which have only names and ports. */
-export type Seated = (planned: readonly NodePlan[]) => readonly NodePlan[];
+export type CustomizeNodes = (planned: readonly NodePlan[]) => readonly NodePlan[];
 
 /** Far longer than any step takes. The deadline only detects a hang. */
 export const HEAL_MS = 180_000;
-const STORY_LINES = 80;
+const LOG_TAIL_LINES = 80;
 
 /** A cluster in a temporary directory, with real sidecars (the built command) and real PostgreSQL servers. */
 export class TestCluster {
@@ -38,9 +43,9 @@ export class TestCluster {
   /** Configuration files of nodes that reach the other nodes at different addresses. */
   readonly configs = new Map<string, string>();
   /** The built `main.js` for nodes that run another version of the sidecar. */
-  readonly programs = new Map<string, string>();
+  readonly entryPoints = new Map<string, string>();
   /** Wrapper scripts that start a node's sidecar in its own mount namespace. */
-  readonly starters = new Map<string, string>();
+  readonly wrappers = new Map<string, string>();
 
   /** Set by a test that destroys a quorum and forces an election, after which acknowledged commits may be missing. */
   losesCommits = false;
@@ -49,26 +54,30 @@ export class TestCluster {
   readonly beforeRemoval: (() => Promise<void>)[] = [];
 
   /** The paths of nodes that were added later. Each has its own configuration file. */
-  readonly #homes = new Map<string, DemoHome>();
+  readonly #homes = new Map<string, ClusterPaths>();
 
   private constructor(
-    readonly home: DemoHome,
+    readonly home: ClusterPaths,
     public plan: ClusterPlan,
   ) {}
 
   /** Writes the configuration without starting a sidecar. */
-  static async create(nodes = 3, more: Partial<ClusterPlan> = {}, seated: Seated = (planned) => planned) {
+  static async create(
+    nodes = 3,
+    overrides: Partial<ClusterPlan> = {},
+    customizeNodes: CustomizeNodes = (planned) => planned,
+  ) {
     const { binDir } = await clusterBinaries();
-    const home = await makeHome(undefined);
+    const home = await createClusterDir(undefined);
     const ports = await freePorts(portsNeeded(nodes));
     const plan: ClusterPlan = {
       password: null,
       cluster: "tested",
-      nodes: seated(planNodes(home, nodes, ports)),
+      nodes: customizeNodes(planNodes(home, nodes, ports)),
       policy: "majority",
-      settings: SMALL,
+      settings: LOW_MEMORY_SETTINGS,
       binDir,
-      ...more,
+      ...overrides,
     };
     await writeFile(home.config, configText(plan));
     return new TestCluster(home, plan);
@@ -79,29 +88,29 @@ export class TestCluster {
     await writeFile(this.home.config, configText({ ...this.plan, settings: { ...this.plan.settings, ...settings } }));
   }
 
-  static async founded(more: Partial<ClusterPlan> = {}, seated?: Seated): Promise<TestCluster> {
-    const cluster = await TestCluster.create(3, more, seated);
+  static async bootstrap(more: Partial<ClusterPlan> = {}, customizeNodes?: CustomizeNodes): Promise<TestCluster> {
+    const cluster = await TestCluster.create(3, more, customizeNodes);
     try {
       cluster.startAll();
-      await cluster.healed();
+      await cluster.untilHealthy();
       return cluster;
     } catch (error) {
-      process.stderr.write(`${cluster.story()}\n`);
+      process.stderr.write(`${cluster.logTail()}\n`);
       await cluster.destroy();
       throw error;
     }
   }
 
   /** Adds a node that appears only in its own configuration file. The node is not started. */
-  async grow(name?: string, more: Pick<NodePlan, "witness"> = {}): Promise<string> {
+  async addNode(name?: string, more: Pick<NodePlan, "witness"> = {}): Promise<string> {
     const { nodes } = this.plan;
     const [planned] = planNodes(this.home, nodes.length + 1, [
       ...Array<number>(portsNeeded(nodes.length)).fill(0),
       ...(await freePorts(portsNeeded(1))),
     ]).slice(-1);
     if (planned === undefined) throw new Error("unreachable: one node was planned");
-    const seat = { ...planned, ...more };
-    const added = name === undefined ? seat : { ...seat, id: name, dataDir: join(this.home.dir, name) };
+    const nodePlan = { ...planned, ...more };
+    const added = name === undefined ? nodePlan : { ...nodePlan, id: name, dataDir: join(this.home.dir, name) };
     this.plan = { ...this.plan, nodes: [...nodes, added] };
     const config = join(this.home.dir, `${added.id}.yaml`);
     const named = this.plan.nodes.filter(({ id }) => !this.#homes.has(id));
@@ -128,24 +137,24 @@ export class TestCluster {
     return this.ids.filter((other) => other !== id);
   }
 
-  start(id: string, more: readonly string[] = []): void {
+  start(id: string, extraArgs: readonly string[] = []): void {
     if (this.sidecarRuns(id)) throw new Error(`sidecar of ${id} is already running`);
     const config = this.configs.get(id);
     // If an option is given twice, the last one wins.
-    const own = config === undefined ? [] : ["-c", config];
+    const configArgs = config === undefined ? [] : ["-c", config];
     const home = this.#homes.get(id) ?? this.home;
     // A recording can only be replayed by the version that wrote it, so other versions do not record.
-    const record = this.programs.has(id) ? [] : ["--record", this.record(id)];
-    const program = this.starters.get(id) ?? this.programOf(id);
-    this.#sidecars.set(id, startSidecar(home, id, [...record, ...own, ...more], program));
+    const recording = this.entryPoints.has(id) ? [] : ["--record", this.recording(id)];
+    const program = this.wrappers.get(id) ?? this.entryPointOf(id);
+    this.#sidecars.set(id, startSidecar(home, id, [...recording, ...configArgs, ...extraArgs], program));
   }
 
-  programOf(id: string): string {
-    return this.programs.get(id) ?? quorateCommand();
+  entryPointOf(id: string): string {
+    return this.entryPoints.get(id) ?? quorateCommand();
   }
 
   /** The file that records the inputs and outputs of this node's sidecar, across restarts. */
-  record(id: string): string {
+  recording(id: string): string {
     return join(this.home.dir, `${id}.record.jsonl`);
   }
 
@@ -166,20 +175,20 @@ export class TestCluster {
     const pid = this.#sidecars.get(id)?.pid;
     const entry = pid === undefined || !this.sidecarRuns(id) ? null : readEntry(pid);
     if (entry === null) throw new Error(`sidecar of ${id} is not running`);
-    const isSidecar = ({ args }: ProcEntry) => args[1] === this.programOf(id);
+    const isSidecar = ({ args }: ProcEntry) => args[1] === this.entryPointOf(id);
     // The process may be a wrapper script whose child is the sidecar.
     return isSidecar(entry) ? entry : (this.processesOf(id).find(isSidecar) ?? entry);
   }
 
   async killSidecar(id: string): Promise<void> {
     await killOne(this.sidecarOf(id));
-    await this.#ended(id);
+    await this.#untilExited(id);
   }
 
   /** Stops the sidecar and returns its exit status. Only SIGTERM leaves PostgreSQL running. */
   async stopSidecar(id: string, signal: "SIGTERM" | "SIGINT" | "SIGHUP" = "SIGTERM"): Promise<string> {
     sendSignal(this.sidecarOf(id), signal);
-    return this.#ended(id);
+    return this.#untilExited(id);
   }
 
   /** Freezes all processes of a node to simulate a hung host. @returns a function that resumes them. */
@@ -205,7 +214,7 @@ export class TestCluster {
 
   async killNodes(ids: readonly string[]): Promise<void> {
     await killAll(() => ids.flatMap((id) => this.processesOf(id)));
-    for (const id of ids) if (this.#sidecars.has(id)) await this.#ended(id);
+    for (const id of ids) if (this.#sidecars.has(id)) await this.#untilExited(id);
     // A power failure also frees shared memory. Otherwise the segment would leak when the directory is reinitialized.
     for (const id of ids) {
       const { dataDir } = this.node(id);
@@ -232,31 +241,31 @@ export class TestCluster {
     return this.ids.flatMap((id) => this.log(id));
   }
 
-  marks(id: string, mark: string): readonly LogEntry[] {
+  logEvents(id: string, mark: string): readonly LogEntry[] {
     return this.log(id).filter((entry) => entry.mark === mark);
   }
 
   /** The merged log tail of all sidecars. A failed test prints it, because the directory is about to be removed. */
-  story(): string {
-    return story(this.logs(), STORY_LINES);
+  logTail(): string {
+    return formatLogTail(this.logs(), LOG_TAIL_LINES);
   }
 
-  status(): Promise<DemoStatus | null> {
-    return askCluster(this.plan);
+  status(): Promise<LocalStatus | null> {
+    return fetchClusterStatus(this.plan);
   }
 
   /** Waits until the cluster status satisfies the predicate. Intermediate states are not checked. */
-  async untilStatus(what: string, wanted: (status: DemoStatus) => boolean): Promise<DemoStatus> {
-    let last: DemoStatus | null = null;
-    const describe = () => `${what}: ${trouble(last)}`;
+  async untilStatus(what: string, predicate: (status: LocalStatus) => boolean): Promise<LocalStatus> {
+    let last: LocalStatus | null = null;
+    const describe = () => `${what}: ${describeProblem(last)}`;
     return waitForValue(describe, HEAL_MS, async () => {
       last = await this.status();
-      return last !== null && wanted(last) ? last : null;
+      return last !== null && predicate(last) ? last : null;
     });
   }
 
   /** Waits for an established leader that is not in `except`. Followers may not be streaming yet. */
-  async untilLed(except: readonly string[] = []): Promise<string> {
+  async untilLeader(except: readonly string[] = []): Promise<string> {
     const { leader } = await this.untilStatus(
       "an established leader",
       ({ leader: id, established }) => id !== null && established && !except.includes(id),
@@ -269,7 +278,7 @@ export class TestCluster {
    * Waits for an established leader of a later term. A leader that lost its postmaster may recover in time to be
    * reelected.
    */
-  async untilLedAfter(term: number | null): Promise<string> {
+  async untilLeaderAfter(term: number | null): Promise<string> {
     const { leader } = await this.untilStatus(
       `a leader after term ${term}`,
       (now) => now.leader !== null && now.established && (now.term ?? 0) > (term ?? 0),
@@ -280,7 +289,7 @@ export class TestCluster {
 
   /** Waits until the cluster is healthy and returns its leader. */
   async leader(): Promise<string> {
-    return (await this.healed()).leader;
+    return (await this.untilHealthy()).leader;
   }
 
   /**
@@ -288,7 +297,7 @@ export class TestCluster {
    * the timeline equals the term, all nodes are in that term and have the same system identifier, and no term had two
    * promotions.
    */
-  async healed(): Promise<DemoStatus & { readonly leader: string }> {
+  async untilHealthy(): Promise<LocalStatus & { readonly leader: string }> {
     await this.untilStatus("a healthy cluster", isHealthy);
     let last = "";
     // A former leader retries its unarchived WAL one minute after the archive rejected it.
@@ -297,8 +306,8 @@ export class TestCluster {
       HEAL_MS,
       async () => {
         const { code, stdout, stderr } = await quorate(["status", "-c", this.home.config, "-o", "json"]);
-        last = troublesIn(stdout) || stderr || stdout;
-        return code === 0 ? (JSON.parse(stdout) as DemoStatus) : null;
+        last = problemsIn(stdout) || stderr || stdout;
+        return code === 0 ? (JSON.parse(stdout) as LocalStatus) : null;
       },
     );
     const { leader, term } = status;
@@ -310,9 +319,9 @@ export class TestCluster {
     // A removed node no longer receives WAL.
     const members = status.nodes.filter(({ id }) => status.ruleset?.cohort.includes(id));
     expect(new Set(members.map((node) => node.term))).toEqual(new Set([term]));
-    expect(await this.askPostgres(leader, TIMELINE_WRITTEN)).toBe(String(term));
+    expect(await this.queryValue(leader, CURRENT_TIMELINE)).toBe(String(term));
     for (const { id } of members.filter(({ role }) => role !== "witness")) {
-      const system = () => this.askPostgres(id, SYSTEM).catch(() => null);
+      const system = () => this.queryValue(id, SYSTEM_IDENTIFIER).catch(() => null);
       expect(await waitForValue(`${id} to accept client connections`, HEAL_MS, system)).toBe(status.system_identifier);
     }
     this.expectOneLeaderPerTerm();
@@ -330,14 +339,14 @@ export class TestCluster {
   }
 
   /** Runs a query as an ordinary client of this node and returns the first value. */
-  async askPostgres(id: string, sql: string): Promise<string | null> {
-    const client = await connect({ host: HOST, port: this.node(id).pgPort }, CONNECT_PATIENTLY_MS);
+  async queryValue(id: string, sql: string): Promise<string | null> {
+    const client = await connect({ host: HOST, port: this.node(id).pgPort }, LONG_CONNECT_TIMEOUT_MS);
     try {
       const { rows } = await client.query<[unknown]>({ text: sql, rowMode: "array" });
       const value = rows[0]?.[0];
       return value === null || value === undefined ? null : String(value);
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 
@@ -345,14 +354,14 @@ export class TestCluster {
   async destroy(): Promise<void> {
     // Resume frozen processes so that they can exit.
     for (const id of this.ids) for (const entry of this.processesOf(id)) sendSignal(entry, "SIGCONT");
-    const keep = process.env.QUORATE_TEST_LOGS;
-    if (keep) await cp(this.home.logs, join(keep, basename(this.home.dir)), { recursive: true });
+    const logCopyDir = process.env.QUORATE_TEST_LOGS;
+    if (logCopyDir) await cp(this.home.logs, join(logCopyDir, basename(this.home.dir)), { recursive: true });
     for (const release of this.beforeRemoval) await release();
-    expect(await endDemo(this.home)).toEqual([]);
+    expect(await destroyLocalCluster(this.home)).toEqual([]);
     expect(await stat(this.home.dir).catch(() => null)).toBeNull();
   }
 
-  async #ended(id: string): Promise<string> {
+  async #untilExited(id: string): Promise<string> {
     const sidecar = this.#sidecars.get(id);
     const exit = await waitForValue(`the sidecar of ${id} to exit`, HEAL_MS, () => sidecar?.exit() ?? null);
     this.#sidecars.delete(id);
@@ -361,11 +370,11 @@ export class TestCluster {
 }
 
 /** The timeline is the first eight hexadecimal digits of a WAL segment name. */
-const TIMELINE_WRITTEN = "select ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int";
-const SYSTEM = "select system_identifier from pg_control_system()";
+const CURRENT_TIMELINE = "select ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int";
+const SYSTEM_IDENTIFIER = "select system_identifier from pg_control_system()";
 
 /** The problem texts in the JSON output of `quorate status`, or an empty string if there are none. */
-function troublesIn(json: string): string {
+function problemsIn(json: string): string {
   const found = [...json.matchAll(/"text": *("(?:[^"\\]|\\.)*")/g)].map(
     ([, text = '""']) => JSON.parse(text) as string,
   );

@@ -1,12 +1,21 @@
-import { cohortShape } from "../../../src/api/ruleset_schemas.js";
+import { membershipShape } from "../../../src/api/ruleset_schemas.js";
 import type { TestCluster } from "./cluster.js";
 import { quorate } from "./command.js";
 
 /** Runs `quorate join` or `quorate remove` for this node, as an operator would. */
-export async function order(cluster: TestCluster, verb: "join" | "remove", id: string, by = id) {
+export async function changeMembership(cluster: TestCluster, verb: "join" | "remove", id: string, configNode = id) {
   // A leader creates no new replication slot for ten seconds after its sidecar has restarted.
   const wait = verb === "join" ? "30s" : "5s";
-  const { code, stdout, stderr } = await quorate([verb, id, "-c", cluster.configOf(by), "-o", "json", "--wait", wait]);
+  const { code, stdout, stderr } = await quorate([
+    verb,
+    id,
+    "-c",
+    cluster.configOf(configNode),
+    "-o",
+    "json",
+    "--wait",
+    wait,
+  ]);
   if (stdout === "") throw new Error(`quorate ${verb} ${id} exited with ${code}: ${stderr}`);
-  return { code, ...cohortShape.parse(JSON.parse(stdout)) };
+  return { code, ...membershipShape.parse(JSON.parse(stdout)) };
 }

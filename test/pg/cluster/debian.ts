@@ -5,14 +5,14 @@ import { mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { giveTo } from "../../../src/platform/os_user.js";
+import { chownToUser } from "../../../src/platform/os_user.js";
 import { testUser } from "../harness/instance.js";
 import { clusterBinaries } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";
-import { makePlain, plainDir, startPlain } from "./plain.js";
+import { createUnmanaged, startUnmanaged, unmanagedDataDir } from "./plain.js";
 
 const run = promisify(execFile);
-const TOOL = "/usr/bin/pg_ctlcluster";
+const PG_CTLCLUSTER = "/usr/bin/pg_ctlcluster";
 
 export interface DebianPostgres {
   /** The substitute for `/etc/postgresql`. */
@@ -24,25 +24,25 @@ export interface DebianPostgres {
 }
 
 /** @param ofRoot the configuration is owned by root, as configuration management tools leave it. */
-export async function makeDebian(
+export async function createDebianServer(
   cluster: TestCluster,
   id: string,
   settings: Readonly<Record<string, string>>,
-  ofRoot = false,
+  ownedByRoot = false,
 ): Promise<DebianPostgres> {
   const { major, binDir } = await clusterBinaries();
-  const home = cluster.node(id).dataDir;
-  const dataDir = plainDir(cluster, id);
-  await makePlain(cluster, id);
+  const nodeDir = cluster.node(id).dataDir;
+  const dataDir = unmanagedDataDir(cluster, id);
+  await createUnmanaged(cluster, id);
   const root = join(cluster.home.dir, "etc");
-  const folder = join(root, String(major), "main");
-  await mkdir(folder, { recursive: true });
+  const configDir = join(root, String(major), "main");
+  await mkdir(configDir, { recursive: true });
   const lines = {
     data_directory: `'${dataDir}'`,
-    hba_file: `'${folder}/pg_hba.conf'`,
-    ident_file: `'${folder}/pg_ident.conf'`,
+    hba_file: `'${configDir}/pg_hba.conf'`,
+    ident_file: `'${configDir}/pg_ident.conf'`,
     port: String(cluster.node(id).pgPort),
-    unix_socket_directories: `'${home}'`,
+    unix_socket_directories: `'${nodeDir}'`,
     shared_buffers: "16MB",
     dynamic_shared_memory_type: "mmap",
     ...settings,
@@ -53,19 +53,19 @@ export async function makeDebian(
     "pg_ident.conf": [],
     "start.conf": ["# as docs/installation/existing-cluster.md says", "disabled"],
   };
-  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), `${text.join("\n")}\n`);
-  const given = [root, dirname(folder), folder, ...Object.keys(files).map((name) => join(folder, name))];
-  for (const path of ofRoot ? [] : given) await giveTo(testUser, path);
+  for (const [name, text] of Object.entries(files)) await writeFile(join(configDir, name), `${text.join("\n")}\n`);
+  const configPaths = [root, dirname(configDir), configDir, ...Object.keys(files).map((name) => join(configDir, name))];
+  for (const path of ownedByRoot ? [] : configPaths) await chownToUser(testUser, path);
   for (const name of ["postgresql.conf", "pg_hba.conf", "pg_ident.conf"])
     await rm(join(dataDir, name), { force: true });
   // Without this link, the log would go to /var/log.
-  await symlink(join(home, "debian.log"), join(folder, "log"));
+  await symlink(join(nodeDir, "debian.log"), join(configDir, "log"));
   const name = `${major} main`;
-  const hasTool = existsSync(TOOL) && binDir.startsWith("/usr/lib/postgresql/");
+  const hasTool = existsSync(PG_CTLCLUSTER) && binDir.startsWith("/usr/lib/postgresql/");
   const start = async () => {
-    const enabled = /^auto$/m.test(await readFile(join(folder, "start.conf"), "utf8"));
-    if (!hasTool || !enabled) return startPlain(cluster, id, [`config_file=${folder}/postgresql.conf`]);
-    await run(TOOL, ["--skip-systemctl-redirect", String(major), "main", "start"], {
+    const enabled = /^auto$/m.test(await readFile(join(configDir, "start.conf"), "utf8"));
+    if (!hasTool || !enabled) return startUnmanaged(cluster, id, [`config_file=${configDir}/postgresql.conf`]);
+    await run(PG_CTLCLUSTER, ["--skip-systemctl-redirect", String(major), "main", "start"], {
       env: { ...process.env, PG_CLUSTER_CONF_ROOT: root },
     });
   };

@@ -1,4 +1,4 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 import type { Load } from "./load.js";
@@ -13,12 +13,12 @@ export async function diverge(cluster: TestCluster, load: Load): Promise<string>
   const victim = await cluster.leader();
   const followers = cluster.others(victim);
   // Connect in advance, because the lease expires soon after the followers are frozen.
-  const client = await connect({ host: HOST, port: cluster.node(victim).pgPort }, CONNECT_PATIENTLY_MS);
+  const client = await connect({ host: HOST, port: cluster.node(victim).pgPort }, LONG_CONNECT_TIMEOUT_MS);
   for (const id of followers) cluster.freezeNode(id);
-  await client.query(LOCAL_COMMIT).finally(() => hangUp(client));
+  await client.query(LOCAL_COMMIT).finally(() => disconnect(client));
   await cluster.killNodes(cluster.ids);
   for (const id of followers) cluster.start(id);
-  await cluster.untilLed([victim]);
-  await load.goesOn();
+  await cluster.untilLeader([victim]);
+  await load.expectProgress();
   return victim;
 }

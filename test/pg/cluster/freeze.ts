@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { ProcEntry } from "../../../src/local_cluster/proc_files.js";
 
-export interface Freeze {
+export interface FreezeOptions {
   readonly sidecar: ProcEntry;
   readonly path: string;
   /** The text that the file must contain. If empty, the file only has to exist. */
@@ -11,7 +11,7 @@ export interface Freeze {
 }
 
 /** Plain JavaScript, because a worker that evaluates a string has no TypeScript loader. */
-const WATCH = `
+const WATCHER_SCRIPT = `
   const { readFileSync, watch } = require("node:fs");
   const { setPriority } = require("node:os");
   const { basename, dirname } = require("node:path");
@@ -40,8 +40,8 @@ const WATCH = `
  * Freezes a sidecar as soon as one of its files appears. The file may exist only for a few fsyncs, and this thread is
  * too busy to react in time, so a worker watches it. Returns false if the moment was missed.
  */
-export async function freezeAt({ sidecar, path, text, deadlineMs }: Freeze): Promise<boolean> {
-  const worker = new Worker(WATCH, { eval: true, workerData: { pid: sidecar.pid, path, text, deadlineMs } });
+export async function freezeAt({ sidecar, path, text, deadlineMs }: FreezeOptions): Promise<boolean> {
+  const worker = new Worker(WATCHER_SCRIPT, { eval: true, workerData: { pid: sidecar.pid, path, text, deadlineMs } });
   const [reached] = (await once(worker, "message")) as [boolean];
   return reached;
 }

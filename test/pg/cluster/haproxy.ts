@@ -3,12 +3,12 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { programNamed } from "../../../src/local_cluster/pgbouncer.js";
+import { findBinary } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 import { tempDir } from "../../temp_dir.js";
 
 /** Returns null if HAProxy is not installed. */
-export const findHaproxy = (): string | null => programNamed("haproxy");
+export const findHaproxy = (): string | null => findBinary("haproxy");
 
 /** Patroni's published HAProxy configuration, with only the addresses filled in. */
 export function haproxyConfig(nodes: readonly NodePlan[], primaryPort: number, replicasPort: number): string {
@@ -35,15 +35,15 @@ ${listen("primary", primaryPort, "/primary")}${listen("replicas", replicasPort, 
 }
 
 /** Runs HAProxy in the foreground until the test ends. */
-export async function startHaproxy(program: string, nodes: readonly NodePlan[]) {
+export async function startHaproxy(binary: string, nodes: readonly NodePlan[]) {
   const [primary = 0, replicas = 0] = await freePorts(2);
   const file = join(await tempDir(), "haproxy.cfg");
   await writeFile(file, haproxyConfig(nodes, primary, replicas));
-  const child = spawn(program, ["-f", file, "-db"], { stdio: "ignore" });
-  const ended = new Promise((resolve) => child.once("exit", resolve));
+  const child = spawn(binary, ["-f", file, "-db"], { stdio: "ignore" });
+  const exited = new Promise((resolve) => child.once("exit", resolve));
   onTestFinished(async () => {
     child.kill("SIGKILL");
-    await ended;
+    await exited;
   });
   return { primary, replicas };
 }

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { onTestFinished } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../../src/local_cluster/sidecars.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
@@ -13,49 +13,49 @@ import { waitFor } from "./waiting.js";
  */
 const NEXT_WRITE = { shut: "quorate_move.served", decided: "quorate_move.door" } as const;
 
-export interface HeldSwitch {
+export interface PausedCutover {
   /** The leader of the target cluster. */
   readonly leader: string;
   /** Kills the command and aborts its pending write. */
   readonly kill: () => Promise<void>;
-  readonly goOn: () => void;
+  readonly resume: () => void;
   /** The exit code, followed by all output. */
   readonly ended: Promise<string>;
 }
 
-export async function switchUntil(
-  fresh: TestCluster,
+export async function pauseCutoverAt(
+  target: TestCluster,
   point: keyof typeof NEXT_WRITE,
   deadline = "8s",
-): Promise<HeldSwitch> {
-  const leader = await fresh.untilLed();
+): Promise<PausedCutover> {
+  const leader = await target.untilLeader();
   const lock = await connect(
-    { host: HOST, port: fresh.node(leader).pgPort, database: "quorate_move" },
-    CONNECT_PATIENTLY_MS,
+    { host: HOST, port: target.node(leader).pgPort, database: "quorate_move" },
+    LONG_CONNECT_TIMEOUT_MS,
   );
-  onTestFinished(() => hangUp(lock));
+  onTestFinished(() => disconnect(lock));
   // This lock mode assigns no transaction ID, so the creation of a slot does not wait for it.
   await lock.query(`begin; lock table ${NEXT_WRITE[point]} in share mode`);
-  const args = [quorateCommand(), "move", "switch", "--deadline", deadline, "-o", "json", "-c", fresh.home.config];
+  const args = [quorateCommand(), "move", "switch", "--deadline", deadline, "-o", "json", "-c", target.home.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   onTestFinished(() => void command.kill("SIGKILL"));
-  let said = "";
+  let output = "";
   for (const stream of [command.stdout, command.stderr])
     stream.on("data", (chunk: Buffer) => {
-      said += chunk.toString();
+      output += chunk.toString();
     });
-  const ended = once(command, "close").then(([code]) => `${code} ${said}`);
+  const ended = once(command, "close").then(([code]) => `${code} ${output}`);
   const waiting = `from pg_locks where not granted and relation = '${NEXT_WRITE[point]}'::regclass`;
-  const isThere = async () => {
+  const isBlocked = async () => {
     if (command.exitCode !== null) throw new Error(`cutover exited early: ${await ended}`);
     return (await lock.query(`select ${waiting}`)).rowCount !== 0;
   };
-  await waitFor(`the cutover to reach step "${point}"`, HEAL_MS, isThere);
+  await waitFor(`the cutover to reach step "${point}"`, HEAL_MS, isBlocked);
   const kill = async () => {
     command.kill("SIGKILL");
     await ended;
     await lock.query(`select pg_terminate_backend(pid, 10000) ${waiting}`);
-    hangUp(lock);
+    disconnect(lock);
   };
-  return { leader, kill, goOn: () => hangUp(lock), ended };
+  return { leader, kill, resume: () => disconnect(lock), ended };
 }

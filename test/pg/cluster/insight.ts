@@ -8,12 +8,12 @@ import { waitForValue } from "./waiting.js";
 export async function expectHistory(cluster: TestCluster, before: string, after: string): Promise<void> {
   const terms = await waitForValue("every node to report the leader change with its phases", HEAL_MS, async () => {
     const logs = await Promise.all(cluster.ids.map((id) => historyOf(cluster, id)));
-    const whole = logs.every((log) => log?.at(-1)?.phases != null && log.at(-1)?.leader === after);
-    return whole ? (logs[0] ?? null) : null;
+    const isComplete = logs.every((log) => log?.at(-1)?.phases != null && log.at(-1)?.leader === after);
+    return isComplete ? (logs[0] ?? null) : null;
   });
-  const [founded] = terms;
+  const [firstTerm] = terms;
   const [old, last] = terms.slice(-2);
-  expect(founded).toMatchObject({ founding: true, established: true, recruited: cluster.ids });
+  expect(firstTerm).toMatchObject({ founding: true, established: true, recruited: cluster.ids });
   expect(old).toMatchObject({ leader: before, established: true, ended_at: last?.at });
   expect(last).toMatchObject({ leader: after, founding: false, established: true, ended_at: null });
   const suspicions = cluster
@@ -39,16 +39,16 @@ export async function historyOf(cluster: TestCluster, id: string) {
  * Checks that, with one node down, `explain` reports that no further failure is tolerated and `watch` shows the other
  * nodes immediately.
  */
-export async function expectExplained(cluster: TestCluster, leader: string, gone: string): Promise<void> {
+export async function expectExplained(cluster: TestCluster, leader: string, downNode: string): Promise<void> {
   const explained = await quorate(["explain", "-c", cluster.home.config, "-o", "json"]);
   expect(explained.code).toBe(0);
-  const told = explainShape.parse(JSON.parse(explained.stdout));
-  expect(told).toMatchObject({ state: "degraded", leader, writable: true });
-  expect(told.may_die).toEqual({ without_pause: [], with_failover: [] });
-  expect(told.reasons.join()).toContain(gone);
+  const explanation = explainShape.parse(JSON.parse(explained.stdout));
+  expect(explanation).toMatchObject({ state: "degraded", leader, writable: true });
+  expect(explanation.may_die).toEqual({ without_pause: [], with_failover: [] });
+  expect(explanation.reasons.join()).toContain(downNode);
   const args = ["watch", "-c", cluster.home.config, "-o", "json", "--interval", "100ms", "--count", "2"];
   const lines = (await quorate(args)).stdout.trimEnd().split("\n");
   const [first] = lines.map((line) => watchShape.parse(JSON.parse(line)));
   expect(lines).toHaveLength(2);
-  expect(first).toMatchObject({ leader, silent: [{ id: gone }] });
+  expect(first).toMatchObject({ leader, silent: [{ id: downNode }] });
 }

@@ -21,6 +21,6 @@ export function zonesOf(zones: string): Record<string, { labels: { zone: string 
 }
 
 /** Strips the term suffixes and the punctuation from a value of `synchronous_standby_names`. */
-export function namesOf(names: string | undefined): string {
+export function plainStandbyNames(names: string | undefined): string {
   return (names ?? "").replace(/@\d+/g, "").replace(/[(),"]/g, "");
 }

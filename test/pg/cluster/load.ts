@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { Ledger } from "../../../src/local_cluster/ledger.js";
-import { HOST, withData } from "../../../src/local_cluster/plan.js";
+import { dataNodes, HOST } from "../../../src/local_cluster/plan.js";
 import { type NodeRows, readAllNodes } from "../../../src/local_cluster/verify.js";
 import { wallMs } from "../../../src/local_cluster/waiting.js";
 import { Writer } from "../../../src/local_cluster/writer.js";
@@ -19,8 +19,11 @@ const RETRY_MS = 50;
  * `steady` leaves most of the CPU to the cluster. `saturating` is for durability tests: each client always has a commit
  * in progress, and readers poll frequently.
  */
-export type Pace = "steady" | "saturating";
-const PACES = { steady: { writer: { pauseMs: 25 }, readMs: 100 }, saturating: { writer: {}, readMs: 10 } } as const;
+export type LoadRate = "steady" | "saturating";
+const LOAD_RATES = {
+  steady: { writer: { pauseMs: 25 }, readMs: 100 },
+  saturating: { writer: {}, readMs: 10 },
+} as const;
 
 /**
  * Clients that insert and read numbers. At the end, the rows on all nodes are checked against what the clients
@@ -34,26 +37,32 @@ export class Load {
   private constructor(
     readonly cluster: TestCluster,
     readonly ledger: Ledger,
-    pace: Pace,
+    rate: LoadRate,
   ) {
-    const places = withData(cluster.plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
-    this.#writer = new Writer({ places, ledger, clients: CLIENTS, retryMs: RETRY_MS, ...PACES[pace].writer });
-    this.readers = new Readers(() => ledger.get("unknown"), PACES[pace].readMs);
+    const places = dataNodes(cluster.plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
+    this.#writer = new Writer({
+      targets: places,
+      ledger,
+      clients: CLIENTS,
+      retryMs: RETRY_MS,
+      ...LOAD_RATES[rate].writer,
+    });
+    this.readers = new Readers(() => ledger.get("unknown"), LOAD_RATES[rate].readMs);
   }
 
   /** Starts on a healthy cluster, and returns after the first acknowledgement. */
-  static async start(cluster: TestCluster, pace?: Pace): Promise<Load> {
-    return Load.startOn(cluster, await cluster.leader(), pace);
+  static async start(cluster: TestCluster, rate?: LoadRate): Promise<Load> {
+    return Load.startOn(cluster, await cluster.leader(), rate);
   }
 
   /** Like `start`, on a primary that no sidecar manages yet. */
-  static async startOn(cluster: TestCluster, leader: string, pace: Pace = "steady"): Promise<Load> {
+  static async startOn(cluster: TestCluster, leader: string, rate: LoadRate = "steady"): Promise<Load> {
     await emptyTable(cluster, leader);
-    const load = new Load(cluster, new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`)), pace);
-    const began = wallMs();
-    load.readers.start(withData(cluster.plan.nodes));
+    const load = new Load(cluster, new Ledger(join(cluster.home.dir, `ledger-${randomUUID()}.jsonl`)), rate);
+    const startedMs = wallMs();
+    load.readers.start(dataNodes(cluster.plan.nodes));
     load.#writer.start();
-    await load.ackedSince(began);
+    await load.ackedSince(startedMs);
     return load;
   }
 
@@ -63,11 +72,11 @@ export class Load {
   }
 
   /** Waits until writes that begin after this call are acknowledged, on any connection. */
-  async goesOn(): Promise<void> {
+  async expectProgress(): Promise<void> {
     const acked = this.ledger.get("acked");
     // Each client may already have one write in progress.
-    const wanted = acked.length + CLIENTS + 1;
-    await waitFor("writes to be acknowledged", HEAL_MS, () => acked.length >= wanted);
+    const targetCount = acked.length + CLIENTS + 1;
+    await waitFor("writes to be acknowledged", HEAL_MS, () => acked.length >= targetCount);
   }
 
   /** Stops the load after a failed test, without waiting for the clients. */
@@ -80,16 +89,16 @@ export class Load {
   }
 
   /** Stops the load, waits until the cluster is healthy, and checks the rows on every member. */
-  async settle(): Promise<void> {
-    await this.goesOn();
-    const { leader, ruleset } = await this.cluster.healed();
-    await this.settleOn(ruleset?.cohort ?? [], leader);
+  async stopAndVerify(): Promise<void> {
+    await this.expectProgress();
+    const { leader, ruleset } = await this.cluster.untilHealthy();
+    await this.stopAndVerifyOn(ruleset?.cohort ?? [], leader);
   }
 
   /** Like `settle`, for a cluster in which some nodes are permanently down. */
-  async settleOn(ids: readonly string[], leader: string): Promise<void> {
-    const nodes = withData(this.cluster.plan.nodes).filter(({ id }) => ids.includes(id));
-    const isRead = () => this.readers.shownByLeaders.size > 0 && nodes.every(({ id }) => this.readers.reads(id) > 0);
+  async stopAndVerifyOn(ids: readonly string[], leader: string): Promise<void> {
+    const nodes = dataNodes(this.cluster.plan.nodes).filter(({ id }) => ids.includes(id));
+    const isRead = () => this.readers.observedOnLeaders.size > 0 && nodes.every(({ id }) => this.readers.reads(id) > 0);
     await waitFor("a read on every node and a row read from a leader", HEAL_MS, isRead);
     this.#stopped = true;
     await this.#writer.stop();
@@ -108,10 +117,10 @@ export class Load {
     const [first] = nodes;
     const history = new Set(first?.rows);
     for (const { id, rows } of nodes) {
-      const found = new Set(rows);
-      expect(rows.length - found.size, `duplicate rows on ${id}`).toBe(0);
+      const present = new Set(rows);
+      expect(rows.length - present.size, `duplicate rows on ${id}`).toBe(0);
       expect(
-        acked.filter((n) => !found.has(n)),
+        acked.filter((n) => !present.has(n)),
         `acknowledged rows missing on ${id}`,
       ).toEqual([]);
       expect(
@@ -122,22 +131,22 @@ export class Load {
         rows.filter((n) => !history.has(n)),
         `rows on ${id} that are missing on ${first?.id}`,
       ).toEqual([]);
-      expect(found.size, `row counts on ${id} and ${first?.id}`).toBe(history.size);
+      expect(present.size, `row counts on ${id} and ${first?.id}`).toBe(history.size);
     }
     for (const { id } of nodes) expect(this.readers.reads(id), `reads on ${id}`).toBeGreaterThan(0);
-    const shown = [...this.readers.shownByLeaders];
-    expect(shown.length, "rows read from a leader").toBeGreaterThan(0);
-    const vanished = shown.filter(([n]) => !history.has(n)).map(([n, ids]) => `${n} on ${[...ids]}`);
+    const leaderReads = [...this.readers.observedOnLeaders];
+    expect(leaderReads.length, "rows read from a leader").toBeGreaterThan(0);
+    const vanished = leaderReads.filter(([n]) => !history.has(n)).map(([n, ids]) => `${n} on ${[...ids]}`);
     expect(vanished, "rows that were read from a leader and later lost").toEqual([]);
   }
 }
 
 async function emptyTable(cluster: TestCluster, leader: string): Promise<void> {
-  const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, CONNECT_PATIENTLY_MS);
+  const client = await connect({ host: HOST, port: cluster.node(leader).pgPort }, LONG_CONNECT_TIMEOUT_MS);
   try {
     await client.query("drop table if exists public.demo_ledger");
     await client.query("create table public.demo_ledger (n bigint primary key)");
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
 }

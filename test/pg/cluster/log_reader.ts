@@ -34,7 +34,7 @@ function parse(line: string): Record<string, unknown> | null {
 }
 
 /** Merges the last lines of several logs in time order, for the report of a failed test. */
-export function story(entries: readonly LogEntry[], lines: number): string {
+export function formatLogTail(entries: readonly LogEntry[], lines: number): string {
   return [...entries]
     .sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))
     .slice(-lines)

@@ -15,8 +15,8 @@ const UNMOUNT_MS = 20_000;
 /** FS_IOC_SHUTDOWN with the flag NOLOGFLUSH, on standard input. Node.js has no ioctl. */
 const SHUT_DOWN = 'my $flags = pack("I", 2); ioctl(STDIN, 0x8004587D, $flags) or die "FS_IOC_SHUTDOWN: $!\\n"';
 
-function run(program: string, args: readonly string[], stdin: number | "ignore" = "ignore"): string {
-  return execFileSync(program, args, { encoding: "utf8", stdio: [stdin, "pipe", "pipe"] }).trim();
+function run(command: string, args: readonly string[], stdin: number | "ignore" = "ignore"): string {
+  return execFileSync(command, args, { encoding: "utf8", stdio: [stdin, "pipe", "pipe"] }).trim();
 }
 
 export class LoopDisk {
@@ -73,11 +73,11 @@ export class LoopDisk {
     const descriptor = openSync(this.path, "r");
     try {
       const device = run("findmnt", ["--noheadings", "--output", "SOURCE", "--mountpoint", this.path]);
-      const isOwn =
+      const isThisImage =
         /^\/dev\/loop\d+$/.test(device) &&
         readFileSync(`/sys/block/${basename(device)}/loop/backing_file`, "utf8").trim() === this.image &&
         fstatSync(descriptor).dev === statSync(device).rdev;
-      if (!isOwn) throw new Error(`refusing to shut down ${this.path}: it is on ${device}, not on ${this.image}`);
+      if (!isThisImage) throw new Error(`refusing to shut down ${this.path}: it is on ${device}, not on ${this.image}`);
       run("perl", ["-e", SHUT_DOWN], descriptor);
     } finally {
       closeSync(descriptor);
@@ -94,8 +94,8 @@ export async function controlFilesAfterCut(
   run("sync", [disk.path]);
   await writeFile(unsynced, "unsynced");
   await disk.cutPower();
-  const left = (path: string) => (existsSync(path) ? readFileSync(path, "utf8") : null);
-  return { synced: left(synced), unsynced: left(unsynced) };
+  const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, "utf8") : null);
+  return { synced: readIfExists(synced), unsynced: readIfExists(unsynced) };
 }
 
 export async function withTemporaryDisk<T>(use: (disk: LoopDisk) => Promise<T>): Promise<T> {
@@ -109,7 +109,7 @@ export async function withTemporaryDisk<T>(use: (disk: LoopDisk) => Promise<T>):
 }
 
 /** The reason why this machine cannot simulate a power failure, or null if it can. */
-export async function whyNoPowerCuts(): Promise<string | null> {
+export async function powerCutUnsupportedReason(): Promise<string | null> {
   if (process.geteuid?.() !== 0) return "mounting a loop device requires root";
   return withTemporaryDisk((disk) => disk.cutPower()).then(
     () => null,

@@ -10,7 +10,7 @@ import { migration } from "../../../src/migration/index.js";
 import { tempDir } from "../../temp_dir.js";
 import { clusterBinaries } from "./binaries.js";
 import { HEAL_MS } from "./cluster.js";
-import { OldSide } from "./old_side.js";
+import { StandaloneServer } from "./old_side.js";
 import { waitFor } from "./waiting.js";
 
 /** Makes a failed worker restart immediately instead of after 5 s. */
@@ -27,11 +27,11 @@ export class MigrationPair {
   readonly reported: string[] = [];
   readonly from: Endpoint;
   readonly to: Endpoint;
-  private readonly say = (line: string) => void this.reported.push(line);
+  private readonly logProgress = (line: string) => void this.reported.push(line);
 
   private constructor(
-    readonly source: OldSide,
-    readonly target: OldSide,
+    readonly source: StandaloneServer,
+    readonly target: StandaloneServer,
     private readonly binDir: string,
     private readonly role: string,
   ) {
@@ -44,39 +44,39 @@ export class MigrationPair {
    * @param disk the parent directory for the target server.
    */
   static async begin(role: "postgres" | "boss" = "postgres", database = "", disk?: string): Promise<MigrationPair> {
-    const folder = await tempDir();
-    await chmod(folder, 0o755);
+    const directory = await tempDir();
+    await chmod(directory, 0o755);
     const of = await clusterBinaries();
-    const old = await OldSide.start(folder, { conf: CONF });
-    const fresh = await OldSide.start(disk ?? folder, { of, conf: CONF });
-    await old.ask("create role guest login");
-    await old.ask(
+    const sourceServer = await StandaloneServer.start(directory, { conf: CONF });
+    const targetServer = await StandaloneServer.start(disk ?? directory, { of, conf: CONF });
+    await sourceServer.query("create role guest login");
+    await sourceServer.query(
       "create role boss login replication createdb createrole in role guest, pg_signal_backend, pg_monitor",
     );
-    await old.ask(`create database shop owner ${role} ${database}`);
-    return new MigrationPair(old, fresh, of.binDir, role);
+    await sourceServer.query(`create database shop owner ${role} ${database}`);
+    return new MigrationPair(sourceServer, targetServer, of.binDir, role);
   }
 
   /** Runs each statement on the source, in its own transaction. */
   async run(...statements: readonly string[]): Promise<void> {
-    for (const sql of statements) await this.source.ask(sql, "shop", this.role);
+    for (const sql of statements) await this.source.query(sql, "shop", this.role);
   }
 
-  check(more: Partial<CheckRequest> = {}) {
+  check(overrides: Partial<CheckRequest> = {}) {
     return migration.check({
       source: this.from,
       target: this.to,
       freeSpace: [],
       binDirs: [this.binDir],
-      report: this.say,
-      ...more,
+      report: this.logProgress,
+      ...overrides,
     });
   }
 
-  start(more: Partial<StartRequest> = {}) {
-    const { from, to, say } = this;
-    const usual = { resync: false, convert: false, binDirs: [this.binDir], keepLeader: async () => undefined };
-    return migration.start({ source: from, target: to, report: say, ...usual, ...more });
+  start(overrides: Partial<StartRequest> = {}) {
+    const { from, to, logProgress } = this;
+    const defaults = { resync: false, convert: false, binDirs: [this.binDir], keepLeader: async () => undefined };
+    return migration.start({ source: from, target: to, report: logProgress, ...defaults, ...overrides });
   }
 
   progress() {
@@ -84,49 +84,56 @@ export class MigrationPair {
   }
 
   /** The equivalent of `quorate move start` followed by `quorate move status --wait`. */
-  async follow(more: Partial<StartRequest> = {}): Promise<void> {
-    await this.start(more);
+  async startAndSync(overrides: Partial<StartRequest> = {}): Promise<void> {
+    await this.start(overrides);
     // Poll with a single query first, because a progress report opens dozens of connections.
     const copied = "select not exists (select from pg_subscription_rel where srsubstate <> 'r')";
     await waitFor(
       "the tables of database shop to be copied",
       HEAL_MS,
-      async () => (await this.target.ask(copied, "shop")) === "true",
+      async () => (await this.target.query(copied, "shop")) === "true",
     );
     await waitFor("all tables to be copied", HEAL_MS, async () => (await this.progress())?.phase === "following");
   }
 
-  switch(more: Partial<CutoverRequest> = {}) {
-    const { from, to, say } = this;
-    const usual = { deadlineMs: HEAL_MS, force: false, ignoreSchemaChanges: false, binDirs: [this.binDir] };
-    return migration.cutover({ from, to, report: say, settleLeaders: async () => undefined, ...usual, ...more });
+  cutover(overrides: Partial<CutoverRequest> = {}) {
+    const { from, to, logProgress } = this;
+    const defaults = { deadlineMs: HEAL_MS, force: false, ignoreSchemaChanges: false, binDirs: [this.binDir] };
+    return migration.cutover({
+      from,
+      to,
+      report: logProgress,
+      settleLeaders: async () => undefined,
+      ...defaults,
+      ...overrides,
+    });
   }
 
-  back(more: Partial<CutoverRequest> = {}) {
-    return this.switch({ from: this.to, to: this.from, ...more });
+  rollBack(overrides: Partial<CutoverRequest> = {}) {
+    return this.cutover({ from: this.to, to: this.from, ...overrides });
   }
 
   /** All rows, by table. */
-  async rowsOf(side: OldSide): Promise<unknown> {
-    return JSON.parse((await side.ask(`set timezone = 'UTC'; ${ROWS}`, "shop")) ?? "{}");
+  async rowsOf(server: StandaloneServer): Promise<unknown> {
+    return JSON.parse((await server.query(`set timezone = 'UTC'; ${ROWS}`, "shop")) ?? "{}");
   }
 
-  definitionsOf(side: OldSide, database = "shop"): string {
-    const script = execFileSync(join(this.binDir, "pg_dump"), ["--schema-only", side.uri + database]).toString();
+  dumpSchema(server: StandaloneServer, database = "shop"): string {
+    const script = execFileSync(join(this.binDir, "pg_dump"), ["--schema-only", server.uri + database]).toString();
     return script.replaceAll(/^\\(un)?restrict .*$/gm, "");
   }
 
   /** A dump of all roles, databases, schemas and rows. */
-  async everythingOf(side: OldSide): Promise<string> {
-    const { stdout } = await promisify(execFile)(join(this.binDir, "pg_dumpall"), ["--dbname", side.uri]);
+  async dumpAll(server: StandaloneServer): Promise<string> {
+    const { stdout } = await promisify(execFile)(join(this.binDir, "pg_dumpall"), ["--dbname", server.uri]);
     return stdout.replaceAll(/^\\(un)?restrict .*$/gm, "");
   }
 
   /** The schema of the source, as the target's version dumps it after a plain dump and restore. */
-  async restoredDefinitions(): Promise<string> {
-    await this.target.ask("create database restored");
+  async restoredSchema(): Promise<string> {
+    await this.target.query("create database restored");
     const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.target.uri}restored`];
-    execFileSync(join(this.binDir, "psql"), args, { input: this.definitionsOf(this.source) });
-    return this.definitionsOf(this.target, "restored");
+    execFileSync(join(this.binDir, "psql"), args, { input: this.dumpSchema(this.source) });
+    return this.dumpSchema(this.target, "restored");
   }
 }

@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "./cluster.js";
 import type { MigrationPair } from "./migration_pair.js";
-import type { OldSide } from "./old_side.js";
+import type { StandaloneServer } from "./old_side.js";
 import { waitFor } from "./waiting.js";
 
 /** The prefix of the password. It needs no escaping, so it can be searched for in any output. */
@@ -26,52 +26,52 @@ export const OBSERVED = `
   create unique index on labels (name) where observe('label', 0)`;
 
 /** @param since an offset in the log. */
-export async function rolesThatRan(server: OldSide, place: string, since = 0): Promise<readonly string[]> {
-  const lines = (await server.log()).slice(since).matchAll(new RegExp(`LOG: {2}${place} ran as (\\w+)`, "g"));
+export async function rolesThatRan(server: StandaloneServer, site: string, since = 0): Promise<readonly string[]> {
+  const lines = (await server.log()).slice(since).matchAll(new RegExp(`LOG: {2}${site} ran as (\\w+)`, "g"));
   return [...new Set([...lines].map(([, role = ""]) => role))].sort();
 }
 
 /** The target adds the column during apply, and checks its default against the domain. */
 export async function rolesThatAddColumn({ source, target }: MigrationPair): Promise<readonly string[]> {
   const since = (await target.log()).length;
-  await source.ask("set role guest; alter table orders add amounts observed[] default '{1}'", "shop");
+  await source.query("set role guest; alter table orders add amounts observed[] default '{1}'", "shop");
   const type = "select atttypid::regtype from pg_attribute where attrelid = 'orders'::regclass and attname = 'amounts'";
-  await arrives(target, type, "observed[]");
+  await untilValue(target, type, "observed[]");
   return rolesThatRan(target, "domain", since);
 }
 
-export async function appliesAsOwner(server: OldSide): Promise<boolean> {
-  return Number(await server.ask("show server_version_num")) >= 160_000;
+export async function appliesAsOwner(server: StandaloneServer): Promise<boolean> {
+  return Number(await server.query("show server_version_num")) >= 160_000;
 }
 
-export async function arrives(server: OldSide, sql: string, value: string): Promise<void> {
-  await waitFor(`${sql} to return ${value}`, HEAL_MS, async () => (await server.ask(sql, "shop")) === value);
+export async function untilValue(server: StandaloneServer, sql: string, value: string): Promise<void> {
+  await waitFor(`${sql} to return ${value}`, HEAL_MS, async () => (await server.query(sql, "shop")) === value);
 }
 
 /** Requires a password from every role except `postgres`. */
-export async function requirePasswords(server: OldSide, rejected?: string): Promise<void> {
+export async function requirePasswords(server: StandaloneServer, rejected?: string): Promise<void> {
   const rules = [
     ...(rejected === undefined ? [] : [[rejected, "reject"]]),
     ["postgres", "trust"],
     ["all", "scram-sha-256"],
   ];
   const lines = rules.map(([role, method]) => `('host all ${role} ${HOST}/32 ${method}')`);
-  await server.ask(`copy (values ${lines.join()}) to ${escapeLiteral((await server.ask("show hba_file")) ?? "")}`);
+  await server.query(`copy (values ${lines.join()}) to ${escapeLiteral((await server.query("show hba_file")) ?? "")}`);
   await reload(server);
 }
 
-async function reload(server: OldSide): Promise<void> {
-  const loaded = () => server.ask("select pg_conf_load_time()::text");
+async function reload(server: StandaloneServer): Promise<void> {
+  const loaded = () => server.query("select pg_conf_load_time()::text");
   const before = await loaded();
-  await server.ask("select pg_reload_conf()");
+  await server.query("select pg_reload_conf()");
   await waitFor("the configuration to be reloaded", HEAL_MS, async () => (await loaded()) !== before);
 }
 
 /** Returns endpoints with passwords, and makes both servers log every statement. */
 export async function withPasswords({ source, target, from, to }: MigrationPair) {
-  await source.ask(`create role operator login superuser password ${escapeLiteral(FULL_PASSWORD)}`);
+  await source.query(`create role operator login superuser password ${escapeLiteral(FULL_PASSWORD)}`);
   for (const server of [source, target]) {
-    await server.ask("alter system set log_statement = 'all'");
+    await server.query("alter system set log_statement = 'all'");
     await requirePasswords(server);
   }
   return {
@@ -80,8 +80,8 @@ export async function withPasswords({ source, target, from, to }: MigrationPair)
   };
 }
 
-export async function passwordsIn(server: OldSide): Promise<readonly string[]> {
-  const file = await server.ask("select pg_read_file('quorate_move.pgpass')");
+export async function passwordsIn(server: StandaloneServer): Promise<readonly string[]> {
+  const file = await server.query("select pg_read_file('quorate_move.pgpass')");
   return [...(file ?? "").matchAll(/^\*:\*:\*:\w+:(.*)$/gm)].map(([, password = ""]) => password);
 }
 
@@ -96,14 +96,14 @@ export async function expectNoSecrets(
   logged = true,
 ): Promise<void> {
   for (const server of [source, target]) {
-    const text = `${await server.ask(READABLE, "quorate_move")}${logged ? await server.log() : ""}`;
+    const text = `${await server.query(READABLE, "quorate_move")}${logged ? await server.log() : ""}`;
     expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
   }
 }
 
 export async function expectNothingLeft({ source, target }: MigrationPair): Promise<void> {
-  const left = `
+  const leftovers = `
     select concat(array(select rolname from pg_roles where rolname ~ '^quorate_move'),
                   array(select name from pg_ls_dir('.') as name where name ~ '^quorate_move'))`;
-  for (const server of [source, target]) expect(await server.ask(left)).toBe("{}{}");
+  for (const server of [source, target]) expect(await server.query(leftovers)).toBe("{}{}");
 }

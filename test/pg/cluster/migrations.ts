@@ -1,6 +1,6 @@
-/** Schema changes that applications make during a migration. Each case has its own schema, set up by `BEGINNING`. */
+/** Schema changes that applications make during a migration. Each case has its own schema, set up by `INITIAL_SCHEMA`. */
 
-export interface Migration {
+export interface SchemaChange {
   readonly before?: string;
   /** Each step is one transaction. */
   readonly steps: readonly string[];
@@ -8,7 +8,7 @@ export interface Migration {
   readonly keeps?: string;
 }
 
-export const BEGINNING = `
+export const INITIAL_SCHEMA = `
   create table t (id serial primary key, a int, b int, s varchar(3));
   insert into t (a, b, s) values (1, 2, 'one'), (3, 4, 'two')`;
 
@@ -19,10 +19,10 @@ const PARTITIONS = `
   insert into p values (1, 1), (11, 11)`;
 const SWAP_TABLES = "alter table t rename to x; alter table u rename to t; alter table x rename to u";
 const SWAP_COLUMNS = "alter table t rename a to x; alter table t rename b to a; alter table t rename x to b";
-const SECOND = "create table u (like t including all)";
+const SECOND_TABLE = "create table u (like t including all)";
 const MOOD = "create type mood as enum ('sad', 'glad'); alter table t add m mood default 'sad'";
 
-export const MIGRATIONS: Readonly<Record<string, Migration>> = {
+export const SCHEMA_CHANGES: Readonly<Record<string, SchemaChange>> = {
   untouched: { steps: [WRITE, "truncate t", WRITE], keeps: "t" },
   default_of_the_moment: { steps: ["alter table t add at timestamptz default now()", WRITE], keeps: "t" },
   default_dropped_as_by_django: {
@@ -57,9 +57,9 @@ export const MIGRATIONS: Readonly<Record<string, Migration>> = {
   },
   columns_swapped: { steps: [WRITE, SWAP_COLUMNS, WRITE], keeps: "t" },
   columns_swapped_and_back: { steps: [SWAP_COLUMNS, WRITE, SWAP_COLUMNS], keeps: "t" },
-  tables_swapped: { before: SECOND, steps: [WRITE, SWAP_TABLES, WRITE], keeps: "u" },
-  tables_swapped_and_back: { before: SECOND, steps: [SWAP_TABLES, WRITE, SWAP_TABLES], keeps: "t" },
-  table_again: { steps: [WRITE, "drop table t", BEGINNING, "update t set a = 9"] },
+  tables_swapped: { before: SECOND_TABLE, steps: [WRITE, SWAP_TABLES, WRITE], keeps: "u" },
+  tables_swapped_and_back: { before: SECOND_TABLE, steps: [SWAP_TABLES, WRITE, SWAP_TABLES], keeps: "t" },
+  table_again: { steps: [WRITE, "drop table t", INITIAL_SCHEMA, "update t set a = 9"] },
   table_dropped: { steps: [WRITE, "drop table t"] },
   table_replaced: {
     steps: [
@@ -153,7 +153,7 @@ export const MIGRATIONS: Readonly<Record<string, Migration>> = {
 };
 
 /** Rows arrive under names that polling never observes. Without an event trigger, the whole copy must be restarted. */
-export const NEED_A_TRIGGER: Readonly<Record<string, Migration>> = {
+export const CHANGES_NEEDING_EVENT_TRIGGER: Readonly<Record<string, SchemaChange>> = {
   column_for_a_while: {
     steps: [
       "alter table t add c bigint",

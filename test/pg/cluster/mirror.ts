@@ -12,10 +12,10 @@ export class Mirror {
   readonly notes: string[] = [];
   readonly lsns: string[] = [];
   /** The keys of all inserts received after the snapshot. */
-  readonly shown = new Set<string>();
+  readonly insertedKeys = new Set<string>();
   readonly feed: Feed;
   readonly #stop = new AbortController();
-  readonly #over: Promise<unknown>;
+  readonly #finished: Promise<unknown>;
   #failure: unknown = null;
 
   constructor(
@@ -25,12 +25,12 @@ export class Mirror {
   ) {
     const { pauseMs = 0, ...rest } = options;
     this.feed = feed({
-      uri: allNodes(cluster),
+      uri: multiHostUri(cluster),
       signal: this.#stop.signal,
       onNote: (note) => this.notes.push(note),
       ...rest,
     });
-    this.#over = this.#read(pauseMs).catch((error: unknown) => {
+    this.#finished = this.#read(pauseMs).catch((error: unknown) => {
       this.#failure = error;
     });
   }
@@ -40,7 +40,7 @@ export class Mirror {
     return this.#failure;
   }
 
-  async has(key: string | number, deadlineMs: number): Promise<void> {
+  async untilRow(key: string | number, deadlineMs: number): Promise<void> {
     await waitFor(`the consumer to receive row ${key}`, deadlineMs, () => {
       if (this.#failure !== null) throw this.#failure;
       return this.rows.has(String(key));
@@ -49,7 +49,7 @@ export class Mirror {
 
   async stop(): Promise<void> {
     this.#stop.abort();
-    await this.#over;
+    await this.#finished;
   }
 
   async #read(pauseMs: number): Promise<void> {
@@ -64,7 +64,7 @@ export class Mirror {
 
   async #apply({ changes, snapshot }: Transaction): Promise<void> {
     for await (const change of changes) {
-      if (change.kind === "insert" && !snapshot) this.shown.add(String(change.row[this.key]));
+      if (change.kind === "insert" && !snapshot) this.insertedKeys.add(String(change.row[this.key]));
       this.#change(change);
     }
   }
@@ -80,7 +80,7 @@ export class Mirror {
   }
 }
 
-export function allNodes(cluster: TestCluster): string {
+export function multiHostUri(cluster: TestCluster): string {
   return `postgresql://postgres@${cluster.plan.nodes.map(({ pgPort }) => `${HOST}:${pgPort}`).join(",")}/postgres`;
 }
 

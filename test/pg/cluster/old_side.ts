@@ -4,10 +4,10 @@ import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
-import { connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { giveTo, spawnIdentity } from "../../../src/platform/os_user.js";
+import { chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { type Binaries, findBinaries, MAJOR_MIN } from "../../../src/postgres/programs/binaries.js";
 import { fence } from "../../../src/postgres/server/fence.js";
 import { copyOfInitdb } from "../harness/initdb_template.js";
@@ -16,7 +16,7 @@ import { clusterBinaries } from "./binaries.js";
 
 const run = promisify(execFile);
 const CONNECT_MS = 15_000;
-const LOG_SHOWN = 2_000;
+const LOG_TAIL_CHARS = 2_000;
 const CONF = [
   "shared_buffers = '16MB'",
   "dynamic_shared_memory_type = mmap",
@@ -31,13 +31,13 @@ const HBA = `host all all ${HOST}/32 trust\nhost replication all ${HOST}/32 trus
 const LINEAGES = 4;
 let started = 0;
 
-interface Wishes {
+interface StandaloneOptions {
   readonly of?: Binaries;
   /** Lines for postgresql.conf. */
   readonly conf?: readonly string[];
 }
 
-export class OldSide {
+export class StandaloneServer {
   private constructor(
     readonly port: number,
     private readonly dataDir: string,
@@ -46,40 +46,40 @@ export class OldSide {
   ) {}
 
   /** Defaults to the oldest supported version if the distribution has it, and otherwise to the cluster's version. */
-  static async start(folder: string, { of, conf = [] }: Wishes = {}): Promise<OldSide> {
+  static async start(directory: string, { of, conf = [] }: StandaloneOptions = {}): Promise<StandaloneServer> {
     const binaries =
       of ??
       (await findBinaries({ sources: ["distribution"], major: MAJOR_MIN, user: testUser }).catch(clusterBinaries));
-    const home = await mkdtemp(join(folder, "old-"));
-    await giveTo(testUser, home);
+    const rootDir = await mkdtemp(join(directory, "old-"));
+    await chownToUser(testUser, rootDir);
     const [port = 0] = await freePorts(1);
-    const dataDir = join(home, "pgdata");
+    const dataDir = join(rootDir, "pgdata");
     await copyOfInitdb({ binaries, user: testUser, dataDir, walSegmentSizeMb: 16 }, started++ % LINEAGES);
-    const more = [`port = ${port}`, `unix_socket_directories = '${home}'`, ""];
-    await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...conf, ...more].join("\n"));
+    const addressLines = [`port = ${port}`, `unix_socket_directories = '${rootDir}'`, ""];
+    await writeFile(join(dataDir, "postgresql.conf"), [...CONF, ...conf, ...addressLines].join("\n"));
     await writeFile(join(dataDir, "pg_hba.conf"), HBA);
-    const side = new OldSide(port, dataDir, binaries, home);
+    const server = new StandaloneServer(port, dataDir, binaries, rootDir);
     onTestFinished(async ({ task }) => {
-      await side.kill();
+      await server.kill();
       // Subscription workers report their errors only in the server log.
-      if (task.result?.state === "fail") process.stderr.write((await side.log()).slice(-LOG_SHOWN));
+      if (task.result?.state === "fail") process.stderr.write((await server.log()).slice(-LOG_TAIL_CHARS));
     });
-    await side.run();
-    return side;
+    await server.run();
+    return server;
   }
 
   /** Returns a stopped standby with the server's current state, including its replication slots. */
-  async clone(): Promise<OldSide> {
-    const home = await mkdtemp(join(this.dataDir, "..", "..", "standby-"));
-    await giveTo(testUser, home);
-    const dataDir = join(home, "pgdata");
-    await this.ask("checkpoint");
+  async clone(): Promise<StandaloneServer> {
+    const rootDir = await mkdtemp(join(this.dataDir, "..", "..", "standby-"));
+    await chownToUser(testUser, rootDir);
+    const dataDir = join(rootDir, "pgdata");
+    await this.query("checkpoint");
     await this.kill();
     await run("cp", ["-a", this.dataDir, dataDir]);
     await this.run();
     await writeFile(join(dataDir, "standby.signal"), "");
-    await giveTo(testUser, join(dataDir, "standby.signal"));
-    const standby = new OldSide(this.port, dataDir, this.binaries, this.socketDir);
+    await chownToUser(testUser, join(dataDir, "standby.signal"));
+    const standby = new StandaloneServer(this.port, dataDir, this.binaries, this.socketDir);
     onTestFinished(() => standby.kill());
     return standby;
   }
@@ -106,16 +106,16 @@ export class OldSide {
 
   /** Restarts the server with a locale that no other server on this host has. */
   async restartWithLocale(name: string): Promise<void> {
-    const folder = join(this.dataDir, "..", "locales");
-    await cp("/usr/lib/locale/C.utf8", join(folder, name), { recursive: true });
+    const directory = join(this.dataDir, "..", "locales");
+    await cp("/usr/lib/locale/C.utf8", join(directory, name), { recursive: true });
     await this.kill();
-    await this.run({ ...process.env, LOCPATH: `${folder}:/usr/lib/locale` });
+    await this.run({ ...process.env, LOCPATH: `${directory}:/usr/lib/locale` });
   }
 
   /** @param rejects whether pg_hba.conf rejects the role. Pass false to allow it again. */
   async reject(role: string, rejects: boolean): Promise<void> {
     await writeFile(join(this.dataDir, "pg_hba.conf"), rejects ? `host all ${role} ${HOST}/32 reject\n${HBA}` : HBA);
-    await this.ask("select pg_reload_conf()");
+    await this.query("select pg_reload_conf()");
   }
 
   /** Simulates a crash of the host. */
@@ -123,7 +123,7 @@ export class OldSide {
     await fence({ dataDir: this.dataDir });
   }
 
-  async ask(sql: string, database = "postgres", user = "postgres"): Promise<string | null> {
+  async query(sql: string, database = "postgres", user = "postgres"): Promise<string | null> {
     const client = await connect({ host: HOST, port: this.port, database, user }, CONNECT_MS);
     try {
       // A multi-statement query returns several results.
@@ -131,7 +131,7 @@ export class OldSide {
       const value = results.at(-1)?.rows[0]?.[0];
       return value === null || value === undefined ? null : String(value);
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 }

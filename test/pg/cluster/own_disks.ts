@@ -1,10 +1,10 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chooseOsUser, giveTo } from "../../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import type { TestCluster } from "./cluster.js";
 
 /** Runs a sidecar in its own mount namespace. The wrapper forwards signals to it and propagates its exit status. */
-const STARTER = `
+const WRAPPER_SCRIPT = `
 import { spawn } from "node:child_process";
 const mount = 'mount --bind "$1" "$2" && shift 2 && exec "$@"';
 const [disk, path, program] = PLACES;
@@ -15,14 +15,17 @@ child.on("exit", (code, signal) => (signal === null ? process.exit(code) : proce
 `;
 
 /** Bind-mounts `folder` at `path` for the next sidecar of this node and all its children. */
-export async function mountFor(cluster: TestCluster, id: string, folder: string, path: string): Promise<void> {
-  const starter = join(cluster.home.dir, `${id}-disk.mjs`);
-  await writeFile(starter, STARTER.replace("PLACES", JSON.stringify([folder, path, cluster.programOf(id)])));
-  cluster.starters.set(id, starter);
+export async function mountFor(cluster: TestCluster, id: string, directory: string, path: string): Promise<void> {
+  const wrapper = join(cluster.home.dir, `${id}-disk.mjs`);
+  await writeFile(
+    wrapper,
+    WRAPPER_SCRIPT.replace("PLACES", JSON.stringify([directory, path, cluster.entryPointOf(id)])),
+  );
+  cluster.wrappers.set(id, wrapper);
 }
 
 /** Gives each node a private directory at the same path, as if the nodes ran on separate hosts. */
-export class OwnDisks {
+export class PrivateDisks {
   private constructor(
     /** The mount point on every node. */
     readonly path: string,
@@ -30,15 +33,15 @@ export class OwnDisks {
   ) {}
 
   /** Affects only sidecars that are started afterwards. */
-  static async give(cluster: TestCluster): Promise<OwnDisks> {
+  static async create(cluster: TestCluster): Promise<PrivateDisks> {
     const { dir } = cluster.home;
     const user = await chooseOsUser({});
-    const disks = new OwnDisks(join(dir, "disk"), join(dir, "disks"));
+    const disks = new PrivateDisks(join(dir, "disk"), join(dir, "disks"));
     await mkdir(disks.path);
     for (const id of cluster.ids) {
       const disk = disks.of(id);
       await mkdir(disk, { recursive: true });
-      await giveTo(user, disk);
+      await chownToUser(user, disk);
       await mountFor(cluster, id, disk, disks.path);
     }
     return disks;

@@ -8,12 +8,12 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
 /** The address of a DNS server that never responds, as if its host were down. */
-const SILENT = "127.0.0.253";
+const UNRESPONSIVE_DNS = "127.0.0.253";
 /** The default timeout of one DNS query. */
 const QUERY_TIMEOUT_MS = 5_000;
 
 /** Whether this user can create a mount namespace, and so give processes a private /etc/hosts. */
-export function mayMount(): Promise<boolean> {
+export function canCreateMountNamespace(): Promise<boolean> {
   return promisify(execFile)("unshare", ["-m", "true"]).then(
     () => true,
     () => false,
@@ -24,7 +24,7 @@ export function mayMount(): Promise<boolean> {
  * Runs a sidecar in its own mount namespace, with the test's /etc/hosts and /etc/resolv.conf. The wrapper forwards
  * signals to it and propagates its exit status.
  */
-const STARTER = `
+const WRAPPER_SCRIPT = `
 import { spawn } from "node:child_process";
 const mount = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"';
 const [hosts, resolver, program] = PLACES;
@@ -38,8 +38,8 @@ child.on("exit", (code, signal) => (signal === null ? process.exit(code) : proce
  * Makes the nodes address each other by host names that only they can resolve, so that a test can break name
  * resolution.
  */
-export class OwnNames {
-  readonly #at = new Map<string, string>();
+export class PrivateDns {
+  readonly #addresses = new Map<string, string>();
 
   private constructor(
     private readonly cluster: TestCluster,
@@ -48,14 +48,14 @@ export class OwnNames {
   ) {}
 
   /** Affects only sidecars that are started afterwards. Choose their versions first. */
-  static async give(cluster: TestCluster): Promise<OwnNames> {
+  static async create(cluster: TestCluster): Promise<PrivateDns> {
     const { dir } = cluster.home;
     const files = { hosts: join(dir, "hosts"), resolver: join(dir, "resolv.conf") };
-    const server = createSocket("udp4").bind(53, SILENT);
+    const server = createSocket("udp4").bind(53, UNRESPONSIVE_DNS);
     await once(server, "listening");
-    const names = new OwnNames(cluster, files, server);
-    await writeFile(files.resolver, `nameserver ${SILENT}\n`);
-    for (const id of cluster.ids) await names.move(id, HOST);
+    const names = new PrivateDns(cluster, files, server);
+    await writeFile(files.resolver, `nameserver ${UNRESPONSIVE_DNS}\n`);
+    for (const id of cluster.ids) await names.setAddress(id, HOST);
 
     const config = join(dir, "by-name.yaml");
     let text = await readFile(cluster.home.config, "utf8");
@@ -63,11 +63,11 @@ export class OwnNames {
     // Without TLS, addresses other than loopback require `insecure: true`.
     await writeFile(config, text.includes("tls:") ? text : `${text}insecure: true\n`);
     for (const id of cluster.ids) {
-      const starter = join(dir, `${id}-named.mjs`);
-      const places = JSON.stringify([files.hosts, files.resolver, cluster.programOf(id)]);
-      await writeFile(starter, STARTER.replace("PLACES", places));
+      const wrapper = join(dir, `${id}-named.mjs`);
+      const paths = JSON.stringify([files.hosts, files.resolver, cluster.entryPointOf(id)]);
+      await writeFile(wrapper, WRAPPER_SCRIPT.replace("PLACES", paths));
       cluster.configs.set(id, config);
-      cluster.starters.set(id, starter);
+      cluster.wrappers.set(id, wrapper);
     }
     return names;
   }
@@ -76,19 +76,19 @@ export class OwnNames {
   end(): void {
     for (const id of this.cluster.ids) {
       this.cluster.configs.delete(id);
-      this.cluster.starters.delete(id);
+      this.cluster.wrappers.delete(id);
     }
     this.server.close();
   }
 
   /** Points the node's host name at another address. */
-  async move(id: string, address: string): Promise<void> {
-    this.#at.set(id, address);
-    await this.comeBack();
+  async setAddress(id: string, address: string): Promise<void> {
+    this.#addresses.set(id, address);
+    await this.restoreResolution();
   }
 
   /** Empties the hosts file, so that every lookup goes to the unresponsive DNS server. */
-  async goAway(): Promise<void> {
+  async breakResolution(): Promise<void> {
     await writeFile(this.files.hosts, "127.0.0.1 localhost\n");
   }
 
@@ -99,7 +99,7 @@ export class OwnNames {
   async blockLookups(): Promise<() => void> {
     const pending: [Buffer, RemoteInfo][] = [];
     this.server.on("message", (query, from) => pending.push([query, from]));
-    await writeFile(this.files.resolver, `nameserver ${SILENT}\noptions timeout:30 attempts:5\n`);
+    await writeFile(this.files.resolver, `nameserver ${UNRESPONSIVE_DNS}\noptions timeout:30 attempts:5\n`);
     return () => {
       const timer = setInterval(() => {
         for (const [query, { port, address }] of pending.splice(0)) this.server.send(nxdomain(query), port, address);
@@ -108,8 +108,8 @@ export class OwnNames {
     };
   }
 
-  async comeBack(): Promise<void> {
-    const lines = [...this.#at].map(([id, address]) => `${address} ${id}.db.example\n`);
+  async restoreResolution(): Promise<void> {
+    const lines = [...this.#addresses].map(([id, address]) => `${address} ${id}.db.example\n`);
     await writeFile(this.files.hosts, `127.0.0.1 localhost\n${lines.join("")}`);
   }
 }

@@ -1,14 +1,14 @@
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-const GROUPS = "/sys/fs/cgroup/cpu";
+const CGROUP_ROOT = "/sys/fs/cgroup/cpu";
 const PERIOD_US = 100_000;
 
 /** Whether a test can limit CPU time on this machine. Requires root and cgroup v1. */
-export function canRation(): boolean {
+export function canLimitCpu(): boolean {
   try {
-    accessSync(join(GROUPS, "cpu.cfs_quota_us"), constants.R_OK);
-    accessSync(GROUPS, constants.W_OK);
+    accessSync(join(CGROUP_ROOT, "cpu.cfs_quota_us"), constants.R_OK);
+    accessSync(CGROUP_ROOT, constants.W_OK);
     return true;
   } catch {
     return false;
@@ -16,37 +16,38 @@ export function canRation(): boolean {
 }
 
 /** Limits processes and their children to a fraction of a CPU, as in a small container. */
-export class PartOfACore {
+export class CpuQuota {
   private readonly group: string;
 
-  constructor(name: string, part: number) {
-    this.group = join(GROUPS, `quorate-test-${process.pid}-${name}`);
+  constructor(name: string, fraction: number) {
+    this.group = join(CGROUP_ROOT, `quorate-test-${process.pid}-${name}`);
     mkdirSync(this.group);
     writeFileSync(join(this.group, "cpu.cfs_period_us"), String(PERIOD_US));
-    writeFileSync(join(this.group, "cpu.cfs_quota_us"), String(Math.round(part * PERIOD_US)));
+    writeFileSync(join(this.group, "cpu.cfs_quota_us"), String(Math.round(fraction * PERIOD_US)));
   }
 
-  take(pid: number): void {
+  add(pid: number): void {
     writeFileSync(join(this.group, "cgroup.procs"), String(pid));
   }
 
   /** Lifts the limit from any remaining processes and removes the cgroup. */
-  giveBack(): void {
+  release(): void {
     if (!existsSync(this.group)) return;
     const members = join(this.group, "cgroup.procs");
     // A process may fork between listing the members and moving them.
-    for (let pids = inside(members); pids.length > 0; pids = inside(members)) for (const pid of pids) moveOut(pid);
+    for (let pids = readPids(members); pids.length > 0; pids = readPids(members))
+      for (const pid of pids) moveToRootGroup(pid);
     rmdirSync(this.group);
   }
 }
 
-function inside(members: string): readonly string[] {
+function readPids(members: string): readonly string[] {
   return readFileSync(members, "utf8").split("\n").filter(Boolean);
 }
 
-function moveOut(pid: string): void {
+function moveToRootGroup(pid: string): void {
   try {
-    writeFileSync(join(GROUPS, "cgroup.procs"), pid);
+    writeFileSync(join(CGROUP_ROOT, "cgroup.procs"), pid);
   } catch (error) {
     // The process has exited in the meantime.
     if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;

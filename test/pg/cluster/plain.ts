@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { giveTo, spawnIdentity } from "../../../src/platform/os_user.js";
+import { chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { readPostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import { stopFast } from "../../../src/postgres/server/fence.js";
 import { initdb } from "../../../src/postgres/server/initdb.js";
@@ -19,22 +19,22 @@ const HBA = ["local all all trust", "local replication all trust", `host all all
 const STOP_MS = 60_000;
 const run = promisify(execFile);
 
-export function plainDir(cluster: TestCluster, id: string): string {
+export function unmanagedDataDir(cluster: TestCluster, id: string): string {
   return join(cluster.node(id).dataDir, "pgdata");
 }
 
 /** Creates an unmanaged server: the result of initdb, with its own postgresql.conf and pg_hba.conf. */
-export async function makePlain(cluster: TestCluster, id: string): Promise<void> {
-  const dataDir = plainDir(cluster, id);
-  const home = cluster.node(id).dataDir;
-  await mkdir(home, { recursive: true });
-  await giveTo(testUser, home);
+export async function createUnmanaged(cluster: TestCluster, id: string): Promise<void> {
+  const dataDir = unmanagedDataDir(cluster, id);
+  const nodeDir = cluster.node(id).dataDir;
+  await mkdir(nodeDir, { recursive: true });
+  await chownToUser(testUser, nodeDir);
   await initdb({ binaries: await clusterBinaries(), user: testUser, dataDir, superuser: "postgres" });
   await writeFile(join(dataDir, "postgresql.conf"), CONF);
   await writeFile(join(dataDir, "pg_hba.conf"), [...HBA, `host replication all ${HOST}/32 trust`, ""].join("\n"));
 }
 
-export function startPlain(cluster: TestCluster, id: string, more: readonly string[] = []): Promise<void> {
+export function startUnmanaged(cluster: TestCluster, id: string, more: readonly string[] = []): Promise<void> {
   const settings = [`port=${cluster.node(id).pgPort}`, `listen_addresses=${HOST}`, ...more];
   return startWith(
     cluster,
@@ -49,43 +49,43 @@ export function startAsConfigured(cluster: TestCluster, id: string): Promise<voi
 }
 
 async function startWith(cluster: TestCluster, id: string, more: readonly string[]): Promise<void> {
-  const dataDir = plainDir(cluster, id);
-  const home = cluster.node(id).dataDir;
-  const args = [...more, "-c", `unix_socket_directories="${home}"`].map((arg) => `'${arg}'`).join(" ");
-  const logFile = join(home, "plain.log");
+  const dataDir = unmanagedDataDir(cluster, id);
+  const nodeDir = cluster.node(id).dataDir;
+  const args = [...more, "-c", `unix_socket_directories="${nodeDir}"`].map((arg) => `'${arg}'`).join(" ");
+  const logFile = join(nodeDir, "plain.log");
   const { binDir } = await clusterBinaries();
   // Use pg_ctl, so that the postmaster has no parent process that could restart it.
   await run(join(binDir, "pg_ctl"), ["start", "-W", "-s", "-D", dataDir, "-l", logFile, "-o", args], {
     ...spawnIdentity(testUser),
-    cwd: home,
+    cwd: nodeDir,
   });
-  let said = "";
+  let logTail = "";
   await waitForValue(
-    () => `the unmanaged server on ${id} to be ready: ${said}`,
+    () => `the unmanaged server on ${id} to be ready: ${logTail}`,
     HEAL_MS,
     async () => {
-      said = (await readFile(logFile, "utf8")).slice(-500);
+      logTail = (await readFile(logFile, "utf8")).slice(-500);
       const status = (await readPostmasterPid(dataDir))?.status;
       return status === "ready" || status === "standby" ? true : null;
     },
   );
 }
 
-export function stopPlain(cluster: TestCluster, id: string): Promise<void> {
-  return stopFast({ dataDir: plainDir(cluster, id), deadlineMs: STOP_MS });
+export function stopUnmanaged(cluster: TestCluster, id: string): Promise<void> {
+  return stopFast({ dataDir: unmanagedDataDir(cluster, id), deadlineMs: STOP_MS });
 }
 
 /** Copies the data directory of `from`, which must be stopped. */
-export async function copyPlain(cluster: TestCluster, from: string, to: string): Promise<void> {
-  const home = cluster.node(to).dataDir;
-  await mkdir(home, { recursive: true });
-  await giveTo(testUser, home);
-  await copyDirectory(plainDir(cluster, from), plainDir(cluster, to));
+export async function copyUnmanaged(cluster: TestCluster, from: string, to: string): Promise<void> {
+  const nodeDir = cluster.node(to).dataDir;
+  await mkdir(nodeDir, { recursive: true });
+  await chownToUser(testUser, nodeDir);
+  await copyDirectory(unmanagedDataDir(cluster, from), unmanagedDataDir(cluster, to));
 }
 
 /** Configures a stopped copy as a standby of `primary`. */
 export async function makeStandby(cluster: TestCluster, id: string, primary: string): Promise<void> {
-  const dataDir = plainDir(cluster, id);
+  const dataDir = unmanagedDataDir(cluster, id);
   const conninfo = `host=${HOST} port=${cluster.node(primary).pgPort} user=postgres application_name=${id}`;
   await writeFile(join(dataDir, "postgresql.auto.conf"), `primary_conninfo = '${conninfo}'\n`);
   await writeFile(join(dataDir, "standby.signal"), "");
@@ -99,22 +99,22 @@ async function chownAll(path: string): Promise<void> {
 }
 
 /** Starts a primary on the first node and standbys on the given nodes. */
-export async function plainWithStandbys(cluster: TestCluster, standbys: readonly string[]): Promise<void> {
-  await makePlain(cluster, "n1");
-  await chownAll(plainDir(cluster, "n1"));
-  await startPlain(cluster, "n1");
-  await cluster.askPostgres("n1", "create table kept as select generate_series(1, 1000) as n");
-  await stopPlain(cluster, "n1");
+export async function startUnmanagedWithStandbys(cluster: TestCluster, standbys: readonly string[]): Promise<void> {
+  await createUnmanaged(cluster, "n1");
+  await chownAll(unmanagedDataDir(cluster, "n1"));
+  await startUnmanaged(cluster, "n1");
+  await cluster.queryValue("n1", "create table kept as select generate_series(1, 1000) as n");
+  await stopUnmanaged(cluster, "n1");
   for (const id of standbys) {
-    await copyPlain(cluster, "n1", id);
+    await copyUnmanaged(cluster, "n1", id);
     await makeStandby(cluster, id, "n1");
   }
-  await startPlain(cluster, "n1");
-  for (const id of standbys) await startPlain(cluster, id);
+  await startUnmanaged(cluster, "n1");
+  for (const id of standbys) await startUnmanaged(cluster, id);
 }
 
 /** Retries `quorate adopt` until it succeeds. It fails until the sidecars have inspected their servers. */
-export async function adoptPlain(cluster: TestCluster): Promise<void> {
+export async function adoptUnmanaged(cluster: TestCluster): Promise<void> {
   let last = "";
   await waitForValue(
     () => `the adoption to succeed: ${last}`,

@@ -1,34 +1,34 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster.js";
 
 const SLOT = "plain";
-const EVERY_MS = 20;
+const POLL_INTERVAL_MS = 20;
 const CHANGES = `select substring(data from 'n\\[bigint\\]:(-?\\d+)') as n from pg_logical_slot_get_changes('${SLOT}', null, null) where data like '%INSERT%'`;
 
 /**
  * A conventional logical decoding consumer. It reads from the leader, and recreates its slot on the new leader after a
  * failover.
  */
-export class PlainReader {
-  readonly shown = new Set<string>();
+export class LogicalDecodingReader {
+  readonly insertedKeys = new Set<string>();
   #stopping = false;
-  readonly #over: Promise<void>;
+  readonly #finished: Promise<void>;
 
   constructor(private readonly cluster: TestCluster) {
-    this.#over = this.#read();
+    this.#finished = this.#read();
   }
 
   async stop(): Promise<void> {
     this.#stopping = true;
-    await this.#over;
+    await this.#finished;
   }
 
   async #read(): Promise<void> {
     while (!this.#stopping) {
       for (const { pgPort: port } of this.cluster.plan.nodes) await this.#readFrom(port).catch(() => undefined);
-      await delay(EVERY_MS);
+      await delay(POLL_INTERVAL_MS);
     }
   }
 
@@ -43,11 +43,11 @@ export class PlainReader {
         await client.query(`select pg_create_logical_replication_slot('${SLOT}', 'test_decoding')`);
       while (!this.#stopping) {
         const changes = await client.query<{ n: string }>(CHANGES);
-        for (const { n } of changes.rows) this.shown.add(n);
-        await delay(EVERY_MS);
+        for (const { n } of changes.rows) this.insertedKeys.add(n);
+        await delay(POLL_INTERVAL_MS);
       }
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   }
 }

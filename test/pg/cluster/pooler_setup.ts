@@ -6,25 +6,25 @@ import { join } from "node:path";
 import type pg from "pg";
 import { onTestFinished } from "vitest";
 import type { ClusterConfig } from "../../../src/config/cluster_config.js";
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
-  type BouncerPlace,
-  endChild,
+  type BouncerOptions,
   hostsFile,
+  killChild,
   prepareBouncer,
   runBouncer,
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { Agent, type AgentOptions, answers } from "../../../src/pooler/agent.js";
-import { type CheckOptions, checkBouncer } from "../../../src/pooler/check.js";
+import { Agent, type AgentOptions, isPostgresReachable } from "../../../src/pooler/agent.js";
+import { type CheckOptions, checkPgBouncer } from "../../../src/pooler/check.js";
 import { Console } from "../../../src/pooler/console.js";
-import { sidecar } from "../../pooler/sidecar.js";
+import { fakeSidecar } from "../../pooler/sidecar.js";
 import { tempDir } from "../../temp_dir.js";
 import { testUser } from "../harness/instance.js";
 import { PGBOUNCER } from "./bouncer.js";
 import { HEAL_MS } from "./cluster.js";
-import { OldSide } from "./old_side.js";
+import { StandaloneServer } from "./old_side.js";
 import { waitFor } from "./waiting.js";
 
 type Node = "n1" | "n2";
@@ -32,7 +32,7 @@ type Server = Node | "other";
 const HOLD_MS = 60_000;
 
 /** The parts of pgbouncer.ini that existed before the agent was installed. */
-interface Existing {
+interface ExistingConfig {
   /** Database lines before and after the %include. */
   readonly before?: string;
   readonly after?: string;
@@ -45,9 +45,9 @@ async function forwarders(to: number) {
   const origins = new Map<number | undefined, Server>();
   const listen = async (name: Server) => {
     const server = createServer((socket) => {
-      const onward = createConnection(to, HOST, () => origins.set(onward.localPort, name));
-      for (const end of [socket, onward]) end.on("error", () => undefined).setNoDelay();
-      socket.pipe(onward).pipe(socket);
+      const upstream = createConnection(to, HOST, () => origins.set(upstream.localPort, name));
+      for (const end of [socket, upstream]) end.on("error", () => undefined).setNoDelay();
+      socket.pipe(upstream).pipe(socket);
     });
     await new Promise<void>((done) => server.listen(0, HOST, done));
     onTestFinished(() => void server.close());
@@ -56,29 +56,34 @@ async function forwarders(to: number) {
   return { origins, ports: { n1: await listen("n1"), n2: await listen("n2"), other: await listen("other") } };
 }
 
-export async function poolerSetup(existing: (at: Record<Server, string>) => Existing = () => ({})) {
+export async function poolerSetup(existing: (at: Record<Server, string>) => ExistingConfig = () => ({})) {
   const directory = await tempDir();
   await chmod(directory, 0o755);
-  const { origins, ports } = await forwarders((await OldSide.start(directory)).port);
+  const { origins, ports } = await forwarders((await StandaloneServer.start(directory)).port);
   const [port = 0] = await freePorts(1);
-  const place: BouncerPlace = { program: PGBOUNCER ?? "", folder: join(directory, "bouncer"), port, user: testUser };
+  const place: BouncerOptions = {
+    binary: PGBOUNCER ?? "",
+    directory: join(directory, "bouncer"),
+    port,
+    user: testUser,
+  };
   // The test process may run as a different user than PgBouncer.
   await prepareBouncer(place, "admin_users = pgbouncer\n");
-  await appendFile(join(place.folder, "users"), '"pgbouncer" ""\n"jobs" ""\n');
-  const [ini, file] = [join(place.folder, "pgbouncer.ini"), hostsFile(place)];
+  await appendFile(join(place.directory, "users"), '"pgbouncer" ""\n"jobs" ""\n');
+  const [ini, file] = [join(place.directory, "pgbouncer.ini"), hostsFile(place)];
   const plain = await readFile(ini, "utf8");
   const line = (server: Server) => `host=${HOST} port=${ports[server]} dbname=postgres`;
   const at = { n1: line("n1"), n2: line("n2"), other: line("other") };
-  const configure = ({ before = "", after = "", more = "" }: Existing) =>
+  const configure = ({ before = "", after = "", more = "" }: ExistingConfig) =>
     writeFile(ini, `${plain.replace(/%include.*/, (include) => `${before}\n${include}\n${after}`)}${more}\n`);
   await configure(existing(at));
   const process: ChildProcess = runBouncer(place);
-  onTestFinished(() => endChild(process));
-  await waitFor("PgBouncer to accept connections", HEAL_MS, () => answers({ host: HOST, port }, HEAL_MS));
+  onTestFinished(() => killChild(process));
+  await waitFor("PgBouncer to accept connections", HEAL_MS, () => isPostgresReachable({ host: HOST, port }, HEAL_MS));
   const console = await Console.open(place);
   onTestFinished(() => console.close());
 
-  const sidecars = { n1: await sidecar(), n2: await sidecar() };
+  const sidecars = { n1: await fakeSidecar(), n2: await fakeSidecar() };
   const nodes = (["n1", "n2"] as const).map((id) => {
     return { id, host: HOST, port: sidecars[id].port, data_dir: directory, postgres: { port: ports[id] } };
   });
@@ -89,8 +94,8 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   let leader: Node = "n1";
   let term = 1n;
   let askedMs = 0;
-  const pooler = () => sidecars[leader].told.at(-1)?.[0];
-  const isLed = () => route.includes(`:${ports[leader]}`);
+  const pooler = () => sidecars[leader].reports.at(-1)?.[0];
+  const routesToLeader = () => route.includes(`:${ports[leader]}`);
 
   const setup = {
     at,
@@ -115,26 +120,26 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
       const agent = new Agent({ ...options, databases: lines === undefined ? undefined : databases, ...more });
       onTestFinished(() => agent.close());
       sidecars[leader].desk.publish({ state: "serves", term, askedMs: null, port: ports[leader] });
-      await waitFor(() => `the agent to find the leader: ${logged.join("; ")}`, HEAL_MS, isLed);
+      await waitFor(() => `the agent to find the leader: ${logged.join("; ")}`, HEAL_MS, routesToLeader);
       return agent;
     },
     /** The findings of `--check`, without the recommendations to upgrade. */
     async check(more: Partial<CheckOptions> = {}) {
-      const { findings } = await checkBouncer({ console: place, file, holdMs: HOLD_MS, clusters: [config], ...more });
+      const { findings } = await checkPgBouncer({ console: place, file, holdMs: HOLD_MS, clusters: [config], ...more });
       return findings.filter(({ code }) => !["old_version", "max_prepared_statements"].includes(code));
     },
     /** The problem codes that the leader has received for `quorate status`. */
     problems: () => (pooler()?.problems ?? []).map(({ code }) => code),
     /** The number of messages that the leader has received from the agent. */
-    reports: () => sidecars[leader].told.length,
+    reports: () => sidecars[leader].reports.length,
     /** The agent's response to the leader's current hold request. */
     answer: () => (pooler()?.answer?.askedMs === askedMs ? pooler()?.answer : null),
-    ask() {
+    requestHold() {
       askedMs += 1;
       sidecars[leader].desk.publish({ state: "leaves", term, askedMs, port: ports[leader] });
     },
     async hold() {
-      setup.ask();
+      setup.requestHold();
       await waitFor(
         () => `the clients to be held: ${logged.join("; ")}`,
         HEAL_MS,
@@ -150,23 +155,23 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     async switchover() {
       await setup.hold();
       setup.promote();
-      await waitFor("the agent to find the new leader", HEAL_MS, isLed);
+      await waitFor("the agent to find the new leader", HEAL_MS, routesToLeader);
     },
     async client(database: string, user = "postgres") {
-      const client = await connect({ host: HOST, port, database, user }, CONNECT_PATIENTLY_MS);
-      onTestFinished(() => hangUp(client));
+      const client = await connect({ host: HOST, port, database, user }, LONG_CONNECT_TIMEOUT_MS);
+      onTestFinished(() => disconnect(client));
       return client;
     },
     async serverOf(client: pg.Client): Promise<Server | undefined> {
       const { rows } = await client.query<{ port: number }>("select inet_client_port() as port");
       return origins.get(rows[0]?.port);
     },
-    async shown(name: string) {
-      return (await console.ask("SHOW DATABASES")).find((row) => row.name === name);
+    async databaseRow(name: string) {
+      return (await console.query("SHOW DATABASES")).find((row) => row.name === name);
     },
     /** The number of clients of this database that are waiting for a server connection. */
     async waiting(database: string) {
-      const clients = await console.ask("SHOW CLIENTS");
+      const clients = await console.query("SHOW CLIENTS");
       return clients.filter((row) => row.database === database && row.state === "waiting").length;
     },
   };

@@ -17,13 +17,13 @@ export async function probe(port: number, line: string): Promise<Probe> {
   const startedMs = performance.now();
   const text = await new Promise<string>((resolve) => {
     const socket = connect({ host: HOST, port });
-    let heard = "";
+    let response = "";
     socket.setTimeout(DEADLINE_MS, () => socket.destroy());
     socket.on("data", (chunk) => {
-      heard += chunk.toString("latin1");
+      response += chunk.toString("latin1");
     });
     socket.on("error", () => undefined);
-    socket.once("close", () => resolve(heard));
+    socket.once("close", () => resolve(response));
     socket.write(`${line} HTTP/1.0\r\n\r\n`);
   });
   const code = Number(/^HTTP\/1\.\d (\d{3}) /.exec(text)?.[1] ?? 0);
@@ -49,7 +49,7 @@ export class Prober {
   }
 
   /** The nodes whose last response was 200. */
-  saying(path: "/primary" | "/replica"): readonly string[] {
+  passing(path: "/primary" | "/replica"): readonly string[] {
     return [...this.ports.keys()].filter((id) => this.latest.get(`${id} ${path}`) === 200).sort();
   }
 
@@ -61,15 +61,15 @@ export class Prober {
   private async watch(id: string, port: number): Promise<void> {
     while (!this.stopped) {
       for (const path of ["/primary", "/replica"]) {
-        const found = await probe(port, `OPTIONS ${path}`);
-        this.latest.set(`${id} ${path}`, found.code);
-        if (path === "/primary" && found.code === 200) this.sawPrimary(id, found);
+        const result = await probe(port, `OPTIONS ${path}`);
+        this.latest.set(`${id} ${path}`, result.code);
+        if (path === "/primary" && result.code === 200) this.recordPrimary(id, result);
       }
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   }
 
-  private sawPrimary(id: string, { startedMs, endedMs }: Probe): void {
+  private recordPrimary(id: string, { startedMs, endedMs }: Probe): void {
     const last = this.primaries.at(-1);
     if (last?.id === id) return;
     // An old leader's response may arrive after its successor's even though it was sent earlier.

@@ -1,7 +1,7 @@
-import { listProc, type ProcEntry, sendSignal, stillRuns } from "../../../src/local_cluster/proc_files.js";
+import { isStillRunning, listProc, type ProcEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { waitFor } from "./waiting.js";
 
-const GONE_MS = 60_000;
+const EXIT_TIMEOUT_MS = 60_000;
 
 /** Identifies a node's processes by its sidecar and its data directory. */
 export interface NodeProcesses {
@@ -12,23 +12,25 @@ export interface NodeProcesses {
 /** All processes that a power failure on the node's host would end. */
 export function listNode({ sidecarPid, dataDir }: NodeProcesses): readonly ProcEntry[] {
   const all = listProc();
-  const found = new Map<number, ProcEntry>();
+  const matches = new Map<number, ProcEntry>();
   for (const entry of all) {
     if (entry.pid === sidecarPid || isUnder(entry.cwd, dataDir) || entry.args.some((arg) => isUnder(arg, dataDir)))
-      found.set(entry.pid, entry);
+      matches.set(entry.pid, entry);
   }
-  for (let before = -1; before !== found.size; ) {
-    before = found.size;
-    for (const entry of all) if (found.has(entry.parent)) found.set(entry.pid, entry);
+  for (let before = -1; before !== matches.size; ) {
+    before = matches.size;
+    for (const entry of all) if (matches.has(entry.parent)) matches.set(entry.pid, entry);
   }
-  return [...found.values()];
+  return [...matches.values()];
 }
 
 /** The node's PostgreSQL processes, with the postmaster first. */
 export function listPostgresOf(dataDir: string): readonly ProcEntry[] {
-  const own = listProc().filter(({ program, cwd }) => program === "postgres" && isUnder(cwd, `${dataDir}/pgdata`));
-  const pids = new Set(own.map(({ pid }) => pid));
-  return own.sort((a, b) => Number(pids.has(a.parent)) - Number(pids.has(b.parent)));
+  const processes = listProc().filter(
+    ({ executable, cwd }) => executable === "postgres" && isUnder(cwd, `${dataDir}/pgdata`),
+  );
+  const pids = new Set(processes.map(({ pid }) => pid));
+  return processes.sort((a, b) => Number(pids.has(a.parent)) - Number(pids.has(b.parent)));
 }
 
 /**
@@ -36,18 +38,18 @@ export function listPostgresOf(dataDir: string): readonly ProcEntry[] {
  * outlives its postmaster by a millisecond stops waiting for the quorum. That cannot happen in a real power failure.
  */
 export async function killAll(list: () => readonly ProcEntry[]): Promise<void> {
-  await waitFor("the killed processes to exit", GONE_MS, () => {
+  await waitFor("the killed processes to exit", EXIT_TIMEOUT_MS, () => {
     const running = list();
     for (const entry of running) sendSignal(entry, "SIGSTOP");
     for (const entry of running) sendSignal(entry, "SIGKILL");
-    return !running.some(stillRuns);
+    return !running.some(isStillRunning);
   });
 }
 
 /** Kills one process. Processes that depend on it must detect that. */
 export async function killOne(entry: ProcEntry): Promise<void> {
   sendSignal(entry, "SIGKILL");
-  await waitFor(`process ${entry.pid} to exit`, GONE_MS, () => !stillRuns(entry));
+  await waitFor(`process ${entry.pid} to exit`, EXIT_TIMEOUT_MS, () => !isStillRunning(entry));
 }
 
 function isUnder(path: string, dir: string): boolean {

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type pg from "pg";
-import { connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect } from "../../../src/local_cluster/client.js";
 import { HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 
 const ROWS = `select n, pg_is_in_recovery() as standby from (
@@ -14,8 +14,8 @@ interface Row {
 
 /** Clients that read continuously from every node that accepts connections, and record each row that they receive. */
 export class Readers {
-  readonly #seen = new Map<number, Set<string>>();
-  readonly #shownByLeaders = new Map<number, Set<string>>();
+  readonly #observed = new Map<number, Set<string>>();
+  readonly #observedOnLeaders = new Map<number, Set<string>>();
   readonly #reads = new Map<string, number>();
   readonly #watched: () => readonly number[];
   #stopping = false;
@@ -39,13 +39,13 @@ export class Readers {
   }
 
   /** Every number that was read, with the nodes that returned it. */
-  get seen(): ReadonlyMap<number, ReadonlySet<string>> {
-    return this.#seen;
+  get observed(): ReadonlyMap<number, ReadonlySet<string>> {
+    return this.#observed;
   }
 
   /** Like `seen`, for leaders only. On a standby, a commit can be visible before a quorum has flushed it. */
-  get shownByLeaders(): ReadonlyMap<number, ReadonlySet<string>> {
-    return this.#shownByLeaders;
+  get observedOnLeaders(): ReadonlyMap<number, ReadonlySet<string>> {
+    return this.#observedOnLeaders;
   }
 
   /** The number of successful reads on this node. */
@@ -56,10 +56,10 @@ export class Readers {
   async #read({ id, pgPort }: NodePlan): Promise<void> {
     let client: pg.Client | null = null;
     let last: readonly Row[] = [];
-    const keep = () => {
+    const recordLastRead = () => {
       for (const { n, standby } of last) {
-        remember(this.#seen, Number(n), id);
-        if (!standby) remember(this.#shownByLeaders, Number(n), id);
+        recordRow(this.#observed, Number(n), id);
+        if (!standby) recordRow(this.#observedOnLeaders, Number(n), id);
       }
       last = [];
     };
@@ -69,23 +69,23 @@ export class Readers {
         const { rows } = await client.query({ text: ROWS, values: [this.#watched()] });
         // Count rows only once the same session has responded again. If only the postmaster is killed, its backends
         // stop waiting for the quorum and their rows are briefly visible. No sidecar can prevent that.
-        keep();
+        recordLastRead();
         last = rows as readonly Row[];
         this.#reads.set(id, this.reads(id) + 1);
       } catch {
         // Client access is closed or PostgreSQL is down. Retry.
-        if (client !== null) hangUp(client);
+        if (client !== null) disconnect(client);
         client = null;
         last = [];
       }
       await delay(this.pauseMs);
     }
-    keep();
-    if (client !== null) hangUp(client);
+    recordLastRead();
+    if (client !== null) disconnect(client);
   }
 }
 
-function remember(rows: Map<number, Set<string>>, n: number, id: string): void {
+function recordRow(rows: Map<number, Set<string>>, n: number, id: string): void {
   const nodes = rows.get(n);
   if (nodes === undefined) rows.set(n, new Set([id]));
   else nodes.add(id);

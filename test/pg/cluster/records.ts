@@ -10,16 +10,16 @@ import type { TestCluster } from "./cluster.js";
  * recordings are saved, because their directory is about to be removed.
  */
 export async function expectReplayed(cluster: TestCluster): Promise<void> {
-  const files = cluster.ids.map((id) => cluster.record(id)).filter(existsSync);
+  const files = cluster.ids.map((id) => cluster.recording(id)).filter(existsSync);
   const { problems, steps } = await replayFiles(files);
   const unexpected = problems.filter((problem) => !(cluster.losesCommits && problem.startsWith("I1:")));
-  const found = [...unexpected, ...(await passwordsIn(cluster, files))];
-  if (steps === 0) found.push("the recordings contain no steps");
-  if (found.length === 0) return;
+  const failures = [...unexpected, ...(await passwordsIn(cluster, files))];
+  if (steps === 0) failures.push("the recordings contain no steps");
+  if (failures.length === 0) return;
   await mkdir(CACHE, { recursive: true });
-  const kept = await mkdtemp(join(CACHE, "records-"));
-  for (const file of files) await cp(file, join(kept, basename(file)));
-  throw new Error(`replay check failed (recordings saved in ${kept}):\n${found.join("\n")}`);
+  const savedDir = await mkdtemp(join(CACHE, "records-"));
+  for (const file of files) await cp(file, join(savedDir, basename(file)));
+  throw new Error(`replay check failed (recordings saved in ${savedDir}):\n${failures.join("\n")}`);
 }
 
 /**

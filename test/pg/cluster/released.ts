@@ -24,15 +24,18 @@ export async function hasReleased(): Promise<boolean> {
 }
 
 /** Builds these versions before the tests of the calling file. @returns a function that gives the main.js of each. */
-export function releasedPrograms(known: boolean, versions: readonly Released[] = RELEASED): (of: Released) => string {
-  const programs = new Map<Released, string>();
+export function releasedEntryPoints(
+  available: boolean,
+  versions: readonly Released[] = RELEASED,
+): (of: Released) => string {
+  const entryPoints = new Map<Released, string>();
   beforeAll(async () => {
-    if (known) for (const version of versions) programs.set(version, await buildReleased(version));
+    if (available) for (const version of versions) entryPoints.set(version, await buildReleased(version));
   });
   return (version) => {
-    const program = programs.get(version);
-    if (program === undefined) throw new Error(`${version} was not built`);
-    return program;
+    const entryPoint = entryPoints.get(version);
+    if (entryPoint === undefined) throw new Error(`${version} was not built`);
+    return entryPoint;
   };
 }
 
@@ -47,8 +50,8 @@ export async function extractCommit(parent: string, commit: string): Promise<str
 
 /** Builds a version. The result is cached in node_modules. @returns its main.js. */
 export async function buildReleased(version: Released): Promise<string> {
-  const program = join(BUILDS, version, "dist", "main.js");
-  if (existsSync(program)) return program;
+  const entryPoint = join(BUILDS, version, "dist", "main.js");
+  if (existsSync(entryPoint)) return entryPoint;
   await mkdir(BUILDS, { recursive: true });
   const scratch = await mkdtemp(join(BUILDS, "building-"));
   try {
@@ -56,12 +59,12 @@ export async function buildReleased(version: Released): Promise<string> {
     await compile(directory, version);
     await rename(directory, join(BUILDS, version)).catch((error: unknown) => {
       // Another test file may have built the same version concurrently.
-      if (!existsSync(program)) throw error;
+      if (!existsSync(entryPoint)) throw error;
     });
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
-  return program;
+  return entryPoint;
 }
 
 /** Compiles without the type check, which the version passed when it was released. */

@@ -2,18 +2,18 @@ import { execFile } from "node:child_process";
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { connect, hangUp, type Login, type Place } from "../../../src/local_cluster/client.js";
+import { type ConnectTarget, connect, disconnect, type Login } from "../../../src/local_cluster/client.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { chooseOsUser, giveTo, spawnIdentity } from "../../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
 import { HEAL_MS } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
 const run = promisify(execFile);
 
 /** Takes a base backup with the low-level API and a file copy, as an administrator's script would. */
-export async function backUp(place: Place, source: string, dir: string): Promise<void> {
+export async function backUp(address: ConnectTarget, source: string, dir: string): Promise<void> {
   const user = await chooseOsUser({});
-  const client = await connect(place, HEAL_MS);
+  const client = await connect(address, HEAL_MS);
   try {
     await client.query("select pg_backup_start('by hand', true)");
     const skipped = ["postmaster.pid", "postmaster.opts", "pg_wal", "pg_replslot", "standby.signal"];
@@ -23,7 +23,7 @@ export async function backUp(place: Place, source: string, dir: string): Promise
     await writeFile(join(dir, "backup_label"), rows[0]?.labelfile ?? "");
     for (const name of ["pg_wal/archive_status", "pg_replslot"]) await mkdir(join(dir, name), { recursive: true });
   } finally {
-    hangUp(client);
+    disconnect(client);
   }
   if (user.drop) await run("chown", ["-R", `${user.uid}:${user.gid}`, dir]);
 }
@@ -32,7 +32,7 @@ export async function backUp(place: Place, source: string, dir: string): Promise
  * Restores with the defaults (the whole archive, timeline `latest`), runs one query and stops the server.
  * @param more additional settings that the server needs to start.
  */
-export async function askRestored(
+export async function queryRestored(
   binDir: string,
   dir: string,
   archive: string,
@@ -43,11 +43,11 @@ export async function askRestored(
   const [port = 0] = await freePorts(1);
   const socket = `${dir}.socket`;
   await mkdir(socket, { mode: 0o700 });
-  await giveTo(user, socket);
+  await chownToUser(user, socket);
   const hba = join(socket, "hba.conf");
   await writeFile(hba, "local all all trust\n", { mode: 0o644 });
   await writeFile(join(dir, "recovery.signal"), "");
-  await giveTo(user, join(dir, "recovery.signal"));
+  await chownToUser(user, join(dir, "recovery.signal"));
   const settings = {
     listen_addresses: "",
     port: String(port),
@@ -60,11 +60,11 @@ export async function askRestored(
     restore_command: `cp ${archive}/%f %p`,
     ...more,
   };
-  const assigned = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
+  const assignments = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
   const log = `${socket}/log`;
   const control = (...args: string[]) =>
     run(join(binDir, "pg_ctl"), ["-D", dir, ...args], { ...spawnIdentity(user), cwd: socket });
-  await control("-l", log, "-t", "120", "-w", "-o", assigned.join(" "), "start").catch(async (error: unknown) => {
+  await control("-l", log, "-t", "120", "-w", "-o", assignments.join(" "), "start").catch(async (error: unknown) => {
     throw new Error(`could not start the restored server: ${await readFile(log, "utf8")}`, { cause: error });
   });
   try {
@@ -77,7 +77,7 @@ export async function askRestored(
       const { rows } = await client.query<[unknown]>({ text: sql, rowMode: "array" });
       return String(rows[0]?.[0]);
     } finally {
-      hangUp(client);
+      disconnect(client);
     }
   } finally {
     await control("-m", "immediate", "-w", "stop");

@@ -1,28 +1,34 @@
 import { afterAll, beforeAll, beforeEach, onTestFinished, type TestContext } from "vitest";
 import type { ClusterPlan } from "../../../src/local_cluster/plan.js";
-import { type Seated, TestCluster } from "./cluster.js";
-import { Load, type Pace } from "./load.js";
+import { type CustomizeNodes, TestCluster } from "./cluster.js";
+import { Load, type LoadRate } from "./load.js";
 import { expectReplayed } from "./records.js";
 
 /** A cluster for one test, removed afterwards. If the test fails, the sidecar logs are printed. */
-export async function ownCluster({ task }: Pick<TestContext, "task">, made?: TestCluster): Promise<TestCluster> {
-  const cluster = made ?? (await TestCluster.create());
+export async function dedicatedCluster(
+  { task }: Pick<TestContext, "task">,
+  existing?: TestCluster,
+): Promise<TestCluster> {
+  const cluster = existing ?? (await TestCluster.create());
   onTestFinished(async () => {
     // `onTestFailed` would run after this hook, when the logs have already been removed.
-    if (task.result?.state === "fail") report(cluster);
+    if (task.result?.state === "fail") printLogs(cluster);
     await checkAndDestroy(cluster);
   });
   return cluster;
 }
 
 /** One cluster for all tests of a file. Each test must leave it healthy. */
-export function sharedCluster(more: Partial<ClusterPlan> = {}, seated?: Seated): () => TestCluster {
+export function sharedCluster(
+  overrides: Partial<ClusterPlan> = {},
+  customizeNodes?: CustomizeNodes,
+): () => TestCluster {
   let cluster: TestCluster | null = null;
   beforeAll(async () => {
-    cluster = await TestCluster.founded(more, seated);
+    cluster = await TestCluster.bootstrap(overrides, customizeNodes);
   });
   beforeEach(({ onTestFailed }) => {
-    onTestFailed(() => report(requireCluster(cluster)));
+    onTestFailed(() => printLogs(requireCluster(cluster)));
   });
   afterAll(async () => {
     if (cluster !== null) await checkAndDestroy(cluster);
@@ -31,8 +37,8 @@ export function sharedCluster(more: Partial<ClusterPlan> = {}, seated?: Seated):
 }
 
 /** Starts a load that the test must end with `settle`. If the test fails earlier, the load is abandoned. */
-export async function loadOn(cluster: TestCluster, pace?: Pace): Promise<Load> {
-  const load = await Load.start(cluster, pace);
+export async function loadOn(cluster: TestCluster, rate?: LoadRate): Promise<Load> {
+  const load = await Load.start(cluster, rate);
   onTestFinished(() => load.abandon());
   return load;
 }
@@ -50,6 +56,6 @@ function requireCluster(cluster: TestCluster | null): TestCluster {
   return cluster;
 }
 
-function report(cluster: TestCluster): void {
-  process.stderr.write(`sidecar logs:\n${cluster.story()}\n`);
+function printLogs(cluster: TestCluster): void {
+  process.stderr.write(`sidecar logs:\n${cluster.logTail()}\n`);
 }

@@ -1,13 +1,13 @@
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
-import { connect, DATABASE, hangUp, USER } from "../../../src/local_cluster/client.js";
+import { connect, DATABASE, disconnect, USER } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 
 /** A session that its client never closes. */
 export interface OpenSession {
   readonly kind: string;
   /** True once the connection has closed. */
-  readonly over: () => boolean;
+  readonly closed: () => boolean;
 }
 
 /** The kinds of sessions that clients leave open, with their statements. The last statement may never return. */
@@ -29,27 +29,27 @@ export async function openSessions(port: number): Promise<readonly OpenSession[]
 
 export async function openSession(port: number, kind: string, statements: readonly string[]): Promise<OpenSession> {
   const client = new pg.Client({ host: HOST, port, user: USER, database: DATABASE, application_name: kind });
-  let over = false;
+  let closed = false;
   client.on("error", () => undefined);
   client.on("end", () => {
-    over = true;
+    closed = true;
   });
   await client.connect();
   const last = statements.at(-1);
   for (const sql of statements.slice(0, -1)) await client.query(sql);
   // The statement may run until the connection is closed.
   if (last !== undefined) client.query(last).catch(() => undefined);
-  return { kind, over: () => over };
+  return { kind, closed: () => closed };
 }
 
-interface Answer {
-  readonly askedMs: number;
-  readonly answeredMs: number;
+interface CompletedRead {
+  readonly startedMs: number;
+  readonly completedMs: number;
 }
 
 /** Queries one server in a tight loop, and reconnects whenever the connection is lost. */
 export class EagerReader {
-  readonly answers: Answer[] = [];
+  readonly completedReads: CompletedRead[] = [];
   #stopping = false;
   #loop: Promise<void> = Promise.resolve();
 
@@ -64,25 +64,25 @@ export class EagerReader {
 
   /** For each successful read that started after `ms`, the time from `ms` to its response. */
   since(ms: number): readonly number[] {
-    return this.answers.filter(({ askedMs }) => askedMs > ms).map(({ answeredMs }) => answeredMs - ms);
+    return this.completedReads.filter(({ startedMs }) => startedMs > ms).map(({ completedMs }) => completedMs - ms);
   }
 
   async #read(port: number): Promise<void> {
     let client: pg.Client | null = null;
     while (!this.#stopping) {
-      const askedMs = performance.now();
+      const startedMs = performance.now();
       try {
         client ??= await connect({ host: HOST, port });
         await client.query("select max(n) from public.leased");
-        this.answers.push({ askedMs, answeredMs: performance.now() });
+        this.completedReads.push({ startedMs, completedMs: performance.now() });
         await delay(1);
       } catch {
         // Client access is closed or PostgreSQL is down. Retry.
-        if (client !== null) hangUp(client);
+        if (client !== null) disconnect(client);
         client = null;
         await delay(5);
       }
     }
-    if (client !== null) hangUp(client);
+    if (client !== null) disconnect(client);
   }
 }

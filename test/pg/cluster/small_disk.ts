@@ -4,7 +4,7 @@ import { mkdirSync, statfsSync } from "node:fs";
 const MB = 2 ** 20;
 
 /** Whether this user can mount file systems. */
-export function mayMountDisks(): boolean {
+export function canMountDisks(): boolean {
   return process.geteuid?.() === 0;
 }
 

@@ -13,9 +13,9 @@ export async function waitFor(
   what: string | (() => string),
   deadlineMs: number,
   condition: () => boolean | Promise<boolean>,
-  everyMs?: number,
+  intervalMs?: number,
 ): Promise<void> {
-  await waitForValue(what, deadlineMs, async () => ((await condition()) ? true : null), everyMs);
+  await waitForValue(what, deadlineMs, async () => ((await condition()) ? true : null), intervalMs);
 }
 
 /**
@@ -27,7 +27,7 @@ export async function waitForValue<T>(
   what: string | (() => string),
   deadlineMs: number,
   probe: () => T | null | undefined | Promise<T | null | undefined>,
-  everyMs?: number,
+  intervalMs?: number,
 ): Promise<T> {
   const endMs = performance.now() + deadlineMs;
   for (;;) {
@@ -37,7 +37,7 @@ export async function waitForValue<T>(
     const nowMs = performance.now();
     if (nowMs > endMs)
       throw new Error(`timed out after ${deadlineMs} ms waiting for ${typeof what === "string" ? what : what()}`);
-    await sleep(everyMs ?? Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, PAUSE_PER_PROBE * (nowMs - startedMs))));
+    await sleep(intervalMs ?? Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, PAUSE_PER_PROBE * (nowMs - startedMs))));
   }
 }
 

@@ -4,7 +4,7 @@ import { mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { giveTo } from "../../../src/platform/os_user.js";
+import { chownToUser } from "../../../src/platform/os_user.js";
 import { type InitdbOptions, initdb } from "../../../src/postgres/server/initdb.js";
 
 type Options = Pick<InitdbOptions, "binaries" | "user" | "dataDir" | "walSegmentSizeMb">;
@@ -28,7 +28,7 @@ export async function copyDirectory(from: string, to: string): Promise<void> {
 async function create(template: string, options: Options): Promise<void> {
   const scratch = await mkdtemp(`${template}-`);
   try {
-    await giveTo(options.user, scratch);
+    await chownToUser(options.user, scratch);
     const dataDir = join(scratch, "pgdata");
     await initdb({ ...options, dataDir, superuser: "postgres", sync: false });
     await rename(dataDir, template).catch((error: unknown) => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ClientConfig } from "pg";
 import { Client } from "pg";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { chooseOsUser, giveTo } from "../../../src/platform/os_user.js";
+import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import type { Binaries } from "../../../src/postgres/programs/binaries.js";
 import { fence, releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import type { PostgresChild } from "../../../src/postgres/server/process.js";
@@ -53,7 +53,7 @@ export class Instance {
   /** An instance without a data directory, for tests of initdb and for copies. */
   static async empty(binaries: Binaries): Promise<Instance> {
     const root = await mkdtemp(join(tmpdir(), "quorate-pg-"));
-    await giveTo(testUser, root);
+    await chownToUser(testUser, root);
     return new Instance(root, binaries, await freePort());
   }
 
@@ -65,7 +65,7 @@ export class Instance {
     return join(this.root, "state");
   }
 
-  startOptions(more: Partial<SafeStartOptions> = {}): SafeStartOptions {
+  startOptions(overrides: Partial<SafeStartOptions> = {}): SafeStartOptions {
     return {
       binaries: this.binaries,
       user: testUser,
@@ -76,12 +76,12 @@ export class Instance {
       hba: { superuser: SUPERUSER, replicationUser: REPLICATION_USER },
       fast: true,
       deadlineMs: 30_000,
-      ...more,
+      ...overrides,
     };
   }
 
-  async start(more: Partial<SafeStartOptions> = {}): Promise<Started> {
-    return safeStart(this.startOptions(more));
+  async start(overrides: Partial<SafeStartOptions> = {}): Promise<Started> {
+    return safeStart(this.startOptions(overrides));
   }
 
   async session(running: Pick<Running, "socketDir">, synchronousCommit: "on" | "local" = "local"): Promise<Session> {
@@ -107,7 +107,7 @@ export class Instance {
 
   /** Starts PostgreSQL without the sidecar's safeguards: no standby.signal, orphan cleanup or normalization. */
   async startNaively(): Promise<PostgresChild> {
-    const socketDir = this.ownSocketDir;
+    const socketDir = this.serverSocketDir;
     const args = commandLine({
       major: this.binaries.major,
       port: this.port,
@@ -130,7 +130,7 @@ export class Instance {
    * The directory in which PostgreSQL creates its socket. The sidecar uses a second link, which a naive start does not
    * recreate.
    */
-  get ownSocketDir(): string {
+  get serverSocketDir(): string {
     return socketDirFor(this.stateDir);
   }
 
@@ -143,14 +143,14 @@ export class Instance {
   }
 
   /** Connects over TCP with a password, so client access must be open. */
-  async client(more: ClientConfig = {}): Promise<Client> {
+  async client(overrides: ClientConfig = {}): Promise<Client> {
     const client = new Client({
       host: "127.0.0.1",
       port: this.port,
       user: CLIENT_ROLE,
       password: CLIENT_ROLE,
       database: "postgres",
-      ...more,
+      ...overrides,
     });
     client.on("error", () => undefined);
     this.clients.push(client);

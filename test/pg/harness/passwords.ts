@@ -5,11 +5,11 @@ import type { Credentials } from "../../../src/runtime/ports.js";
 export function fixedPasswords(passwords: Credentials): LocalPostgresOptions["credentials"] {
   return {
     current: () => passwords,
-    ensure: async () => ({ ...passwords, replicationMade: true }),
+    ensure: async () => ({ ...passwords, replicationGenerated: true }),
     learn: async () => undefined,
     onChange: () => undefined,
     changed: {},
     outdated: () => [],
-    replicationMade: true,
+    replicationGenerated: true,
   };
 }

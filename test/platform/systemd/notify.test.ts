@@ -3,11 +3,11 @@ import { fstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { isJournal } from "../../../src/platform/systemd/journal.js";
-import { ServiceManager, Watchdog } from "../../../src/platform/systemd/notify.js";
+import { ServiceManager, SystemdWatchdog } from "../../../src/platform/systemd/notify.js";
 import { tempDir } from "../../temp_dir.js";
 import { NotifySocket } from "./notify_socket.js";
 
-function managerOf(path: string, env: Record<string, string> = {}, program?: string) {
+function createManager(path: string, env: Record<string, string> = {}, program?: string) {
   const warnings: string[] = [];
   const manager = new ServiceManager({
     env: { PATH: process.env.PATH, NOTIFY_SOCKET: path, ...env },
@@ -29,7 +29,7 @@ async function until(condition: () => boolean): Promise<void> {
 describe("systemd notifications", () => {
   test("sends READY and STOPPING, with a single-line status", async () => {
     const socket = await NotifySocket.listen();
-    const { manager, warnings } = managerOf(socket.path);
+    const { manager, warnings } = createManager(socket.path);
     await manager.send({ READY: "1", STATUS: "leads term 3,\nPostgres runs" });
     await manager.send({ STOPPING: "1" });
     await socket.until("two messages", () => socket.messages.length === 2);
@@ -38,13 +38,13 @@ describe("systemd notifications", () => {
   });
 
   test("sends nothing and starts no process without NOTIFY_SOCKET", async () => {
-    const { manager, warnings } = managerOf("", {}, "/nowhere/at/all");
+    const { manager, warnings } = createManager("", {}, "/nowhere/at/all");
     await manager.send({ READY: "1" });
-    expect([manager.listens, manager.watchdogMs, warnings]).toEqual([false, null, []]);
+    expect([manager.isEnabled, manager.watchdogMs, warnings]).toEqual([false, null, []]);
   });
 
   test("warns once and does not block if the notify binary cannot be run", async () => {
-    const { manager, warnings } = managerOf("/some/socket", {}, "/nowhere/at/all");
+    const { manager, warnings } = createManager("/some/socket", {}, "/nowhere/at/all");
     await manager.send({ READY: "1" });
     await manager.send({ WATCHDOG: "1" });
     expect(warnings).toEqual([expect.stringContaining("ENOENT")]);
@@ -58,48 +58,48 @@ describe("systemd notifications", () => {
     [{ WATCHDOG_USEC: "soon" }, null],
     [{}, null],
   ])("the watchdog interval for %j is %s", (env, expected) => {
-    expect(managerOf("/some/socket", env as Record<string, string>).manager.watchdogMs).toBe(expected);
+    expect(createManager("/some/socket", env as Record<string, string>).manager.watchdogMs).toBe(expected);
   });
 });
 
 describe("systemd watchdog", () => {
   test("sends keepalives only while the main loop is responsive", async () => {
     const socket = await NotifySocket.listen();
-    const { manager } = managerOf(socket.path, { WATCHDOG_USEC: "100000" });
-    let turns = true;
+    const { manager } = createManager(socket.path, { WATCHDOG_USEC: "100000" });
+    let responsive = true;
     const warnings: string[] = [];
-    const progress = () => Promise.resolve(turns ? "leads term 3" : null);
-    const watchdog = new Watchdog(manager, progress, (text) => void warnings.push(text));
+    const progress = () => Promise.resolve(responsive ? "leads term 3" : null);
+    const watchdog = new SystemdWatchdog(manager, progress, (text) => void warnings.push(text));
     watchdog.start();
-    const beats = () => socket.count("WATCHDOG=1\tSTATUS=leads term 3");
-    await socket.until("three keepalives", () => beats() >= 3);
+    const keepalives = () => socket.count("WATCHDOG=1\tSTATUS=leads term 3");
+    await socket.until("three keepalives", () => keepalives() >= 3);
     expect(warnings).toEqual([]);
-    turns = false;
+    responsive = false;
     await until(() => warnings.length >= 2);
     // A keepalive that was already sent may still arrive.
-    const heard = beats();
+    const received = keepalives();
     await until(() => warnings.length >= 6);
-    expect(beats() - heard).toBeLessThanOrEqual(1);
-    turns = true;
-    await socket.until("keepalives to resume", () => beats() >= heard + 2);
+    expect(keepalives() - received).toBeLessThanOrEqual(1);
+    responsive = true;
+    await socket.until("keepalives to resume", () => keepalives() >= received + 2);
     watchdog.stop();
   });
 
   test("sends nothing after it is stopped", async () => {
-    const { manager } = managerOf("/some/socket", { WATCHDOG_USEC: "20000" }, "true");
-    let asked = 0;
+    const { manager } = createManager("/some/socket", { WATCHDOG_USEC: "20000" }, "true");
+    let calls = 0;
     const progress = () => {
-      asked += 1;
+      calls += 1;
       return Promise.resolve("leads");
     };
-    const watchdog = new Watchdog(manager, progress, () => undefined);
+    const watchdog = new SystemdWatchdog(manager, progress, () => undefined);
     watchdog.start();
-    await until(() => asked >= 2);
+    await until(() => calls >= 2);
     watchdog.stop();
-    const then = asked;
+    const callsAtStop = calls;
     // Wait for three intervals of a second watchdog that has the same interval and starts later.
     let others = 0;
-    const other = new Watchdog(
+    const other = new SystemdWatchdog(
       manager,
       () => Promise.resolve(String(others++)),
       () => undefined,
@@ -107,7 +107,7 @@ describe("systemd watchdog", () => {
     other.start();
     await until(() => others >= 3);
     other.stop();
-    expect(asked).toBe(then);
+    expect(calls).toBe(callsAtStop);
   });
 });
 
@@ -125,7 +125,7 @@ describe("journal", () => {
     (name) => {
       const unit = new URL(`../../../deploy/${name}`, import.meta.url).pathname;
       // systemd-analyze also checks that the unit's binaries exist, which is irrelevant here.
-      const said = (() => {
+      const output = (() => {
         try {
           return execFileSync("systemd-analyze", ["verify", "--man=no", unit], {
             stdio: ["ignore", "pipe", "pipe"],
@@ -134,7 +134,9 @@ describe("journal", () => {
           return String((error as { stderr?: Buffer }).stderr);
         }
       })();
-      expect(said.split("\n").filter((line) => line.includes(name) && !line.includes("is not executable"))).toEqual([]);
+      expect(output.split("\n").filter((line) => line.includes(name) && !line.includes("is not executable"))).toEqual(
+        [],
+      );
     },
   );
 });

@@ -21,14 +21,14 @@ export class NotifySocket {
   /** One entry per message, with lines separated by tabs. Barriers are omitted. */
   readonly messages: string[] = [];
   private readonly waiting = new Set<() => void>();
-  private said = "";
+  private partialLine = "";
   private open = false;
 
   private constructor(
     readonly path: string,
     private readonly child: ChildProcess,
   ) {
-    child.stdout?.setEncoding("utf8").on("data", (text: string) => this.take(text));
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => this.handleOutput(text));
   }
 
   /** The socket is closed when the test finishes. */
@@ -49,19 +49,19 @@ export class NotifySocket {
   async until(what: string, condition: () => boolean): Promise<void> {
     if (condition()) return;
     await new Promise<void>((resolve, reject) => {
-      const look = () => {
+      const check = () => {
         if (!condition()) return;
         clearTimeout(timer);
-        this.waiting.delete(look);
+        this.waiting.delete(check);
         resolve();
       };
       const timer = setTimeout(() => {
-        this.waiting.delete(look);
+        this.waiting.delete(check);
         reject(
           new Error(`timed out after ${DEADLINE_MS} ms waiting for ${what}; received ${JSON.stringify(this.messages)}`),
         );
       }, DEADLINE_MS);
-      this.waiting.add(look);
+      this.waiting.add(check);
     });
   }
 
@@ -75,13 +75,13 @@ export class NotifySocket {
     await ended;
   }
 
-  private take(text: string): void {
-    const lines = (this.said + text).split("\n");
-    this.said = lines.pop() ?? "";
+  private handleOutput(text: string): void {
+    const lines = (this.partialLine + text).split("\n");
+    this.partialLine = lines.pop() ?? "";
     for (const line of lines) {
       if (line === "ready" && !this.open) this.open = true;
       else if (line !== "BARRIER=1") this.messages.push(line);
     }
-    for (const look of [...this.waiting]) look();
+    for (const check of [...this.waiting]) check();
   }
 }

@@ -7,13 +7,13 @@ const unit = (name: string): readonly string[] =>
     .filter((line) => line !== "" && !line.startsWith("#"));
 
 test("the template unit equals the default unit except for per-cluster names and files", () => {
-  const own = new Map([
+  const suffixes = new Map([
     ["Description=Quorate: high availability for PostgreSQL", ", cluster %i"],
     ["EnvironmentFile=-/etc/default/quorate", "-%i"],
     ["SyslogIdentifier=quorate", "-%i"],
   ]);
   const first = unit("quorate.service").map((line) => {
-    return `${line}${own.get(line) ?? ""}`.replace("/etc/quorate/quorate.yaml", "/etc/quorate/%i.yaml");
+    return `${line}${suffixes.get(line) ?? ""}`.replace("/etc/quorate/quorate.yaml", "/etc/quorate/%i.yaml");
   });
   expect(unit("quorate@.service")).toEqual(first);
 });

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { oldArchive, placesIn } from "../../../src/postgres/adoption/old_archive.js";
+import { archiveLocationsIn, findReusedArchive } from "../../../src/postgres/adoption/old_archive.js";
 import { tempDir } from "../../temp_dir.js";
 
 test.each([
@@ -10,8 +10,8 @@ test.each([
   ["pgbackrest --stanza=shop archive-push %p", ["shop"]],
   ["pgbackrest --stanza shop archive-get %f %p", ["shop"]],
   ["/usr/local/bin/my-archiver %p", []],
-])("extracts the archive location from %s", (command, places) => {
-  expect(placesIn(command)).toEqual(expect.arrayContaining(places));
+])("extracts the archive location from %s", (command, locations) => {
+  expect(archiveLocationsIn(command)).toEqual(expect.arrayContaining(locations));
 });
 
 test("detects a restored directory that archives to its origin, but not a primary that already archives", async () => {
@@ -19,10 +19,11 @@ test("detects a restored directory that archives to its origin, but not a primar
   const status = join(dataDir, "pg_wal", "archive_status");
   await mkdir(status, { recursive: true });
   await writeFile(join(dataDir, "postgresql.auto.conf"), "restore_command = 'cp /archive/%f %p'\n");
-  const looked = (command: string, checkpointTimeline = 5n) => oldArchive(dataDir, { checkpointTimeline }, command);
-  expect(await looked("cp %p /archive/%f")).toBe("/archive/");
-  expect(await looked("cp %p /archive-of-its-own/%f")).toBeNull();
-  expect(await looked("cp %p /archive/%f", 1n)).toBeNull();
+  const check = (command: string, checkpointTimeline = 5n) =>
+    findReusedArchive(dataDir, { checkpointTimeline }, command);
+  expect(await check("cp %p /archive/%f")).toBe("/archive/");
+  expect(await check("cp %p /archive-of-its-own/%f")).toBeNull();
+  expect(await check("cp %p /archive/%f", 1n)).toBeNull();
   await writeFile(join(status, "000000050000000000000007.done"), "");
-  expect(await looked("cp %p /archive/%f")).toBeNull();
+  expect(await check("cp %p /archive/%f")).toBeNull();
 });

@@ -1,17 +1,17 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { oldManager } from "../../../src/postgres/adoption/old_manager.js";
+import { findPreviousManager } from "../../../src/postgres/adoption/old_manager.js";
 import { tempDir } from "../../temp_dir.js";
 
 test("reports Debian's tools as a manager only if start.conf is set to auto", async () => {
-  const folder = await tempDir();
+  const dir = await tempDir();
   const managerWith = async (text: string) => {
-    await writeFile(join(folder, "start.conf"), text);
-    return oldManager(process.pid, join(folder, "postgresql.conf"));
+    await writeFile(join(dir, "start.conf"), text);
+    return findPreviousManager(process.pid, join(dir, "postgresql.conf"));
   };
   const comments = "# Automatic startup configuration\n#   auto: automatically start the cluster\n\n";
-  expect((await managerWith(`${comments}auto\n`))?.end).toBe(`echo disabled > ${join(folder, "start.conf")}`);
+  expect((await managerWith(`${comments}auto\n`))?.disableHint).toBe(`echo disabled > ${join(dir, "start.conf")}`);
   expect(await managerWith(`${comments}manual\n`)).toBeNull();
   expect(await managerWith(`${comments}disabled\n`)).toBeNull();
 });
@@ -34,14 +34,14 @@ test.each([
   ["disabled", "db", "MainPID=42\nRestart=on-failure\nUnitFileState=disabled", null],
   ["systemd is not available", "db", "", null],
 ])("PostgreSQL in a systemd service: %s", async (_, unit, properties, end) => {
-  const folder = await tempDir();
-  await mkdir(join(folder, "42"));
-  await writeFile(join(folder, "42/cgroup"), `0::/system.slice/${unit}.service\n`);
-  await writeFile(join(folder, "properties"), properties);
-  await writeFile(join(folder, "systemctl"), `#!/bin/sh\ncat ${folder}/properties\n`, { mode: 0o755 });
-  vi.stubEnv("PATH", `${folder}:${process.env.PATH}`);
-  const manager = await oldManager(42, join(folder, "postgresql.conf"), folder);
+  const dir = await tempDir();
+  await mkdir(join(dir, "42"));
+  await writeFile(join(dir, "42/cgroup"), `0::/system.slice/${unit}.service\n`);
+  await writeFile(join(dir, "properties"), properties);
+  await writeFile(join(dir, "systemctl"), `#!/bin/sh\ncat ${dir}/properties\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${dir}:${process.env.PATH}`);
+  const manager = await findPreviousManager(42, join(dir, "postgresql.conf"), dir);
   vi.unstubAllEnvs();
   if (end === null) expect(manager).toBeNull();
-  else expect(manager).toMatchObject({ name: `systemd (${unit}.service)`, end: expect.stringMatching(end) });
+  else expect(manager).toMatchObject({ name: `systemd (${unit}.service)`, disableHint: expect.stringMatching(end) });
 });

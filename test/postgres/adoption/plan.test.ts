@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { planFor } from "../../../src/postgres/adoption/plan.js";
+import { readAdoptionPlan } from "../../../src/postgres/adoption/plan.js";
 import { tempDir } from "../../temp_dir.js";
 
 /** Builds an authentication request message of PostgreSQL. */
@@ -25,11 +25,11 @@ test("the hint matches the cause when PostgreSQL cannot be inspected", async () 
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const place = `host=127.0.0.1 port=${port} user=postgres`;
-  await expect(planFor(place)).rejects.toThrow("passfile=");
+  const conninfo = `host=127.0.0.1 port=${port} user=postgres`;
+  await expect(readAdoptionPlan(conninfo)).rejects.toThrow("passfile=");
   server.close();
   await once(server, "close");
-  await expect(planFor(place)).rejects.toThrow("ECONNREFUSED");
+  await expect(readAdoptionPlan(conninfo)).rejects.toThrow("ECONNREFUSED");
 });
 
 const BY_FILE: [string, (port: number, file: string) => string][] = [
@@ -37,18 +37,18 @@ const BY_FILE: [string, (port: number, file: string) => string][] = [
   ["a URI", (port, file) => `postgresql://boss@127.0.0.1:${port}/postgres?passfile=${encodeURIComponent(file)}`],
 ];
 
-test.each(BY_FILE)("reads the password from the passfile of the connection string: %s", async (_, placeFor) => {
+test.each(BY_FILE)("reads the password from the passfile of the connection string: %s", async (_, conninfoFor) => {
   vi.stubEnv("PGPASSFILE", undefined);
   onTestFinished(() => void vi.unstubAllEnvs());
   const file = join(await tempDir(), "plan pgpass");
   await writeFile(file, "127.0.0.1:*:*:boss:sesame\n", { mode: 0o600 });
-  const heard: string[] = [];
+  const received: string[] = [];
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
     socket.once("data", () => {
       socket.write(request(3, ""));
-      socket.once("data", (answer) => {
-        heard.push(answer.toString("latin1", 5));
+      socket.once("data", (response) => {
+        received.push(response.toString("latin1", 5));
         socket.destroy();
       });
     });
@@ -56,6 +56,6 @@ test.each(BY_FILE)("reads the password from the passfile of the connection strin
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  await expect(planFor(placeFor(port, file))).rejects.toThrow(`127.0.0.1:${port}`);
-  expect(heard).toEqual(["sesame\0"]);
+  await expect(readAdoptionPlan(conninfoFor(port, file))).rejects.toThrow(`127.0.0.1:${port}`);
+  expect(received).toEqual(["sesame\0"]);
 });

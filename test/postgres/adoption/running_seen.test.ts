@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { pauseOf } from "../../../src/postgres/adoption/running_seen.js";
+import { pauseStepFor } from "../../../src/postgres/adoption/running_seen.js";
 
 test.each([
   ["Patroni", "patronictl pause --wait; then "],
@@ -7,5 +7,5 @@ test.each([
   ["repmgrd", "sudo -u postgres repmgr service pause; then "],
   ["pg_autoctl", ""],
 ])("suggests the pause command of %s, if there is one, before stopping it", (manager, first) => {
-  expect(pauseOf(manager)).toBe(first);
+  expect(pauseStepFor(manager)).toBe(first);
 });

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { listChildren, signal } from "../../../src/platform/proc_table.js";
-import { supervisorOf } from "../../../src/postgres/adoption/supervisor.js";
+import { findSupervisor } from "../../../src/postgres/adoption/supervisor.js";
 import { tempDir } from "../../temp_dir.js";
 
-function started(program: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): ChildProcess {
-  const child = spawn(program, args, { env, stdio: ["pipe", "ignore", "ignore"] });
+function spawnForTest(binary: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): ChildProcess {
+  const child = spawn(binary, args, { env, stdio: ["pipe", "ignore", "ignore"] });
   onTestFinished(() => {
     // Processes started by the shell's profile may exit in the meantime.
     for (const grandchild of listChildren(child.pid ?? 0)) signal(grandchild, "SIGKILL");
@@ -25,24 +25,24 @@ async function childOf({ pid = 0 }: ChildProcess): Promise<number> {
 test("reports a script that restarts the process in a loop", async () => {
   const script = join(await tempDir(), "pg_keeper");
   await writeFile(script, "#!/bin/sh\nwhile true; do sleep 60; done\n", { mode: 0o755 });
-  const keeper = started(script, []);
-  expect(supervisorOf(await childOf(keeper))).toEqual({ pid: keeper.pid, command: `/bin/sh ${script}` });
+  const supervisor = spawnForTest(script, []);
+  expect(findSupervisor(await childOf(supervisor))).toEqual({ pid: supervisor.pid, command: `/bin/sh ${script}` });
 });
 
 test("reports any unknown parent process, such as the test runner", async () => {
-  const child = started("sleep", ["60"]);
-  expect(supervisorOf(child.pid ?? 0)?.pid).toBe(process.pid);
+  const child = spawnForTest("sleep", ["60"]);
+  expect(findSupervisor(child.pid ?? 0)?.pid).toBe(process.pid);
 });
 
 test("does not report an interactive shell", async () => {
-  const shell = started("bash", ["--login"]);
+  const shell = spawnForTest("bash", ["--login"]);
   shell.stdin?.write("sleep 60\n");
-  expect(supervisorOf(await childOf(shell))).toBeNull();
+  expect(findSupervisor(await childOf(shell))).toBeNull();
 });
 
 test("does not report the parent that inherited a process started by pg_ctl", async () => {
-  const child = started("sleep", ["60"], { ...process.env, PG_GRANDPARENT_PID: "4711" });
-  await expect.poll(() => supervisorOf(child.pid ?? 0)).toBeNull();
+  const child = spawnForTest("sleep", ["60"], { ...process.env, PG_GRANDPARENT_PID: "4711" });
+  await expect.poll(() => findSupervisor(child.pid ?? 0)).toBeNull();
 });
 
 test("does not report the parent that inherited an orphan, as after Patroni has exited", async () => {
@@ -53,5 +53,5 @@ test("does not report the parent that inherited an orphan, as after Patroni has 
   });
   const pid = Number(await text(starter.stdout));
   onTestFinished(() => void process.kill(pid, "SIGKILL"));
-  await expect.poll(() => supervisorOf(pid)).toBeNull();
+  await expect.poll(() => findSupervisor(pid)).toBeNull();
 });

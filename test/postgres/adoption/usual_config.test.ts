@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { usualConfig } from "../../../src/postgres/adoption/usual_config.js";
+import { findConfigLocation } from "../../../src/postgres/adoption/usual_config.js";
 import { tempDir } from "../../temp_dir.js";
 
 test("finds a Debian cluster by data_directory, also if Patroni moved it to an included file", async () => {
@@ -16,7 +16,7 @@ test("finds a Debian cluster by data_directory, also if Patroni moved it to an i
     await mkdir(join(root, path, ".."), { recursive: true });
     await writeFile(join(root, path), text);
   }
-  expect(await usualConfig("/srv/plain", root)).toEqual({ folder: join(root, "15/plain"), debian: "15 plain" });
-  expect(await usualConfig("/srv/main", root)).toEqual({ folder: join(root, "15/main"), debian: "15 main" });
-  expect(await usualConfig("/srv/other", root)).toEqual({ folder: "/srv/other", debian: null });
+  expect(await findConfigLocation("/srv/plain", root)).toEqual({ folder: join(root, "15/plain"), debian: "15 plain" });
+  expect(await findConfigLocation("/srv/main", root)).toEqual({ folder: join(root, "15/main"), debian: "15 main" });
+  expect(await findConfigLocation("/srv/other", root)).toEqual({ folder: "/srv/other", debian: null });
 });

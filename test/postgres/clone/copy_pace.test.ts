@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { CopyPace } from "../../../src/postgres/clone/copy_pace.js";
+import { ProgressTracker } from "../../../src/postgres/clone/copy_pace.js";
 
 const MB = 2 ** 20;
 
 describe("clone progress", () => {
   it("reports the recent rate and remaining time once per second or when the percentage changes", () => {
-    const pace = new CopyPace();
+    const tracker = new ProgressTracker();
     const at = (nowMs: number, mb: number) =>
-      pace.tell({ phase: "copying", bytes: mb * MB, totalBytes: 100_000 * MB, nowMs });
+      tracker.update({ phase: "copying", bytes: mb * MB, totalBytes: 100_000 * MB, nowMs });
     expect(at(0, 0)).toEqual({
       percent: 0,
       progress: { phase: "copying", bytes: 0, totalBytes: 100_000 * MB, bytesPerS: null, leftMs: null },
@@ -21,11 +21,11 @@ describe("clone progress", () => {
   });
 
   it("stays at 99% during the sync, and has no estimate if the total is unknown", () => {
-    const pace = new CopyPace();
-    expect(pace.tell({ phase: "waiting_for_turn", bytes: 0, totalBytes: null, nowMs: 0 })).toMatchObject({
+    const tracker = new ProgressTracker();
+    expect(tracker.update({ phase: "waiting_for_turn", bytes: 0, totalBytes: null, nowMs: 0 })).toMatchObject({
       percent: 0,
     });
-    expect(pace.tell({ phase: "syncing", bytes: 5, totalBytes: 5, nowMs: 1 })).toMatchObject({
+    expect(tracker.update({ phase: "syncing", bytes: 5, totalBytes: 5, nowMs: 1 })).toMatchObject({
       percent: 99,
       progress: { phase: "syncing", bytesPerS: null },
     });

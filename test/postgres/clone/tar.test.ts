@@ -35,14 +35,14 @@ function archive(entries: readonly Entry[]): Buffer {
 
 /** Copies each chunk, because the reader passes views into a reused buffer. */
 class Recorder implements TarSink {
-  readonly seen: Entry[] = [];
+  readonly recorded: Entry[] = [];
   #name = "";
   #parts: Buffer[] = [];
   directory(name: string): void {
-    this.seen.push({ name, type: "5", content: Buffer.alloc(0), target: "" });
+    this.recorded.push({ name, type: "5", content: Buffer.alloc(0), target: "" });
   }
   link(name: string, target: string): void {
-    this.seen.push({ name, type: "2", content: Buffer.alloc(0), target });
+    this.recorded.push({ name, type: "2", content: Buffer.alloc(0), target });
   }
   fileStart(name: string): void {
     this.#name = name;
@@ -52,7 +52,7 @@ class Recorder implements TarSink {
     this.#parts.push(Buffer.from(chunk));
   }
   fileEnd(): void {
-    this.seen.push({ name: this.#name, type: "0", content: Buffer.concat(this.#parts), target: "" });
+    this.recorded.push({ name: this.#name, type: "0", content: Buffer.concat(this.#parts), target: "" });
   }
 }
 
@@ -83,14 +83,14 @@ describe("tar reader", () => {
           const recorder = new Recorder();
           const reader = new TarReader(recorder);
           const reused = Buffer.alloc(700);
-          for (let at = 0, turn = 0; at < bytes.length; turn++) {
-            const taken = bytes.copy(reused, 0, at, at + (sizes[turn % sizes.length] ?? 1));
-            reader.write(reused.subarray(0, taken));
+          for (let at = 0, round = 0; at < bytes.length; round++) {
+            const copied = bytes.copy(reused, 0, at, at + (sizes[round % sizes.length] ?? 1));
+            reader.write(reused.subarray(0, copied));
             reused.fill(0xff);
-            at += taken;
+            at += copied;
           }
           reader.end();
-          expect(recorder.seen).toEqual(entries);
+          expect(recorder.recorded).toEqual(entries);
         },
       ),
     );
@@ -101,7 +101,7 @@ describe("tar reader", () => {
     new TarReader(recorder).write(
       archive([{ name: "./pg_tblspc/16384/", type: "5", content: Buffer.alloc(0), target: "" }]),
     );
-    expect(recorder.seen[0]?.name).toBe("pg_tblspc/16384");
+    expect(recorder.recorded[0]?.name).toBe("pg_tblspc/16384");
   });
 
   it.each(["/etc/passwd", "../outside", "base/../../outside"])("rejects the path %s", (outside) => {
@@ -122,7 +122,7 @@ describe("tar reader", () => {
         }
         // The end of the checksum field is padding.
         expect(at).toBeGreaterThanOrEqual(154);
-        expect(recorder.seen).toEqual([file("base/1/1259", "x")]);
+        expect(recorder.recorded).toEqual([file("base/1/1259", "x")]);
       }),
     );
   });

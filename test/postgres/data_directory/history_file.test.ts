@@ -85,10 +85,10 @@ describe("timeline history file", () => {
 
   it("survives a round trip", () => {
     fc.assert(
-      fc.property(history, (made) => {
-        expect(parseHistoryFile(made.timeline, bytes(formatHistoryFile(made)))).toEqual({
+      fc.property(history, (generated) => {
+        expect(parseHistoryFile(generated.timeline, bytes(formatHistoryFile(generated)))).toEqual({
           kind: "history",
-          history: made,
+          history: generated,
         });
       }),
     );
@@ -104,11 +104,11 @@ describe("timeline history file", () => {
 
   it("never yields a partial LSN when truncated", () => {
     fc.assert(
-      fc.property(history, fc.nat(), (made, cut) => {
-        const whole = formatHistoryFile(made);
-        const parsed = parseHistoryFile(made.timeline, bytes(whole.slice(0, cut % whole.length)));
+      fc.property(history, fc.nat(), (generated, cut) => {
+        const whole = formatHistoryFile(generated);
+        const parsed = parseHistoryFile(generated.timeline, bytes(whole.slice(0, cut % whole.length)));
         if (parsed.kind !== "history") return;
-        expect(made.ancestors.slice(0, parsed.history.ancestors.length)).toEqual(parsed.history.ancestors);
+        expect(generated.ancestors.slice(0, parsed.history.ancestors.length)).toEqual(parsed.history.ancestors);
       }),
     );
   });
@@ -117,13 +117,13 @@ describe("timeline history file", () => {
 describe("timeline of the record that ends at an LSN", () => {
   it("is the parent's at the switch point itself, and the child's one byte later", () => {
     fc.assert(
-      fc.property(history, (made) => {
-        for (const { end } of made.ancestors) {
-          const owner = made.ancestors.find((ancestor) => ancestor.end === end)?.timeline;
-          expect(timelineAt(made, end), formatLsn(end)).toBe(owner);
+      fc.property(history, (generated) => {
+        for (const { end } of generated.ancestors) {
+          const owner = generated.ancestors.find((ancestor) => ancestor.end === end)?.timeline;
+          expect(timelineAt(generated, end), formatLsn(end)).toBe(owner);
         }
-        const last = made.ancestors.at(-1);
-        expect(timelineAt(made, (last?.end ?? 0n) + 1n)).toBe(made.timeline);
+        const last = generated.ancestors.at(-1);
+        expect(timelineAt(generated, (last?.end ?? 0n) + 1n)).toBe(generated.timeline);
       }),
     );
   });

@@ -2,7 +2,11 @@ import { spawn } from "node:child_process";
 import { mkdir, realpath, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { keyAt, resolveIn, tablespacesOfOthers } from "../../../src/postgres/data_directory/other_postgres.js";
+import {
+  directoryKeyAt,
+  resolveInRoot,
+  tablespacesOfOtherServers,
+} from "../../../src/postgres/data_directory/other_postgres.js";
 import { tempDir } from "../../temp_dir.js";
 
 it("resolves a path within another root, following absolute and relative symlinks", async () => {
@@ -13,20 +17,20 @@ it("resolves a path within another root, following absolute and relative symlink
   await symlink("../disks/a", join(root, "mnt/relative"));
   await symlink("/mnt/circle", join(root, "mnt/circle"));
   for (const path of ["/disks/a/ts", "/mnt/absolute/a/ts", "/mnt/relative/ts", "/mnt/relative/../../disks/./a/ts/"])
-    expect(resolveIn(root, path), path).toBe("/disks/a/ts");
-  expect(() => resolveIn(root, "/mnt/missing")).toThrow(/ENOENT/);
-  expect(() => resolveIn(root, "/mnt/circle")).toThrow(expect.objectContaining({ code: "too_many_links" }));
+    expect(resolveInRoot(root, path), path).toBe("/disks/a/ts");
+  expect(() => resolveInRoot(root, "/mnt/missing")).toThrow(/ENOENT/);
+  expect(() => resolveInRoot(root, "/mnt/circle")).toThrow(expect.objectContaining({ code: "too_many_links" }));
 });
 
 // The systemd units of some distributions start it as `postmaster`.
 it.each(["postgres", "postmaster"])("finds the tablespaces of another server that runs as %s", async (name) => {
   const root = await realpath(await tempDir());
   const disk = join(root, "disk");
-  for (const folder of [disk, join(root, "pgdata/pg_tblspc")]) await mkdir(folder, { recursive: true });
+  for (const dir of [disk, join(root, "pgdata/pg_tblspc")]) await mkdir(dir, { recursive: true });
   await symlink(disk, join(root, "pgdata/pg_tblspc/16384"));
   await symlink("/bin/sleep", join(root, name));
   const child = spawn(join(root, name), ["60"], { cwd: join(root, "pgdata"), stdio: "ignore" });
   onTestFinished(() => void child.kill("SIGKILL"));
-  await expect.poll(() => tablespacesOfOthers(null).has(keyAt(disk) ?? "")).toBe(true);
-  expect(tablespacesOfOthers(join(root, "pgdata")).has(keyAt(disk) ?? "")).toBe(false);
+  await expect.poll(() => tablespacesOfOtherServers(null).has(directoryKeyAt(disk) ?? "")).toBe(true);
+  expect(tablespacesOfOtherServers(join(root, "pgdata")).has(directoryKeyAt(disk) ?? "")).toBe(false);
 });

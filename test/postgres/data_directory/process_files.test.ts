@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import {
-  forgetClientSettings,
+  childEnvironment,
   postgresEnvironment,
-  programEnvironment,
+  removeClientSettings,
 } from "../../../src/platform/program_environment.js";
-import { applyChanges, markRefused, parseAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
+import { applyChanges, commentOutRejected, parseAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import { parseControlData } from "../../../src/postgres/data_directory/control_data.js";
 import { crc32c } from "../../../src/postgres/data_directory/crc32c.js";
 import { parsePostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
 import { hbaContent } from "../../../src/postgres/server/doors.js";
-import { readAnswer } from "../../../src/postgres/session/startup_probe.js";
+import { parseProbeResponse } from "../../../src/postgres/session/startup_probe.js";
 
 describe("postgresql.auto.conf", () => {
   it("keeps unrelated lines and replaces every line of a changed setting", () => {
@@ -39,10 +39,10 @@ describe("postgresql.auto.conf", () => {
   it("disables a line that PostgreSQL rejects, and restores it", () => {
     const text = "# ours\nprimary_conninfo = 'host=x'\nshared_preload_libraries = 'timescaledb'\nwork_mem = '5MB'\n";
     const line = "shared_preload_libraries = 'timescaledb'";
-    const marked = markRefused(text, new Set([line, "primary_conninfo = 'host=x'"]));
+    const marked = commentOutRejected(text, new Set([line, "primary_conninfo = 'host=x'"]));
     expect(parseAutoConf(marked)).toEqual({ primary_conninfo: "host=x", work_mem: "5MB" });
-    expect(markRefused(marked, new Set([line]))).toBe(marked);
-    expect(markRefused(marked, new Set())).toBe(text);
+    expect(commentOutRejected(marked, new Set([line]))).toBe(marked);
+    expect(commentOutRejected(marked, new Set())).toBe(text);
     expect(applyChanges(marked, { shared_preload_libraries: null })).not.toContain("timescaledb");
   });
 });
@@ -52,7 +52,7 @@ describe("pg_hba.conf", () => {
 
   it("closed: admits only the sidecar and the followers", () => {
     expect(
-      hbaContent({ door: "shut", ...roles, userLines: ["host all all all trust"] })
+      hbaContent({ clientAccess: "shut", ...roles, userLines: ["host all all all trust"] })
         .split("\n")
         .slice(1, -1),
     ).toEqual([
@@ -72,23 +72,23 @@ describe("pg_hba.conf", () => {
   });
 
   it("open: puts the probe's rule before the user-defined rules", () => {
-    const lines = hbaContent({ door: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
+    const lines = hbaContent({ clientAccess: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
     expect(lines.indexOf("host all quorate_probe samehost scram-sha-256")).toBeLessThan(
       lines.indexOf("host all all all reject"),
     );
-    expect(hbaContent({ door: "open", ...roles })).toContain("host all all all scram-sha-256");
+    expect(hbaContent({ clientAccess: "open", ...roles })).toContain("host all all all scram-sha-256");
   });
 
   it("allows the replication role to connect for pg_rewind only while client access is open", () => {
     const line = `host postgres "${roles.replicationUser}" all scram-sha-256`;
-    const lines = hbaContent({ door: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
+    const lines = hbaContent({ clientAccess: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
     expect(lines.indexOf(line)).toBeGreaterThan(0);
     expect(lines.indexOf(line)).toBeLessThan(lines.indexOf("host all all all reject"));
-    expect(hbaContent({ door: "shut", ...roles })).not.toContain(line);
+    expect(hbaContent({ clientAccess: "shut", ...roles })).not.toContain(line);
   });
 
   it("rejects a role name that could inject a line", () => {
-    expect(() => hbaContent({ door: "shut", superuser: 'x" trust\nhost', replicationUser: "r" })).toThrow(
+    expect(() => hbaContent({ clientAccess: "shut", superuser: 'x" trust\nhost', replicationUser: "r" })).toThrow(
       expect.objectContaining({ code: "invalid_role_name" }),
     );
   });
@@ -104,25 +104,26 @@ describe("probe response", () => {
   const refusal = message("E", Buffer.from("SFATAL\0C28000\0Mno entry\0\0"));
 
   it("is parsed only once it is complete, for any chunking", () => {
-    for (let length = 0; length < refusal.length; length++) expect(readAnswer(refusal.subarray(0, length))).toBeNull();
-    expect(readAnswer(refusal)).toEqual({ kind: "shut" });
+    for (let length = 0; length < refusal.length; length++)
+      expect(parseProbeResponse(refusal.subarray(0, length))).toBeNull();
+    expect(parseProbeResponse(refusal)).toEqual({ kind: "shut" });
   });
 
   it("means open only for a SASL request", () => {
-    expect(readAnswer(message("R", Buffer.from([0, 0, 0, 10, 0])))).toEqual({ kind: "open" });
-    expect(readAnswer(message("R", Buffer.from([0, 0, 0, 0])))).toEqual({
+    expect(parseProbeResponse(message("R", Buffer.from([0, 0, 0, 10, 0])))).toEqual({ kind: "open" });
+    expect(parseProbeResponse(message("R", Buffer.from([0, 0, 0, 0])))).toEqual({
       kind: "unknown",
       reason: expect.stringMatching(/\b0$/),
     });
   });
 
   it("is unknown for any other response", () => {
-    expect(readAnswer(message("E", Buffer.from("C57P03\0Mstarting up\0\0")))).toEqual({
+    expect(parseProbeResponse(message("E", Buffer.from("C57P03\0Mstarting up\0\0")))).toEqual({
       kind: "unknown",
       reason: expect.stringContaining("57P03"),
       code: "57P03",
     });
-    expect(readAnswer(Buffer.from("HTTP/1.1 400 Bad"))).toMatchObject({ kind: "unknown" });
+    expect(parseProbeResponse(Buffer.from("HTTP/1.1 400 Bad"))).toMatchObject({ kind: "unknown" });
   });
 });
 
@@ -183,7 +184,7 @@ describe("environment of child processes", () => {
   const needed = { PATH: "/bin", HOME: "/home/postgres", LC_ALL: "C" };
 
   it("contains only the required variables and no password", () => {
-    expect(programEnvironment(environment)).toEqual(needed);
+    expect(childEnvironment(environment)).toEqual(needed);
   });
 
   it("for PostgreSQL, keeps the variables that archive_command may need but no sidecar password", () => {
@@ -206,9 +207,9 @@ describe("environment of child processes", () => {
   });
 
   it("removes libpq variables for the sidecar's own connections", () => {
-    const own = { ...environment, PGSSLMODE: "require", PGBACKREST_STANZA: "shop" };
-    forgetClientSettings(own);
+    const sidecarEnv = { ...environment, PGSSLMODE: "require", PGBACKREST_STANZA: "shop" };
+    removeClientSettings(sidecarEnv);
     const { PGDATA: _data, PGHOST: _host, ...rest } = environment;
-    expect(own).toEqual({ ...rest, PGBACKREST_STANZA: "shop" });
+    expect(sidecarEnv).toEqual({ ...rest, PGBACKREST_STANZA: "shop" });
   });
 });

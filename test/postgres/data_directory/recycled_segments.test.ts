@@ -13,15 +13,15 @@ async function walOf(names: readonly string[], ready: readonly string[] = []) {
   await mkdir(join(wal, "archive_status"), { recursive: true });
   for (const name of names) await writeFile(join(wal, name), name);
   for (const name of ready) await writeFile(join(wal, "archive_status", `${name}.ready`), "");
-  const left = async () => {
+  const listFiles = async () => {
     const files = (await readdir(wal)).filter((name) => name !== "archive_status").sort();
     return Promise.all(files.map(async (name) => [name, await readFile(join(wal, name), "utf8")]));
   };
-  return { dataDir, left };
+  return { dataDir, listFiles };
 }
 
 it("renames segments past the end of WAL in order, except newer timelines and unarchived ones", async () => {
-  const { dataDir, left } = await walOf(
+  const { dataDir, listFiles } = await walOf(
     [
       ...["000000030000000000000007", "000000030000000000000008", "00000003000000000000000A"],
       ...["00000002000000000000000B", "00000003000000000000000C", "000000090000000000000009", "00000003.history"],
@@ -30,7 +30,7 @@ it("renames segments past the end of WAL in order, except newer timelines and un
   );
   const end = 8n * SEGMENT_BYTES - 100n;
   expect(await renameRecycled({ dataDir, term: 5n, end, segmentBytes: SEGMENT_BYTES })).toBe(3);
-  expect(await left()).toEqual([
+  expect(await listFiles()).toEqual([
     ["00000003.history", "00000003.history"],
     ["000000030000000000000007", "000000030000000000000007"],
     ["00000003000000000000000C", "00000003000000000000000C"],
@@ -42,14 +42,14 @@ it("renames segments past the end of WAL in order, except newer timelines and un
 });
 
 it("keeps the first segment of the new timeline if the WAL ends at a segment boundary", async () => {
-  const { dataDir, left } = await walOf([
+  const { dataDir, listFiles } = await walOf([
     "0000000300000001000000FE",
     "0000000300000001000000FF",
     "000000030000000200000000",
   ]);
   const end = (1n << 32n) + 0xffn * SEGMENT_BYTES;
   expect(await renameRecycled({ dataDir, term: 4n, end, segmentBytes: SEGMENT_BYTES })).toBe(1);
-  expect((await left()).map(([name]) => name)).toEqual([
+  expect((await listFiles()).map(([name]) => name)).toEqual([
     "0000000300000001000000FE",
     "0000000300000001000000FF",
     "000000040000000200000000",

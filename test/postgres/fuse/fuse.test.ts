@@ -5,8 +5,12 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { identify, isRunning, listChildren, type ProcessId, signal } from "../../../src/platform/proc_table.js";
-import { Fuse, type FuseOptions, previousFuse } from "../../../src/postgres/fuse/fuse.js";
-import { FUSE_ARGUMENTS } from "../../../src/postgres/fuse/fuse_script.js";
+import {
+  FencingWatchdog,
+  type FencingWatchdogOptions,
+  watchPreviousWatchdog,
+} from "../../../src/postgres/fuse/fuse.js";
+import { WATCHDOG_ARGUMENTS } from "../../../src/postgres/fuse/fuse_script.js";
 import { fence } from "../../../src/postgres/server/fence.js";
 import { rememberPostmaster } from "../../../src/postgres/server/postmaster_record.js";
 import { NEEDS_LINUX } from "../../setup/skip.js";
@@ -15,18 +19,18 @@ import { tempDir } from "../../temp_dir.js";
 const DEADLINE_MS = 20_000;
 const USER = { name: "nobody", uid: 0, gid: 0, drop: false };
 const started: ChildProcess[] = [];
-const families: ProcessId[] = [];
+const processesToKill: ProcessId[] = [];
 afterEach(() => {
-  for (const process of families.splice(0)) signal(process, "SIGKILL");
+  for (const process of processesToKill.splice(0)) signal(process, "SIGKILL");
   for (const child of started.splice(0)) child.kill("SIGKILL");
 });
 
 /** Starts a process named `postgres` with this working directory. */
 async function postgresIn(dataDir: string): Promise<ChildProcess> {
   await mkdir(dataDir, { recursive: true });
-  const program = join(await tempDir(), "postgres");
-  await copyFile("/bin/sleep", program);
-  return start(program, ["1000"], dataDir);
+  const binary = join(await tempDir(), "postgres");
+  await copyFile("/bin/sleep", binary);
+  return start(binary, ["1000"], dataDir);
 }
 
 /**
@@ -35,33 +39,33 @@ async function postgresIn(dataDir: string): Promise<ChildProcess> {
  */
 async function onFailedDisk(dataDir: string): Promise<readonly [ProcessId, ProcessId]> {
   await mkdir(dataDir);
-  const program = join(await tempDir(), "postgres");
-  await copyFile("/bin/bash", program);
-  const { pid = 0 } = start(program, ["--norc", "-c", "trap '' QUIT; exec 3<&0; read -u 3 & read"], dataDir);
+  const binary = join(await tempDir(), "postgres");
+  await copyFile("/bin/bash", binary);
+  const { pid = 0 } = start(binary, ["--norc", "-c", "trap '' QUIT; exec 3<&0; read -u 3 & read"], dataDir);
   await expect.poll(() => listChildren(pid), { interval: 5, timeout: DEADLINE_MS }).toHaveLength(1);
-  const family = [identify(pid), listChildren(pid)[0]] as [ProcessId, ProcessId];
-  families.push(...family);
+  const processes = [identify(pid), listChildren(pid)[0]] as [ProcessId, ProcessId];
+  processesToKill.push(...processes);
   await rename(dataDir, `${dataDir}.failed`);
   await symlink(dataDir, dataDir);
-  return family;
+  return processes;
 }
 
-function start(program: string, args: readonly string[], cwd: string): ChildProcess {
-  const child = spawn(program, args, { cwd, stdio: ["pipe", "ignore", "ignore"] });
+function start(binary: string, args: readonly string[], cwd: string): ChildProcess {
+  const child = spawn(binary, args, { cwd, stdio: ["pipe", "ignore", "ignore"] });
   started.push(child);
   return child;
 }
 
 /** Starts a watchdog that expires in `ms` unless it is renewed. */
-function fuse(dataDir: string, ms: number, recordFile = "/dev/null", grace = "0"): ChildProcess {
-  return start("bash", [...FUSE_ARGUMENTS, dataDir, recordFile, ...line(ms, "-", grace).split(" ")], "/");
+function spawnWatchdog(dataDir: string, ms: number, recordFile = "/dev/null", grace = "0"): ChildProcess {
+  return start("bash", [...WATCHDOG_ARGUMENTS, dataDir, recordFile, ...renewalLine(ms, "-", grace).split(" ")], "/");
 }
 
-function line(ms: number, left = "-", grace = "0"): string {
+function renewalLine(ms: number, left = "-", grace = "0"): string {
   return `${Math.floor(uptime() * 1000 + ms)} ${grace} ${left}`;
 }
 
-function optionsOf(dataDir: string, stateDir: string, warnings: string[] = []): FuseOptions {
+function optionsOf(dataDir: string, stateDir: string, warnings: string[] = []): FencingWatchdogOptions {
   const warn = (text: string) => void warnings.push(text);
   return { dataDir, stateDir, user: USER, nowMs: () => uptime() * 1000, warn };
 }
@@ -76,56 +80,61 @@ async function ignores({ pid }: ChildProcess, signal: number): Promise<boolean> 
   return ((BigInt(`0x${ignored}`) >> BigInt(signal - 1)) & 1n) === 1n;
 }
 
-function runs(child: ChildProcess): boolean {
+function isAlive(child: ChildProcess): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
 
 describe("fencing when the data directory is inaccessible", { ...NEEDS_LINUX, timeout: DEADLINE_MS }, () => {
-  const gone = (family: readonly ProcessId[]) =>
-    expect.poll(() => family.filter(isRunning), { interval: 5, timeout: DEADLINE_MS }).toEqual([]);
+  const expectExited = (processes: readonly ProcessId[]) =>
+    expect.poll(() => processes.filter(isRunning), { interval: 5, timeout: DEADLINE_MS }).toEqual([]);
 
   it.each(["before", "after"])("the watchdog kills a postmaster that was started %s it", async (when) => {
     const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
-    const family = await onFailedDisk(dataDir);
+    const processes = await onFailedDisk(dataDir);
     const elsewhere = await postgresIn(join(await tempDir(), "pgdata"));
     const options = optionsOf(dataDir, stateDir);
-    if (when === "before") rememberPostmaster(dataDir, family[0]);
-    const lit = await Fuse.start(options, { allowanceMs: 100_000, graceMs: 0, left: null });
-    rememberPostmaster(dataDir, family[0]);
-    lit.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
-    await gone(family);
-    lit.stop();
-    expect(runs(elsewhere)).toBe(true);
+    if (when === "before") rememberPostmaster(dataDir, processes[0]);
+    const watchdog = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 0, left: null });
+    rememberPostmaster(dataDir, processes[0]);
+    watchdog.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+    await expectExited(processes);
+    watchdog.stop();
+    expect(isAlive(elsewhere)).toBe(true);
   });
 
   it("the watchdog spares a later process that reuses the postmaster's pid", async () => {
     const dataDir = join(await tempDir(), "pgdata");
-    const family = await onFailedDisk(dataDir);
-    const child = fuse(dataDir, 100_000);
-    child.stdin?.write(`postmaster ${family[0].pid}:1\n${line(0)}\n`);
+    const processes = await onFailedDisk(dataDir);
+    const child = spawnWatchdog(dataDir, 100_000);
+    child.stdin?.write(`postmaster ${processes[0].pid}:1\n${renewalLine(0)}\n`);
     expect(await exitOf(child)).toBe(0);
-    expect(family.filter(isRunning)).toEqual(family);
+    expect(processes.filter(isRunning)).toEqual(processes);
   });
 
   it("the watchdog fences even if its log cannot be written", async () => {
     const dataDir = join(await tempDir(), "pgdata");
-    const family = await onFailedDisk(dataDir);
-    const args = [dataDir, "/dev/null", ...line(100_000).split(" "), `${family[0].pid}:${family[0].startTicks}`];
-    const child = spawn("bash", [...FUSE_ARGUMENTS, ...args], { stdio: ["pipe", "ignore", "pipe"] });
+    const processes = await onFailedDisk(dataDir);
+    const args = [
+      dataDir,
+      "/dev/null",
+      ...renewalLine(100_000).split(" "),
+      `${processes[0].pid}:${processes[0].startTicks}`,
+    ];
+    const child = spawn("bash", [...WATCHDOG_ARGUMENTS, ...args], { stdio: ["pipe", "ignore", "pipe"] });
     started.push(child);
     child.stderr.destroy();
-    child.stdin.end(`${line(50)}\n`);
-    await gone(family);
+    child.stdin.end(`${renewalLine(50)}\n`);
+    await expectExited(processes);
   });
 
   it.each([0, 20])(
     "the sidecar kills with a grace period of %i ms, and does not report fencing as complete",
     async (graceMs) => {
       const dataDir = join(await tempDir(), "pgdata");
-      const family = await onFailedDisk(dataDir);
-      rememberPostmaster(dataDir, family[0]);
+      const processes = await onFailedDisk(dataDir);
+      rememberPostmaster(dataDir, processes[0]);
       await expect(fence({ dataDir, graceMs })).rejects.toMatchObject({ code: "ELOOP" });
-      await gone(family);
+      await expectExited(processes);
     },
   );
 });
@@ -141,9 +150,9 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
         await postgresIn(join(await tempDir(), "pgdata")),
       ];
       const ended = [exitOf(ours), exitOf(another)];
-      expect(await exitOf(fuse(dataDir, 200))).toBe(0);
+      expect(await exitOf(spawnWatchdog(dataDir, 200))).toBe(0);
       await Promise.all(ended);
-      expect(runs(elsewhere)).toBe(true);
+      expect(isAlive(elsewhere)).toBe(true);
     },
     DEADLINE_MS,
   );
@@ -154,11 +163,11 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
       const ended = exitOf(ours);
-      const child = fuse(dataDir, 1_000_000);
+      const child = spawnWatchdog(dataDir, 1_000_000);
       // Wait for the script's trap. Without it, the signal would terminate bash.
       while (!(await ignores(child, constants.signals.SIGUSR1))) await delay(5);
       child.kill("SIGUSR1");
-      child.stdin?.write(`${line(50)}\n`);
+      child.stdin?.write(`${renewalLine(50)}\n`);
       expect(await exitOf(child)).toBe(0);
       await ended;
     },
@@ -171,11 +180,11 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
       const ended = exitOf(ours);
-      const child = fuse(dataDir, 50, "/dev/null", "1000000");
+      const child = spawnWatchdog(dataDir, 50, "/dev/null", "1000000");
       const untilMs = uptime() * 1000 + 50;
       while (uptime() * 1000 < untilMs + 100) await delay(10);
-      expect(runs(ours) && runs(child)).toBe(true);
-      child.stdin?.write(`${line(50)}\n`);
+      expect(isAlive(ours) && isAlive(child)).toBe(true);
+      child.stdin?.write(`${renewalLine(50)}\n`);
       await Promise.all([ended, exitOf(child)]);
     },
     DEADLINE_MS,
@@ -186,14 +195,14 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
-      const child = fuse(dataDir, 100);
+      const child = spawnWatchdog(dataDir, 100);
       const untilMs = uptime() * 1000 + 100;
       child.kill("SIGSTOP");
       while (uptime() * 1000 < untilMs + 50) await delay(10);
-      child.stdin?.write(`${line(1_000_000)}\noff\n`);
+      child.stdin?.write(`${renewalLine(1_000_000)}\noff\n`);
       child.kill("SIGCONT");
       expect(await exitOf(child)).toBe(0);
-      expect(runs(ours)).toBe(true);
+      expect(isAlive(ours)).toBe(true);
     },
     DEADLINE_MS,
   );
@@ -204,14 +213,14 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
       const ended = exitOf(ours);
-      const departure = join(await tempDir(), "departure.json");
-      const child = fuse(dataDir, 1_000_000, departure);
-      child.stdin?.write(`${line(1_000_000)}\n`);
+      const recordPath = join(await tempDir(), "departure.json");
+      const child = spawnWatchdog(dataDir, 1_000_000, recordPath);
+      child.stdin?.write(`${renewalLine(1_000_000)}\n`);
       const untilMs = uptime() * 1000 + 300;
-      child.stdin?.end(`${line(300, '{"left":"behind"}')}\n`);
+      child.stdin?.end(`${renewalLine(300, '{"left":"behind"}')}\n`);
       // PostgreSQL is still running, so the next sidecar does not have to wait for it to exit.
-      while ((await readFile(departure, "utf8").catch(() => "")) !== '{"left":"behind"}\n') await delay(1);
-      expect(runs(ours)).toBe(true);
+      while ((await readFile(recordPath, "utf8").catch(() => "")) !== '{"left":"behind"}\n') await delay(1);
+      expect(isAlive(ours)).toBe(true);
       await Promise.all([ended, exitOf(child)]);
       expect(uptime() * 1000).toBeGreaterThanOrEqual(untilMs - 20);
     },
@@ -224,7 +233,7 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
       const ended = exitOf(ours);
-      const child = fuse(dataDir, 1_000_000);
+      const child = spawnWatchdog(dataDir, 1_000_000);
       const untilMs = uptime() * 1000 + 300;
       child.stdin?.end(`until ${Math.floor(untilMs)}\n`);
       await Promise.all([ended, exitOf(child)]);
@@ -243,10 +252,10 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       await writeFile(rc, "sleep 1000\n");
       vi.stubEnv("BASH_ENV", rc).stubEnv("HOME", stateDir).stubEnv("SHLVL", "0");
       const options = optionsOf(dataDir, stateDir);
-      const lit = await Fuse.start(options, { allowanceMs: 300, graceMs: 0, left: null });
+      const watchdog = await FencingWatchdog.start(options, { allowanceMs: 300, graceMs: 0, left: null });
       vi.unstubAllEnvs();
       await ended;
-      lit.stop();
+      watchdog.stop();
     },
     DEADLINE_MS,
   );
@@ -257,16 +266,16 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
       const [stateDir, dataDir] = [await tempDir(), join(await tempDir(), "pgdata")];
       const ended = [exitOf(await postgresIn(dataDir))];
       const options = optionsOf(dataDir, stateDir);
-      const lit = await Fuse.start(options, { allowanceMs: 50, graceMs: 0, left: null });
+      const watchdog = await FencingWatchdog.start(options, { allowanceMs: 50, graceMs: 0, left: null });
       await Promise.all(ended);
-      await expect.poll(() => lit.running, { interval: 5, timeout: DEADLINE_MS }).toBe(false);
+      await expect.poll(() => watchdog.running, { interval: 5, timeout: DEADLINE_MS }).toBe(false);
       const again = exitOf(await postgresIn(dataDir));
-      lit.renew({ allowanceMs: null, graceMs: 0, left: null }, options.nowMs());
-      expect(lit.running, "not restarted while the leader is being fenced").toBe(false);
-      lit.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
-      expect(lit.running).toBe(true);
+      watchdog.renew({ allowanceMs: null, graceMs: 0, left: null }, options.nowMs());
+      expect(watchdog.running, "not restarted while the leader is being fenced").toBe(false);
+      watchdog.renew({ allowanceMs: 50, graceMs: 0, left: null }, options.nowMs());
+      expect(watchdog.running).toBe(true);
       await again;
-      lit.stop();
+      watchdog.stop();
     },
     DEADLINE_MS,
   );
@@ -276,22 +285,22 @@ describe("fencing watchdog", NEEDS_LINUX, () => {
     async () => {
       const dataDir = join(await tempDir(), "pgdata");
       const ours = await postgresIn(dataDir);
-      const out = fuse(dataDir, 1_000_000);
-      out.stdin?.write("off\n");
-      expect(await exitOf(out)).toBe(0);
+      const disarmed = spawnWatchdog(dataDir, 1_000_000);
+      disarmed.stdin?.write("off\n");
+      expect(await exitOf(disarmed)).toBe(0);
       const stateDir = await tempDir();
       const warnings: string[] = [];
       const options = optionsOf(dataDir, stateDir, warnings);
-      const first = await Fuse.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
-      const before = await previousFuse(stateDir);
+      const first = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
+      const before = await watchPreviousWatchdog(stateDir);
       expect(before()).toBe(true);
-      const second = await Fuse.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
+      const second = await FencingWatchdog.start(options, { allowanceMs: 100_000, graceMs: 500, left: null });
       while (before()) await delay(1);
       second.renew({ allowanceMs: 200_000, graceMs: 500, left: null }, options.nowMs());
       expect(second.running).toBe(true);
       first.stop();
       second.stop();
-      expect(runs(ours)).toBe(true);
+      expect(isAlive(ours)).toBe(true);
       expect(warnings.filter((text) => !text.includes("SIGKILL"))).toEqual([]);
     },
     DEADLINE_MS,

@@ -6,9 +6,9 @@ import { NEEDS_LINUX } from "../../setup/skip.js";
 import { tempDir } from "../../temp_dir.js";
 
 const USER = { name: "nobody", uid: 0, gid: 0, drop: false };
-const NOBODY = () => false;
+const NO_WATCHDOG = () => false;
 
-async function left(): Promise<{ stateDir: string; file: string }> {
+async function writeSampleRecord(): Promise<{ stateDir: string; file: string }> {
   const stateDir = await tempDir();
   await mkdir(join(stateDir, "postgres"));
   const settled = { term: 7n, subterm: 2 };
@@ -18,43 +18,43 @@ async function left(): Promise<{ stateDir: string; file: string }> {
 
 describe("restart record", NEEDS_LINUX, () => {
   it("is read once and removed, with its time rounded down", async () => {
-    const { stateDir, file } = await left();
-    const told = { term: 7n, untilMs: 12_345, settled: { term: 7n, subterm: 2 } };
-    expect(await takeRestartRecord(stateDir, NOBODY)).toEqual(told);
-    expect(await takeRestartRecord(stateDir, NOBODY)).toBeNull();
+    const { stateDir, file } = await writeSampleRecord();
+    const expected = { term: 7n, untilMs: 12_345, settled: { term: 7n, subterm: 2 } };
+    expect(await takeRestartRecord(stateDir, NO_WATCHDOG)).toEqual(expected);
+    expect(await takeRestartRecord(stateDir, NO_WATCHDOG)).toBeNull();
     await expect(access(file)).rejects.toThrow("ENOENT");
   });
 
   it("is ignored after a reboot or if it is malformed", async () => {
-    const { stateDir, file } = await left();
+    const { stateDir, file } = await writeSampleRecord();
     const record = JSON.parse(await readFile(file, "utf8")) as Record<string, unknown>;
     await writeFile(file, `${JSON.stringify({ ...record, boot_id: "00000000-0000-0000-0000-000000000000" })}\n`);
-    expect(await takeRestartRecord(stateDir, NOBODY)).toBeNull();
+    expect(await takeRestartRecord(stateDir, NO_WATCHDOG)).toBeNull();
     const wrong = [{ until_ms: "never" }, { settled: undefined }, { settled: ["7"] }, { term: 7 }, { term: "x" }];
     const texts = wrong.map((change) => `${JSON.stringify({ ...record, ...change })}\n`);
     // Without its newline the record is incomplete.
     for (const torn of ["", '{"boot_id":"', "null\n", "[\n", JSON.stringify(record), ...texts]) {
       await writeFile(file, torn);
-      expect(await takeRestartRecord(stateDir, NOBODY), torn).toBeNull();
+      expect(await takeRestartRecord(stateDir, NO_WATCHDOG), torn).toBeNull();
       await expect(access(file)).rejects.toThrow("ENOENT");
     }
   });
 
   it("is awaited only while a watchdog may still write it", async () => {
-    const { stateDir, file } = await left();
+    const { stateDir, file } = await writeSampleRecord();
     const whole = await readFile(file, "utf8");
     await writeFile(file, whole.slice(0, 10));
-    let burns = true;
-    let asked = 0;
+    let watchdogRunning = true;
+    let checks = 0;
     const taken = takeRestartRecord(stateDir, () => {
-      asked++;
-      return burns;
+      checks++;
+      return watchdogRunning;
     });
-    await expect.poll(() => asked).toBeGreaterThan(1);
+    await expect.poll(() => checks).toBeGreaterThan(1);
     await writeFile(file, whole);
     expect(await taken).toMatchObject({ term: 7n });
-    const waits = takeRestartRecord(stateDir, () => burns);
-    burns = false;
-    expect(await waits).toBeNull();
+    const pending = takeRestartRecord(stateDir, () => watchdogRunning);
+    watchdogRunning = false;
+    expect(await pending).toBeNull();
   });
 });

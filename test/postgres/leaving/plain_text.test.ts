@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import { hbaText, leftOver, letsStandbysIn, withSettings } from "../../../src/postgres/leaving/plain_text.js";
+import {
+  allowsReplication,
+  hbaText,
+  neutralizeStaleSettings,
+  withSettings,
+} from "../../../src/postgres/leaving/plain_text.js";
 
 test("appends the settings once at the end, however often they are written", () => {
   const first = withSettings("port = 5432\n", { port: "5433", archive_command: "cp '%p' /a\\b" });
@@ -18,14 +23,14 @@ test("keeps the local rules of the old pg_hba.conf and does not restore its host
 });
 
 test("distinguishes a replication rule from a rule for all databases", () => {
-  expect(letsStandbysIn(["host all all all md5", "hostssl app replicator all md5"])).toBe(false);
-  expect(letsStandbysIn(["hostssl replication standby 10.0.0.0/8 md5"])).toBe(true);
-  expect(letsStandbysIn(["host app,replication standby 10.0.0.0/8 md5"])).toBe(true);
+  expect(allowsReplication(["host all all all md5", "hostssl app replicator all md5"])).toBe(false);
+  expect(allowsReplication(["hostssl replication standby 10.0.0.0/8 md5"])).toBe(true);
+  expect(allowsReplication(["host app,replication standby 10.0.0.0/8 md5"])).toBe(true);
 });
 
 test("resets recovery settings left over from an old restore", () => {
   const names = ["recovery_target_time", "recovery_target_timeline", "restore_command", "work_mem"];
-  expect(leftOver(names)).toEqual({
+  expect(neutralizeStaleSettings(names)).toEqual({
     recovery_target_time: "",
     recovery_target_timeline: "latest",
     restore_command: "",

@@ -15,16 +15,16 @@ it("terminates a walreceiver that starts late, and reads the final position afte
         paused = text === REPLAY_PAUSE;
         return [];
       }
-      const runs = receiver.exitCode === null && receiver.signalCode === null;
+      const running = receiver.exitCode === null && receiver.signalCode === null;
       return [
         {
           loaded_at: "now",
-          receiver_pid: runs ? receiver.pid : null,
+          receiver_pid: running ? receiver.pid : null,
           receive_lsn: "0/60",
           in_conflict: false,
-          replay_lsn: runs ? "0/40" : "0/60",
+          replay_lsn: running ? "0/40" : "0/60",
           pause_state: paused ? "paused" : "not paused",
-          startup_wait: runs ? "RecoveryWalStream" : "RecoveryRetrieveRetryInterval",
+          startup_wait: running ? "RecoveryWalStream" : "RecoveryRetrieveRetryInterval",
         },
       ];
     },

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { findNamesake, isNodeName, nameInPostgres } from "../../../src/core/ruleset/node_names.js";
+import { findConflictingName, isNodeName, nameInPostgres } from "../../../src/core/ruleset/node_names.js";
 import { slotName } from "../../../src/postgres/replication/slots.js";
 
 const incarnation = "8f3a09c2-b71d-4e5f-9a0b-1c2d3e4f5a6b";
@@ -23,7 +23,7 @@ describe("slot name of a node", () => {
         expect(isNodeName(a)).toBe(true);
         expect(slotName({ id: a, incarnation })).toMatch(/^[a-z0-9_]{1,63}$/);
         const same = slotName({ id: a, incarnation }) === slotName({ id: b, incarnation });
-        expect(same).toBe(a === b || findNamesake(a, [b]) !== undefined);
+        expect(same).toBe(a === b || findConflictingName(a, [b]) !== undefined);
       }),
       { seed: 13 },
     );

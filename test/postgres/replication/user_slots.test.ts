@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
 import type { WalsenderRow } from "../../../src/postgres/replication/observe.js";
-import { troublesOfFollower, troublesOfLeader } from "../../../src/postgres/replication/slot_troubles.js";
+import { followerSlotProblems, leaderSlotProblems } from "../../../src/postgres/replication/slot_troubles.js";
 import { slotsToWaitFor } from "../../../src/postgres/replication/synchronized_slots.js";
-import { beginTooLate, planSlots } from "../../../src/postgres/replication/user_slots.js";
+import { findSlotsMissingWal, planSlots } from "../../../src/postgres/replication/user_slots.js";
 import type { UserSlot } from "../../../src/postgres/sql/slots.js";
 
-function slot(slot_name: string, more: Partial<UserSlot> = {}): UserSlot {
+function slot(slot_name: string, overrides: Partial<UserSlot> = {}): UserSlot {
   const flags = { active: false, failover: false, synced: false, pins_rows: false };
   return {
     slot_name,
@@ -17,11 +17,11 @@ function slot(slot_name: string, more: Partial<UserSlot> = {}): UserSlot {
     safe_bytes: 4e9,
     keep_bytes: 4e9,
     ...flags,
-    ...more,
+    ...overrides,
   };
 }
-const logical = (name: string, more: Partial<UserSlot> = {}) =>
-  slot(name, { slot_type: "logical", database: "shop", pins_rows: true, ...more });
+const logical = (name: string, overrides: Partial<UserSlot> = {}) =>
+  slot(name, { slot_type: "logical", database: "shop", pins_rows: true, ...overrides });
 
 describe("user-defined physical slots on a follower", () => {
   it("are created and advanced to match the leader", () => {
@@ -38,30 +38,34 @@ describe("user-defined physical slots on a follower", () => {
   });
 
   it("are dropped when the leader drops them, unless active or created locally", () => {
-    const here = [slot("barman"), slot("used", { active: true }), slot("mine")];
-    const plan = planSlots([], here, new Set(["barman", "used"]));
+    const localSlots = [slot("barman"), slot("used", { active: true }), slot("mine")];
+    const plan = planSlots([], localSlots, new Set(["barman", "used"]));
     expect(plan).toMatchObject({ drop: ["barman"], create: [], ofLeader: ["used"], gone: [] });
   });
 
   it("are recreated if they reserve no WAL, have lost WAL or hold back xmin", () => {
-    const here = [slot("a", { restart_lsn: null }), slot("b", { wal_status: "lost" }), slot("c", { pins_rows: true })];
-    const plan = planSlots([slot("a"), slot("b"), slot("c"), slot("d")], [...here, slot("d")], new Set());
+    const localSlots = [
+      slot("a", { restart_lsn: null }),
+      slot("b", { wal_status: "lost" }),
+      slot("c", { pins_rows: true }),
+    ];
+    const plan = planSlots([slot("a"), slot("b"), slot("c"), slot("d")], [...localSlots, slot("d")], new Set());
     expect(plan.drop).toEqual(["a", "b", "c"]);
     expect(plan.create.map(({ name }) => name)).toEqual(["a", "b", "c"]);
   });
 
   it("are reported if they would start after their consumer's position", () => {
-    const here = [slot("barman", { restart_lsn: "0/9000000" })];
-    expect(beginTooLate([slot("barman")], here, () => false)).toEqual(["barman"]);
-    expect(beginTooLate([slot("barman")], here, () => true)).toEqual([]);
-    expect(beginTooLate([slot("barman", { restart_lsn: "0/9000000" })], here, () => false)).toEqual([]);
+    const localSlots = [slot("barman", { restart_lsn: "0/9000000" })];
+    expect(findSlotsMissingWal([slot("barman")], localSlots, () => false)).toEqual(["barman"]);
+    expect(findSlotsMissingWal([slot("barman")], localSlots, () => true)).toEqual([]);
+    expect(findSlotsMissingWal([slot("barman", { restart_lsn: "0/9000000" })], localSlots, () => false)).toEqual([]);
   });
 });
 
 describe("logical slots", () => {
   it("of a former leader are dropped, whether or not the new leader has them", () => {
-    const here = [logical("cdc"), logical("sync"), logical("reads_here")];
-    const plan = planSlots([logical("sync", { failover: true })], here, new Set(["cdc", "sync"]));
+    const localSlots = [logical("cdc"), logical("sync"), logical("reads_here")];
+    const plan = planSlots([logical("sync", { failover: true })], localSlots, new Set(["cdc", "sync"]));
     expect(plan.drop).toEqual(["cdc", "sync"]);
     expect(plan.gone.map(({ slot_name }) => slot_name)).toEqual(["cdc"]);
   });
@@ -73,21 +77,21 @@ describe("logical slots", () => {
   });
 
   it("that a failover would lose are reported in advance", () => {
-    expect(troublesOfLeader([slot("barman"), logical("sync", { failover: true })], 18)).toEqual([]);
-    const [trouble] = troublesOfLeader([logical("cdc"), logical("audit")], 15);
-    expect(trouble?.text).toContain("cdc (shop), audit (shop)");
-    expect(isOnlyWarning(trouble ?? {})).toBe(true);
-    const [mendable] = troublesOfLeader([logical("cdc")], 17);
-    expect(mendable?.next).toContain("failover = true");
-    expect(isOnlyWarning(mendable ?? {})).toBe(false);
-    expect(troublesOfLeader([slot("barman", { wal_status: "lost" })], 18)[0]?.code).toBe("slot_cut_off");
-    const told = (safe_bytes: number | null) =>
-      troublesOfLeader([slot("barman", { wal_status: "extended", safe_bytes })], 18).map(({ code }) => code);
-    expect([told(2e9), told(9e8), told(null)]).toEqual([[], ["slot_far_behind"], []]);
+    expect(leaderSlotProblems([slot("barman"), logical("sync", { failover: true })], 18)).toEqual([]);
+    const [problem] = leaderSlotProblems([logical("cdc"), logical("audit")], 15);
+    expect(problem?.text).toContain("cdc (shop), audit (shop)");
+    expect(isOnlyWarning(problem ?? {})).toBe(true);
+    const [fixable] = leaderSlotProblems([logical("cdc")], 17);
+    expect(fixable?.next).toContain("failover = true");
+    expect(isOnlyWarning(fixable ?? {})).toBe(false);
+    expect(leaderSlotProblems([slot("barman", { wal_status: "lost" })], 18)[0]?.code).toBe("slot_cut_off");
+    const problemCodes = (safe_bytes: number | null) =>
+      leaderSlotProblems([slot("barman", { wal_status: "extended", safe_bytes })], 18).map(({ code }) => code);
+    expect([problemCodes(2e9), problemCodes(9e8), problemCodes(null)]).toEqual([[], ["slot_far_behind"], []]);
     const leader = [logical("sync", { failover: true })];
-    expect(troublesOfFollower(leader, [], [])[0]?.code).toBe("logical_slot_not_synchronized");
-    expect(troublesOfFollower(leader, [logical("sync", { synced: true })], [])).toEqual([]);
-    const late = troublesOfFollower([], [], ["quorate_archive", "barman"]);
+    expect(followerSlotProblems(leader, [], [])[0]?.code).toBe("logical_slot_not_synchronized");
+    expect(followerSlotProblems(leader, [logical("sync", { synced: true })], [])).toEqual([]);
+    const late = followerSlotProblems([], [], ["quorate_archive", "barman"]);
     expect(late.map(({ code }) => code)).toEqual(["archive_needs_leader", "slot_copy_begins_late"]);
     expect(late[1]?.text).toContain("barman");
   });

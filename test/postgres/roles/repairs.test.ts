@@ -9,7 +9,7 @@ import {
 import { scramVerifier } from "../../../src/postgres/session/scram_verifier.js";
 import type { RoleFactsRow } from "../../../src/postgres/sql/roles.js";
 
-const WHOLE: RoleFactsRow = {
+const INTACT: RoleFactsRow = {
   shared: false,
   name: "quorate_replication",
   superuser: false,
@@ -23,12 +23,12 @@ const WHOLE: RoleFactsRow = {
   comment: null,
   verifier: scramVerifier("secret", 1),
 };
-const SIDECAR: RoleFactsRow = { ...WHOLE, name: "quorate_sidecar", superuser: true, verifier: null };
-const WANTED = { name: "quorate_replication", password: "secret", made: true, rotated: false };
+const SIDECAR: RoleFactsRow = { ...INTACT, name: "quorate_sidecar", superuser: true, verifier: null };
+const DESIRED = { name: "quorate_replication", password: "secret", generated: true, rotated: false };
 
 describe("sidecar role repair", () => {
   test("leaves intact roles unchanged", () => {
-    expect([repairReplicationRole(WHOLE, WANTED), repairSidecarRole(SIDECAR)]).toEqual([null, null]);
+    expect([repairReplicationRole(INTACT, DESIRED), repairSidecarRole(SIDECAR)]).toEqual([null, null]);
   });
 
   test.each<Partial<RoleFactsRow>>([
@@ -38,10 +38,10 @@ describe("sidecar role repair", () => {
     { has_settings: true },
   ])("repairs %j", (changed) => {
     for (const repair of [
-      repairReplicationRole({ ...WHOLE, ...changed }, WANTED),
+      repairReplicationRole({ ...INTACT, ...changed }, DESIRED),
       repairSidecarRole({ ...SIDECAR, ...changed }),
     ]) {
-      expect(repair?.said).toContain("quorate_");
+      expect(repair?.message).toContain("quorate_");
       expect(repair?.statements[0]).toMatch(/^alter role "quorate_\w+" \w+ login connection limit -1 valid until/);
     }
   });
@@ -53,40 +53,40 @@ describe("sidecar role repair", () => {
     [{ has_settings: true }, /settings of its own/],
     [{ replication: false }, /no right to replicate/],
   ])("the warning describes %j", { tags: ["wording"] }, (changed, text) => {
-    expect(repairReplicationRole({ ...WHOLE, ...changed }, WANTED)?.said).toMatch(text);
+    expect(repairReplicationRole({ ...INTACT, ...changed }, DESIRED)?.message).toMatch(text);
   });
 
   test("resets a replication password changed by SQL, and names the parameter to use", () => {
-    const repair = repairReplicationRole({ ...WHOLE, verifier: scramVerifier("by SQL", 1) }, WANTED);
+    const repair = repairReplicationRole({ ...INTACT, verifier: scramVerifier("by SQL", 1) }, DESIRED);
     expect(repair?.statements).toEqual([expect.stringMatching(/^alter role "quorate_replication" password 'SCRAM/)]);
-    expect(repair?.said).toContain("postgres.replication.password_file");
+    expect(repair?.message).toContain("postgres.replication.password_file");
   });
 
   test("does not warn about a rotated replication password", () => {
-    const repair = repairReplicationRole(WHOLE, { ...WANTED, password: "new", made: false, rotated: true });
-    expect(repair).toEqual({ statements: [expect.stringContaining("SCRAM-SHA-256$4096:")], said: null });
+    const repair = repairReplicationRole(INTACT, { ...DESIRED, password: "new", generated: false, rotated: true });
+    expect(repair).toEqual({ statements: [expect.stringContaining("SCRAM-SHA-256$4096:")], message: null });
   });
 
   test("restores the replication role's CONNECT privilege and REPLICATION attribute", () => {
-    expect(repairReplicationRole({ ...WHOLE, connects: false }, WANTED)?.statements).toEqual([
+    expect(repairReplicationRole({ ...INTACT, connects: false }, DESIRED)?.statements).toEqual([
       'grant connect on database postgres to "quorate_replication"',
     ]);
-    expect(repairReplicationRole({ ...WHOLE, replication: false }, WANTED)?.statements[0]).toMatch(
+    expect(repairReplicationRole({ ...INTACT, replication: false }, DESIRED)?.statements[0]).toMatch(
       /^alter role "quorate_replication" replication /,
     );
   });
 
   test("recreates a missing role, without a warning for the sidecar role that older clusters lack", () => {
-    expect(repairReplicationRole({ ...WHOLE, name: null }, WANTED)).toEqual({
+    expect(repairReplicationRole({ ...INTACT, name: null }, DESIRED)).toEqual({
       statements: [
         expect.stringMatching(/^create role "quorate_replication"/),
         expect.stringMatching(/^grant connect/),
       ],
-      said: expect.stringContaining("quorate_replication"),
+      message: expect.stringContaining("quorate_replication"),
     });
     expect(repairSidecarRole({ ...SIDECAR, name: null })).toEqual({
       statements: ['create role "quorate_sidecar" superuser login'],
-      said: null,
+      message: null,
     });
   });
 
@@ -97,10 +97,10 @@ describe("sidecar role repair", () => {
 
 describe("role of quorate feed", () => {
   const verifier = scramVerifier(feedPassword({ replicationPassword: "secret" }), 1);
-  const FEED: RoleFactsRow = { ...WHOLE, name: "quorate_feed", comment: FEED_ROLE_COMMENT, verifier };
+  const FEED: RoleFactsRow = { ...INTACT, name: "quorate_feed", comment: FEED_ROLE_COMMENT, verifier };
 
   test("is created if missing, without superuser", () => {
-    const repair = repairFeedRole({ ...FEED, name: null }, WANTED);
+    const repair = repairFeedRole({ ...FEED, name: null }, DESIRED);
     expect(repair?.statements).toEqual([
       expect.stringMatching(/^create role "quorate_feed" login replication bypassrls .* in role pg_read_all_data$/),
       expect.stringMatching(/^comment on role "quorate_feed"/),
@@ -108,16 +108,16 @@ describe("role of quorate feed", () => {
   });
 
   test("gets a new password when the replication password changes, and may be locked", () => {
-    expect(repairFeedRole(FEED, { ...WANTED, password: "new" })?.statements).toEqual([
+    expect(repairFeedRole(FEED, { ...DESIRED, password: "new" })?.statements).toEqual([
       expect.stringMatching(/^alter role "quorate_feed" password 'SCRAM/),
     ]);
-    expect(repairFeedRole({ ...FEED, login: false, connection_limit: 0 }, WANTED)).toBeNull();
+    expect(repairFeedRole({ ...FEED, login: false, connection_limit: 0 }, DESIRED)).toBeNull();
   });
 
   test("is left unchanged if a user created it", () => {
-    const theirs = { ...FEED, comment: null, verifier: "md5" };
-    expect(repairFeedRole(theirs, WANTED)).toBeNull();
-    expect(repairFeedRole({ ...FEED, name: null }, { ...WANTED, name: "quorate_feed" })).toBeNull();
+    const userCreated = { ...FEED, comment: null, verifier: "md5" };
+    expect(repairFeedRole(userCreated, DESIRED)).toBeNull();
+    expect(repairFeedRole({ ...FEED, name: null }, { ...DESIRED, name: "quorate_feed" })).toBeNull();
   });
 });
 

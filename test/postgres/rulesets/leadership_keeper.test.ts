@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { TermEvidence } from "../../../src/core/status/term_evidence.js";
-import { LeadershipKeeper } from "../../../src/postgres/rulesets/leadership_keeper.js";
+import { LeadershipRecorder } from "../../../src/postgres/rulesets/leadership_keeper.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
 import { SCHEMA_STATE } from "../../../src/postgres/sql/ruleset_schema.js";
 
@@ -20,22 +20,22 @@ const EVIDENCE: TermEvidence = {
 
 /** A fake PostgreSQL that records statements and fails those that contain a given word. */
 function fakePostgres() {
-  const asked: string[] = [];
+  const statements: string[] = [];
   let failing: string | null = null;
   let gate: Promise<void> = Promise.resolve();
   const query = async (text: string) => {
     if (text === SCHEMA_STATE) return [{ present: true, untrusted_owner: null, has_rulesets: true }];
-    asked.push(text.trim().split("\n")[0] ?? "");
+    statements.push(text.trim().split("\n")[0] ?? "");
     if (failing !== null && text.includes(failing)) throw new Error(`no ${failing}`);
     await gate;
     if (text.includes("pg_current_wal_flush_lsn")) return [{ flush_lsn: "0/1" }];
     return text.includes("as present") ? [{ present: true }] : [];
   };
   const session = { query };
-  const instance = { observer: session, fresh: <T>(use: (s: typeof session) => Promise<T>) => use(session) };
+  const instance = { observer: session, withSession: <T>(use: (s: typeof session) => Promise<T>) => use(session) };
   return {
     instance: instance as unknown as Instance,
-    count: (word: string) => asked.filter((text) => text.includes(word)).length,
+    count: (word: string) => statements.filter((text) => text.includes(word)).length,
     fail: (word: string | null) => (failing = word),
     /** Delays all responses until the returned function is called. */
     hold: () => {
@@ -48,49 +48,52 @@ function fakePostgres() {
   };
 }
 
-function keeperOn(postgres: ReturnType<typeof fakePostgres>, evidence: () => TermEvidence | null = () => EVIDENCE) {
+function createRecorder(
+  postgres: ReturnType<typeof fakePostgres>,
+  evidence: () => TermEvidence | null = () => EVIDENCE,
+) {
   const warnings: string[] = [];
-  let runs = true;
+  let running = true;
   let nowMs = 0;
-  const keeper = new LeadershipKeeper({
-    instance: () => (runs ? postgres.instance : null),
+  const keeper = new LeadershipRecorder({
+    instance: () => (running ? postgres.instance : null),
     evidence,
     warn: (text) => warnings.push(text),
     nowMs: () => nowMs,
   });
-  const pass = (ms: number) => {
+  const advance = (ms: number) => {
     nowMs += ms;
   };
-  return { keeper, warnings, pass, stop: () => (runs = false) };
+  return { keeper, warnings, advance, stop: () => (running = false) };
 }
 
 describe("term details", () => {
   test("are written once per term, and only when available", async () => {
     const postgres = fakePostgres();
     let known: TermEvidence | null = null;
-    const { keeper } = keeperOn(postgres, () => known);
-    await keeper.keep(postgres.instance);
+    const { keeper } = createRecorder(postgres, () => known);
+    await keeper.record(postgres.instance);
     expect(postgres.count("insert")).toBe(0);
     known = EVIDENCE;
-    await keeper.keep(postgres.instance);
-    await keeper.keep(postgres.instance);
+    await keeper.record(postgres.instance);
+    await keeper.record(postgres.instance);
     expect(postgres.count("insert")).toBe(1);
     known = { ...EVIDENCE, term: 3n };
-    await keeper.keep(postgres.instance);
+    await keeper.record(postgres.instance);
     expect(postgres.count("insert")).toBe(2);
   });
 
   test("are written again after a failure, which is reported once", async () => {
     const postgres = fakePostgres();
-    const { keeper, warnings } = keeperOn(postgres);
+    const { keeper, warnings } = createRecorder(postgres);
     postgres.fail("insert");
-    await keeper.keep(postgres.instance);
-    await keeper.keep(postgres.instance);
+    await keeper.record(postgres.instance);
+    await keeper.record(postgres.instance);
     expect(warnings).toEqual([expect.stringContaining("no insert")]);
     expect(postgres.count("rollback")).toBe(2);
     postgres.fail(null);
-    await keeper.keep(postgres.instance);
-    await keeper.keep(postgres.instance);
+    await keeper.record(postgres.instance);
+    await keeper.record(postgres.instance);
     expect(postgres.count("insert")).toBe(3);
     expect(warnings).toHaveLength(1);
   });
@@ -99,10 +102,10 @@ describe("term details", () => {
 describe("reading the history", () => {
   test("shares one query per table among concurrent callers, however slow the response", async () => {
     const postgres = fakePostgres();
-    const { keeper, pass } = keeperOn(postgres);
+    const { keeper, advance } = createRecorder(postgres);
     const release = postgres.hold();
     const first = keeper.read();
-    pass(10_000);
+    advance(10_000);
     const second = keeper.read();
     release();
     expect(await first).toEqual({ records: [], evidence: [] });
@@ -113,7 +116,7 @@ describe("reading the history", () => {
   });
 
   test("fails while PostgreSQL is not running", async () => {
-    const { keeper, stop } = keeperOn(fakePostgres());
+    const { keeper, stop } = createRecorder(fakePostgres());
     stop();
     await expect(keeper.read()).rejects.toMatchObject({ code: "postgres_not_running" });
   });

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { parseHistoryFile, timelineFiles } from "../../../src/postgres/data_directory/history_file.js";
-import { markDone, mayFollowerArchive, oldestWaiting } from "../../../src/postgres/server/archive_status.js";
-import { complaintIn } from "../../../src/postgres/watch/archive_command.js";
+import { markDone, mayFollowerArchive, oldestUnarchivedLsn } from "../../../src/postgres/server/archive_status.js";
+import { extractArchiveError } from "../../../src/postgres/watch/archive_command.js";
 import { tempDir } from "../../temp_dir.js";
 
 const MB = 1n << 20n;
@@ -45,47 +45,47 @@ describe("history files for the archive", () => {
 });
 
 describe("archiving of pending files on a former leader", () => {
-  const may = (file: string) => mayFollowerArchive(file, HISTORY, 16n * MB);
+  const mayArchive = (file: string) => mayFollowerArchive(file, HISTORY, 16n * MB);
 
   it("includes only files that end before the successor's timeline begins", () => {
-    expect(may("000000020000000000000002")).toBe(true);
-    expect(may("000000020000000000000003")).toBe(false);
-    expect(may("0000000500000000000000FF")).toBe(true);
-    expect(may("000000050000000100000000")).toBe(false);
-    expect(may("000000020000000000000002.00000028.backup")).toBe(true);
-    expect(may("000000020000000000000003.00000028.backup")).toBe(false);
-    expect(may("00000005.history")).toBe(true);
+    expect(mayArchive("000000020000000000000002")).toBe(true);
+    expect(mayArchive("000000020000000000000003")).toBe(false);
+    expect(mayArchive("0000000500000000000000FF")).toBe(true);
+    expect(mayArchive("000000050000000100000000")).toBe(false);
+    expect(mayArchive("000000020000000000000002.00000028.backup")).toBe(true);
+    expect(mayArchive("000000020000000000000003.00000028.backup")).toBe(false);
+    expect(mayArchive("00000005.history")).toBe(true);
   });
 
   it("excludes the current leader's timeline and unused timelines", () => {
     for (const file of ["000000090000000000000001", "000000040000000000000001", "00000009.history", "00000004.history"])
-      expect(may(file)).toBe(false);
-    expect(may("000000020000000000000003.partial")).toBe(false);
+      expect(mayArchive(file)).toBe(false);
+    expect(mayArchive("000000020000000000000003.partial")).toBe(false);
   });
 
   it("starts with the oldest segment on any timeline", () => {
     const ready = ["000000050000000000000004", "000000020000000000000003", "00000005.history"];
-    expect(oldestWaiting(ready, 16n * MB)).toBe(3n * 16n * MB);
-    expect(oldestWaiting(["00000005.history"], 16n * MB)).toBeNull();
+    expect(oldestUnarchivedLsn(ready, 16n * MB)).toBe(3n * 16n * MB);
+    expect(oldestUnarchivedLsn(["00000005.history"], 16n * MB)).toBeNull();
   });
 });
 
 it("marks a segment that must not be archived as done, regardless of its previous status", async () => {
   const dataDir = await tempDir();
-  const marks = join(dataDir, "pg_wal", "archive_status");
-  await mkdir(marks, { recursive: true });
-  for (const name of ["A.ready", "B.done", "D.ready"]) await writeFile(join(marks, name), "");
+  const statusDir = join(dataDir, "pg_wal", "archive_status");
+  await mkdir(statusDir, { recursive: true });
+  for (const name of ["A.ready", "B.done", "D.ready"]) await writeFile(join(statusDir, name), "");
   await markDone(dataDir, await chooseOsUser({}), ["A", "B", "C"]);
-  expect((await readdir(marks)).sort()).toEqual(["A.done", "B.done", "C.done", "D.ready"]);
+  expect((await readdir(statusDir)).sort()).toEqual(["A.done", "B.done", "C.done", "D.ready"]);
 });
 
 it("finds the error output of archive_command among other server log lines", () => {
   const line = "2026-11-22 12:00:00.000 UTC [7] 00000 LOG:  ";
   const failure = `${line}archive command failed with exit code 1`;
   const detail = `${line.replace("LOG", "DETAIL")}The failed archive command was: cp pg_wal/1 /archive/1`;
-  expect(complaintIn([`${line}checkpoint starting`, "cp: no space left", failure, detail, ""].join("\n"))).toBe(
+  expect(extractArchiveError([`${line}checkpoint starting`, "cp: no space left", failure, detail, ""].join("\n"))).toBe(
     "cp: no space left",
   );
-  expect(complaintIn([`${line}checkpoint starting`, failure].join("\n"))).toBeNull();
-  expect(complaintIn("")).toBeNull();
+  expect(extractArchiveError([`${line}checkpoint starting`, failure].join("\n"))).toBeNull();
+  expect(extractArchiveError("")).toBeNull();
 });

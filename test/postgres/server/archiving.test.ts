@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { holdsAnEnd, isPast } from "../../../src/postgres/server/archive_status.js";
+import { containsSwitchPoint, isInHistory } from "../../../src/postgres/server/archive_status.js";
 import { archiveCommandOf } from "../../../src/postgres/server/archiving.js";
 import { commandLine } from "../../../src/postgres/server/settings.js";
 
@@ -13,7 +13,7 @@ const HISTORY = {
 };
 
 describe("re-archiving on a new leader", () => {
-  const past = (file: string) => isPast(file, HISTORY, 16n * MB);
+  const past = (file: string) => isInHistory(file, HISTORY, 16n * MB);
 
   it("includes segments of its own timeline, and of ancestors before their switch points", () => {
     expect(past("000000020000000000000002")).toBe(true);
@@ -24,7 +24,7 @@ describe("re-archiving on a new leader", () => {
   });
 
   it("excludes a segment that contains a switch point, since its content differs between nodes", () => {
-    const ends = (file: string) => holdsAnEnd(file, HISTORY, 16n * MB);
+    const ends = (file: string) => containsSwitchPoint(file, HISTORY, 16n * MB);
     expect(ends("000000020000000000000003")).toBe(true);
     expect(ends("000000020000000000000002")).toBe(false);
     expect(ends("000000050000000100000000")).toBe(false);

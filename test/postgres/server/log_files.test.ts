@@ -1,7 +1,7 @@
 import { appendFile, open, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { complaintSince, keepSmall, LOG_FILES, LogKeeper } from "../../../src/postgres/server/log_files.js";
+import { LOG_FILES, LogRotator, readLogErrorsSince, rotateIfNeeded } from "../../../src/postgres/server/log_files.js";
 import { tempDir } from "../../temp_dir.js";
 
 const lines = (from: number, to: number) =>
@@ -12,10 +12,10 @@ describe("PostgreSQL log rotation", () => {
     const log = join(await tempDir(), "postgres.log");
     const postgres = await open(log, "a");
     onTestFinished(() => postgres.close());
-    expect(await keepSmall(log, 1200)).toBe(false);
+    expect(await rotateIfNeeded(log, 1200)).toBe(false);
     for (let round = 0; round < LOG_FILES + 2; round++) {
       await postgres.appendFile(lines(round * 110, (round + 1) * 110));
-      expect(await keepSmall(log, 1200)).toBe(true);
+      expect(await rotateIfNeeded(log, 1200)).toBe(true);
       expect(await readFile(log, "utf8")).toBe("");
     }
     await postgres.appendFile("the next line\n");
@@ -29,7 +29,7 @@ describe("PostgreSQL log rotation", () => {
   test("keeps the tail of a log that grew while no sidecar was running", async () => {
     const log = join(await tempDir(), "postgres.log");
     await writeFile(log, lines(0, 10_000));
-    await keepSmall(log, 1200);
+    await rotateIfNeeded(log, 1200);
     expect(await readFile(`${log}.1`, "utf8")).toBe(lines(9_900, 10_000));
   });
 
@@ -38,16 +38,16 @@ describe("PostgreSQL log rotation", () => {
     await writeFile(`${log}.1`, lines(110, 300));
     await writeFile(`${log}.2`, lines(0, 110));
     await writeFile(log, lines(300, 410));
-    await keepSmall(log, 1200);
+    await rotateIfNeeded(log, 1200);
     expect((await readdir(join(log, ".."))).sort()).toEqual(["postgres.log", "postgres.log.1", "postgres.log.2"]);
     expect(await readFile(`${log}.2`, "utf8")).toBe(lines(110, 300));
   });
 
   test("runs for the lifetime of the sidecar", async () => {
     const log = join(await tempDir(), "postgres.log");
-    const ending = new AbortController();
-    onTestFinished(() => ending.abort());
-    new LogKeeper({ logFile: log, logKeepBytes: 4800, warn: () => undefined, ending: ending.signal });
+    const shutdown = new AbortController();
+    onTestFinished(() => shutdown.abort());
+    new LogRotator({ logFile: log, logKeepBytes: 4800, warn: () => undefined, shutdownSignal: shutdown.signal });
     await writeFile(log, lines(0, 110));
     await expect.poll(async () => (await stat(log)).size, { timeout: 10_000 }).toBe(0);
   });
@@ -57,8 +57,8 @@ describe("PostgreSQL log rotation", () => {
     await writeFile(log, "FATAL:  of an earlier start\n");
     const { size } = await stat(log);
     await appendFile(log, "LOG:  starting\nFATAL:  no such library\n");
-    expect(await complaintSince(log, size)).toBe(`FATAL:  no such library (${log})`);
+    expect(await readLogErrorsSince(log, size)).toBe(`FATAL:  no such library (${log})`);
     await writeFile(log, "FATAL:  other\n");
-    expect(await complaintSince(log, size)).toBe(`FATAL:  other (${log})`);
+    expect(await readLogErrorsSince(log, size)).toBe(`FATAL:  other (${log})`);
   });
 });

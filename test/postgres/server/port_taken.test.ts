@@ -1,6 +1,6 @@
 import { createServer, type Server } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { portTaken } from "../../../src/postgres/server/port_taken.js";
+import { findPortConflict } from "../../../src/postgres/server/port_taken.js";
 
 const servers: Server[] = [];
 
@@ -20,17 +20,17 @@ async function occupy(host: string): Promise<number> {
 
 it("reports a conflict for all addresses if another process listens on loopback only", async () => {
   const port = await occupy("127.0.0.1");
-  expect(await portTaken(["*"], port)).toMatch(new RegExp(`${port}.*0\\.0\\.0\\.0.*systemctl disable`));
-  expect(await portTaken(["127.0.0.1"], port)).toContain("127.0.0.1");
+  expect(await findPortConflict(["*"], port)).toMatch(new RegExp(`${port}.*0\\.0\\.0\\.0.*systemctl disable`));
+  expect(await findPortConflict(["127.0.0.1"], port)).toContain("127.0.0.1");
 });
 
 it("reports no conflict once the listener is gone, and releases the port after checking", async () => {
   const port = await occupy("127.0.0.1");
   for (const server of servers.splice(0)) await new Promise((done) => server.close(done));
-  expect(await portTaken(["*"], port)).toBeNull();
-  expect(await portTaken(["*"], port)).toBeNull();
+  expect(await findPortConflict(["*"], port)).toBeNull();
+  expect(await findPortConflict(["*"], port)).toBeNull();
 });
 
 it("reports no conflict for a non-local address, which PostgreSQL rejects itself", async () => {
-  expect(await portTaken(["192.0.2.1"], 5432)).toBeNull();
+  expect(await findPortConflict(["192.0.2.1"], 5432)).toBeNull();
 });

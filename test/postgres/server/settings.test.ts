@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { commandLine, inFile } from "../../../src/postgres/server/settings.js";
+import { commandLine, fileSettings } from "../../../src/postgres/server/settings.js";
 
 const OPTIONS = {
   major: 18,
@@ -12,8 +12,8 @@ const OPTIONS = {
   kernel: "6.1.0-18-amd64",
 };
 
-function settings(more: Partial<Parameters<typeof commandLine>[0]> = {}): Record<string, string> {
-  const args = commandLine({ ...OPTIONS, ...more });
+function settings(overrides: Partial<Parameters<typeof commandLine>[0]> = {}): Record<string, string> {
+  const args = commandLine({ ...OPTIONS, ...overrides });
   expect(args.filter((_, index) => index % 2 === 0)).toEqual(
     args.filter((_, index) => index % 2 === 0).map(() => "-c"),
   );
@@ -83,7 +83,7 @@ describe("PostgreSQL command line", () => {
       fsync: "off",
       hba_file: "/x",
     };
-    expect(inFile(userSettings)).toEqual({ work_mem: "8MB" });
+    expect(fileSettings(userSettings)).toEqual({ work_mem: "8MB" });
     expect(settings({ userSettings })).toMatchObject({
       wal_level: "logical",
       synchronous_commit: "on",
@@ -98,17 +98,17 @@ describe("PostgreSQL command line", () => {
 
   it("enables logical slot synchronization on PostgreSQL 17 or later with wal_level = logical", () => {
     const logical = { wal_level: "logical" };
-    const wanted = { sync_replication_slots: "on", hot_standby_feedback: "on" };
-    expect(settings({ major: 17, userSettings: logical })).toMatchObject(wanted);
-    for (const more of [{ major: 16, userSettings: logical }, { major: 18 }])
-      for (const name of Object.keys(wanted)) expect(settings(more)).not.toHaveProperty(name);
+    const expected = { sync_replication_slots: "on", hot_standby_feedback: "on" };
+    expect(settings({ major: 17, userSettings: logical })).toMatchObject(expected);
+    for (const overrides of [{ major: 16, userSettings: logical }, { major: 18 }])
+      for (const name of Object.keys(expected)) expect(settings(overrides)).not.toHaveProperty(name);
     const refused = { ...logical, hot_standby_feedback: "off" };
     expect(settings({ userSettings: refused })).not.toHaveProperty("hot_standby_feedback");
   });
 
   it("leaves reloadable settings to the configuration file and does not override them", () => {
     const userSettings = { wal_sender_timeout: "7s", synchronous_commit: "remote_apply", max_connections: "200" };
-    expect(inFile(userSettings)).toEqual({ wal_sender_timeout: "7s" });
+    expect(fileSettings(userSettings)).toEqual({ wal_sender_timeout: "7s" });
     expect(settings({ userSettings })).not.toHaveProperty("wal_sender_timeout");
     expect(settings({ userSettings })).toMatchObject({ synchronous_commit: "remote_apply", max_connections: "200" });
   });

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { commandLineIn, settingsText } from "../../../src/postgres/server/settings_file.js";
+import { parsePostmasterOpts, settingsText } from "../../../src/postgres/server/settings_file.js";
 import {
-  namesToAsk,
+  changedParameterNames,
   pendingAndHeld,
   type Settings,
   THE_DEFAULT,
 } from "../../../src/postgres/server/settings_waiting.js";
-import type { SettingWaitingRow } from "../../../src/postgres/sql/configuration.js";
+import type { PendingSettingRow } from "../../../src/postgres/sql/configuration.js";
 
-const ROW: SettingWaitingRow = {
+const ROW: PendingSettingRow = {
   name: "max_connections",
   raw: "100",
   boot: "100",
@@ -20,12 +20,12 @@ const ROW: SettingWaitingRow = {
   error: null,
 };
 
-function settings(more: Partial<Settings> = {}): Settings {
+function settings(overrides: Partial<Settings> = {}): Settings {
   const running = new Map([
     ["config_file", "/s/postgresql.conf"],
     ["max_connections", "100"],
   ]);
-  return { running, wanted: new Map(running), filed: {}, userSettings: {}, ...more };
+  return { running, wanted: new Map(running), filed: {}, userSettings: {}, ...overrides };
 }
 
 function wanted(name: string, value: string): Settings["wanted"] {
@@ -43,12 +43,12 @@ it("reports idle_replication_slot_timeout as overridden, with the reason", () =>
 describe("pending restart", () => {
   it("is reported for settings that differ between the command lines; no others are queried", () => {
     const raised = settings({ wanted: wanted("max_connections", "200") });
-    expect(namesToAsk(raised)).toEqual(["max_connections"]);
+    expect(changedParameterNames(raised)).toEqual(["max_connections"]);
     expect(pendingAndHeld(raised, [ROW])).toEqual({
       pending: [{ name: "max_connections", from: "100", to: "200" }],
       held: [],
     });
-    expect(namesToAsk(settings())).toEqual([]);
+    expect(changedParameterNames(settings())).toEqual([]);
     expect(pendingAndHeld(settings(), [])).toEqual({ pending: [], held: [] });
   });
 
@@ -105,12 +105,12 @@ describe("pending restart", () => {
     const running = new Map([["max_connections", "100"]]);
     const row = { ...ROW, name: "work_mem", raw: "4096", boot: "4096", shown: "4MB", on_command_line: false };
     const filed = { work_mem: "8MB" };
-    expect(namesToAsk(settings({ running, wanted: running, filed }))).toEqual(["work_mem"]);
+    expect(changedParameterNames(settings({ running, wanted: running, filed }))).toEqual(["work_mem"]);
     expect(pendingAndHeld(settings({ running, wanted: running, filed }), [row]).pending).toEqual([
       { name: "work_mem", from: "4MB", to: "8MB" },
     ]);
     // If PostgreSQL was started with the file, it has either loaded the value or set pending_restart.
-    expect(namesToAsk(settings({ filed }))).toEqual([]);
+    expect(changedParameterNames(settings({ filed }))).toEqual([]);
   });
 
   it("is not reported for a value below a standby's minimum or rejected by PostgreSQL, which is held", () => {
@@ -126,12 +126,12 @@ describe("pending restart", () => {
 describe("startup settings", () => {
   it("are read from postmaster.opts", () => {
     const text = `/usr/bin/postgres "-D" "/d" "-c" "port=1" "-c" "log_line_prefix=%m [%p] %e %q%u@%d " "-c" "restore_command="\n`;
-    expect([...commandLineIn(text)]).toEqual([
+    expect([...parsePostmasterOpts(text)]).toEqual([
       ["port", "1"],
       ["log_line_prefix", "%m [%p] %e %q%u@%d "],
       ["restore_command", ""],
     ]);
-    expect([...commandLineIn("")]).toEqual([]);
+    expect([...parsePostmasterOpts("")]).toEqual([]);
   });
 
   it("come after the lines of the data directory's postgresql.conf", () => {

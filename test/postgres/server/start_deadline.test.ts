@@ -3,14 +3,14 @@ import { StartDeadline } from "../../../src/postgres/server/safe_start.js";
 
 /** Returns whether a 60 s deadline has passed after each of these process titles, which are 40 s apart. */
 function passedAfter(titles: readonly string[]): boolean[] {
-  let [nowMs, shown] = [0, ""];
+  let [nowMs, currentTitle] = [0, ""];
   const deadline = new StartDeadline(
     60_000,
-    () => ["postgres: checkpointer ", shown],
+    () => ["postgres: checkpointer ", currentTitle],
     () => nowMs,
   );
   return titles.map((text) => {
-    [nowMs, shown] = [nowMs + 40_000, text];
+    [nowMs, currentTitle] = [nowMs + 40_000, text];
     return deadline.hasPassed();
   });
 }

@@ -2,17 +2,17 @@ import { describe, expect, test } from "vitest";
 import {
   ITERATIONS,
   ITERATIONS_RANDOM,
+  passwordMatches,
   scramVerifier,
-  verifies,
 } from "../../../src/postgres/session/scram_verifier.js";
 
 describe("SCRAM verifier", () => {
   test.each([ITERATIONS, ITERATIONS_RANDOM])("is verified with %i iterations", (iterations) => {
     const verifier = scramVerifier("a secret", iterations);
-    expect(verifies(verifier, "a secret")).toBe(true);
-    expect(verifies(verifier, "another")).toBe(false);
-    expect(verifies(scramVerifier("another", iterations), "a secret")).toBe(false);
-    expect(verifies(verifier, "a secret")).toBe(true);
+    expect(passwordMatches(verifier, "a secret")).toBe(true);
+    expect(passwordMatches(verifier, "another")).toBe(false);
+    expect(passwordMatches(scramVerifier("another", iterations), "a secret")).toBe(false);
+    expect(passwordMatches(verifier, "a secret")).toBe(true);
   });
 
   test("matches the one that PostgreSQL computes", () => {
@@ -25,10 +25,10 @@ describe("SCRAM verifier", () => {
 
   test("matches no password if it is missing or of another kind", () => {
     for (const stored of [null, "", "md5a1b2", "SCRAM-SHA-256$999999999:AAAA$x:y"])
-      expect(verifies(stored, "a secret")).toBe(false);
+      expect(passwordMatches(stored, "a secret")).toBe(false);
   });
 
   test("normalizes a non-ASCII password as libpq does", () => {
-    expect(verifies(scramVerifier("pa\u0308ss\u00a0wort", ITERATIONS_RANDOM), "p\u00e4ss wort")).toBe(true);
+    expect(passwordMatches(scramVerifier("pa\u0308ss\u00a0wort", ITERATIONS_RANDOM), "p\u00e4ss wort")).toBe(true);
   });
 });

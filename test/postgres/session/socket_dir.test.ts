@@ -64,11 +64,11 @@ describe("socket of a running PostgreSQL", () => {
     return server;
   }
 
-  async function answer(folder: string | null): Promise<string> {
-    if (folder === null) throw new Error("the socket is missing");
-    const socket = connect({ path: socketFile(folder, PORT) });
-    const [said] = (await once(socket, "data")) as [Buffer];
-    return said.toString();
+  async function readGreeting(dir: string | null): Promise<string> {
+    if (dir === null) throw new Error("the socket is missing");
+    const socket = connect({ path: socketFile(dir, PORT) });
+    const [greeting] = (await once(socket, "data")) as [Buffer];
+    return greeting.toString();
   }
 
   it.each([
@@ -76,31 +76,31 @@ describe("socket of a running PostgreSQL", () => {
     ["too long for a socket", join(...Array<string>(12).fill("a_long_name"), "state")],
   ])("is restored after a tmp cleaner removed it, if the state directory path is %s", async (_length, path) => {
     const stateDir = join(root, path);
-    const place = { stateDir, user, port: PORT };
+    const options = { stateDir, user, port: PORT };
     await mkdir(join(stateDir, "postgres"), { recursive: true });
     await makeSocketDir(stateDir, user);
     await listen(stateDir);
-    const by = await holdSocket(place);
-    expect(await answer(by)).toBe("here");
+    const heldDir = await holdSocket(options);
+    expect(await readGreeting(heldDir)).toBe("here");
 
     for (const gone of new Set([socketDirFor(stateDir), join(stateDir, "socket")])) await rm(gone, { recursive: true });
-    expect(await answer(by), "the sidecar needs neither directory").toBe("here");
-    expect(await holdSocket(place)).toBe(by);
+    expect(await readGreeting(heldDir), "the sidecar needs neither directory").toBe("here");
+    expect(await holdSocket(options)).toBe(heldDir);
     await makeSocketDir(stateDir, user);
-    expect(await answer(socketDirFor(stateDir)), "other clients can connect again").toBe("here");
+    expect(await readGreeting(socketDirFor(stateDir)), "other clients can connect again").toBe("here");
 
-    await removeSocketDir(place);
-    expect(await holdSocket(place)).toBeNull();
+    await removeSocketDir(options);
+    expect(await holdSocket(options)).toBeNull();
     await expect(lstat(socketDirFor(stateDir))).rejects.toThrow(/ENOENT/);
   });
 
   it("is cleared if a killed PostgreSQL left both links", async () => {
-    const place = { stateDir: root, user, port: PORT };
+    const options = { stateDir: root, user, port: PORT };
     await makeSocketDir(root, user);
     await listen(root);
-    await holdSocket(place);
+    await holdSocket(options);
     await clearSockets(root, PORT);
-    expect(await holdSocket(place)).toBeNull();
+    expect(await holdSocket(options)).toBeNull();
   });
 
   it("replaces an older sidecar's directory in the temporary directory, but not another user's", async () => {

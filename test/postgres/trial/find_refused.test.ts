@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Attempt, findRefused, NothingHelps } from "../../../src/postgres/trial/find_refused.js";
+import { type Attempt, BaselineStartFailed, findRefused } from "../../../src/postgres/trial/find_refused.js";
 import type { Part } from "../../../src/postgres/trial/parts.js";
 
 function setting(name: string, text: string): Part {
@@ -7,11 +7,11 @@ function setting(name: string, text: string): Part {
 }
 
 /** A fake PostgreSQL that rejects these settings with these messages, reporting only the first. */
-function refusing(wrong: Readonly<Record<string, string>>) {
+function rejecting(errors: Readonly<Record<string, string>>) {
   let attempts = 0;
   const attempt: Attempt = (parts) => {
     attempts += 1;
-    return Promise.resolve(parts.flatMap(({ name }) => wrong[name] ?? [])[0] ?? null);
+    return Promise.resolve(parts.flatMap(({ name }) => errors[name] ?? [])[0] ?? null);
   };
   return { attempt, attempts: () => attempts };
 }
@@ -20,7 +20,7 @@ const MANY = Array.from({ length: 30 }, (_, index) => setting(`setting_${index}`
 
 describe("search for rejected settings", () => {
   it("needs one attempt if all settings are accepted", async () => {
-    const postgres = refusing({});
+    const postgres = rejecting({});
     expect(await findRefused(MANY, postgres.attempt)).toEqual({ accepted: MANY, refused: [] });
     expect(postgres.attempts()).toBe(1);
   });
@@ -28,7 +28,7 @@ describe("search for rejected settings", () => {
   it("uses the value named in the error message", async () => {
     const library = setting("shared_preload_libraries", "pg_stat_statements,timescaledb");
     const said = `could not access file "timescaledb": No such file or directory`;
-    const postgres = refusing({ shared_preload_libraries: said });
+    const postgres = rejecting({ shared_preload_libraries: said });
     const parts = [...MANY.slice(0, 9), library, ...MANY.slice(9)];
     expect(await findRefused(parts, postgres.attempt)).toEqual({
       accepted: MANY,
@@ -38,7 +38,7 @@ describe("search for rejected settings", () => {
   });
 
   it("finds several settings whose messages name nothing, and keeps the order of the rest", async () => {
-    const postgres = refusing({ setting_3: "no", setting_17: "never", setting_18: "not here" });
+    const postgres = rejecting({ setting_3: "no", setting_17: "never", setting_18: "not here" });
     const { accepted, refused } = await findRefused(MANY, postgres.attempt);
     expect(refused.map(({ parts, said }) => [parts.map(({ name }) => name), said])).toEqual([
       [["setting_3"], "no"],
@@ -59,6 +59,6 @@ describe("search for rejected settings", () => {
   });
 
   it("reports no setting if PostgreSQL also fails to start without any", async () => {
-    await expect(findRefused(MANY, () => Promise.resolve("no such user"))).rejects.toThrow(NothingHelps);
+    await expect(findRefused(MANY, () => Promise.resolve("no such user"))).rejects.toThrow(BaselineStartFailed);
   });
 });

@@ -3,15 +3,15 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { ProbeResult } from "../../../src/core/messages/probes.js";
 import type { Instance } from "../../../src/postgres/server/instance.js";
-import { Entrance } from "../../../src/postgres/session/entrance.js";
+import { LocalConnector } from "../../../src/postgres/session/entrance.js";
 import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { HealthProbes } from "../../../src/postgres/watch/health_probes.js";
 import { tempDir } from "../../temp_dir.js";
 
 /** Runs one connect probe against a server that handles the startup packet with `answer`. */
-async function probed(transport: "socket" | "tcp", answer: (socket: Socket) => void): Promise<ProbeResult[]> {
+async function runProbe(transport: "socket" | "tcp", respond: (socket: Socket) => void): Promise<ProbeResult[]> {
   const socketDir = await tempDir();
-  const server = createServer((socket) => socket.once("data", () => answer(socket)));
+  const server = createServer((socket) => socket.once("data", () => respond(socket)));
   if (transport === "tcp") server.listen(0, "127.0.0.1");
   else server.listen(socketFile(socketDir, 5432));
   await once(server, "listening");
@@ -25,7 +25,7 @@ async function probed(transport: "socket" | "tcp", answer: (socket: Socket) => v
   const instance = {
     start: { port, binaries: { major: 15 }, listenAddresses: ["127.0.0.1"], stateDir: socketDir, dataDir: socketDir },
     running: { socketDir },
-    entrance: new Entrance({ socketDir, port, major: 15, superuser: "postgres", warn }),
+    connector: new LocalConnector({ socketDir, port, major: 15, superuser: "postgres", warn }),
   } as unknown as Instance;
   const results: ProbeResult[] = [];
   const report = ({ probe, result }: { probe: string; result: ProbeResult }) => {
@@ -36,13 +36,13 @@ async function probed(transport: "socket" | "tcp", answer: (socket: Socket) => v
 }
 
 it.each(["socket", "tcp"] as const)("reports a connect timeout over %s as pending", async (transport) => {
-  const results = await probed(transport, () => vi.advanceTimersByTime(60_000));
+  const results = await runProbe(transport, () => vi.advanceTimersByTime(60_000));
   expect(new Set(results.map(({ kind }) => kind))).toEqual(new Set(["pending"]));
 });
 
 it.each(["socket", "tcp"] as const)(
   "reports a connection over %s that the server closes as failed",
   async (transport) => {
-    expect((await probed(transport, (socket) => socket.end())).at(-1)?.kind).toBe("failed");
+    expect((await runProbe(transport, (socket) => socket.end())).at(-1)?.kind).toBe("failed");
   },
 );

@@ -1,26 +1,31 @@
 import { expect, it } from "vitest";
-import type { MoveNotes } from "../../../src/core/messages/postgres_facts.js";
+import type { MigrationStatus } from "../../../src/core/messages/postgres_facts.js";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
-import { troublesOfMove } from "../../../src/postgres/watch/move_watch.js";
+import { migrationProblems } from "../../../src/postgres/watch/move_watch.js";
 
-const notes = (state: MoveNotes["state"], turn: number): MoveNotes => ({ state, turn, wish: null, near: false });
+const migrationState = (state: MigrationStatus["state"], turn: number): MigrationStatus => ({
+  state,
+  turn,
+  wish: null,
+  near: false,
+});
 const DAY_S = 86_400;
 
-const TROUBLES = [
-  troublesOfMove(notes("open", 0), 3.5 * DAY_S),
-  troublesOfMove(notes("open", 1), 1.7 * 3_600),
-  troublesOfMove(notes("follows", 1), null),
-  troublesOfMove(notes("left", 1), null),
+const PROBLEMS = [
+  migrationProblems(migrationState("open", 0), 3.5 * DAY_S),
+  migrationProblems(migrationState("open", 1), 1.7 * 3_600),
+  migrationProblems(migrationState("follows", 1), null),
+  migrationProblems(migrationState("left", 1), null),
 ].flat();
 
 it("a migration in progress is only a warning", () => {
-  expect(TROUBLES.map(isOnlyWarning)).toEqual([true, true, true]);
+  expect(PROBLEMS.map(isOnlyWarning)).toEqual([true, true, true]);
 });
 
 it("each cluster reports the migration state, and the active one the tolerated subscriber outage", {
   tags: ["wording"],
 }, () => {
-  expect(TROUBLES.map(({ text }) => text)).toEqual([
+  expect(PROBLEMS.map(({ text }) => text)).toEqual([
     "databases move from this cluster to another one. If that one is away, the log for it lasts 3 days at the usual rate",
     "databases have moved to this cluster, and can return to the one before. If that one is away, the log for it lasts 100 minutes at the usual rate",
     "the databases of this cluster have moved to another one, and quorate move end has let this one go",

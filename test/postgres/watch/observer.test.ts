@@ -7,10 +7,10 @@ import { Observer } from "../../../src/postgres/watch/observer.js";
 const LSN = "0/3000000";
 
 /** The timeout only detects a hang, since a busy machine may be slow. */
-const untilSeen = (wanted: () => void) => vi.waitFor(wanted, { timeout: 20_000, interval: 5 });
+const eventually = (assertion: () => void) => vi.waitFor(assertion, { timeout: 20_000, interval: 5 });
 
 /** Observes a leader whose only walsender has this pid. */
-function observed(pid: number) {
+function createObserver(pid: number) {
   const lsns = { wal_flush_lsn: LSN, sent_lsn: LSN, write_lsn: LSN, flush_lsn: LSN, replay_lsn: LSN };
   const row: ObserveLeaderRow = {
     ...lsns,
@@ -21,27 +21,27 @@ function observed(pid: number) {
     slot_name: "quorate_n2",
   };
   const instance = { observer: { query: async () => [row] }, running: { pid: 1 } } as unknown as Instance;
-  const seen = vi.fn();
+  const onObservation = vi.fn();
   const maintained = vi.fn(async () => undefined);
-  const observer = new Observer(() => instance, seen, vi.fn(), maintained);
+  const observer = new Observer(() => instance, onObservation, vi.fn(), maintained);
   onTestFinished(() => observer.stop());
-  return { observer, seen, maintained };
+  return { observer, onObservation, maintained };
 }
 
 test("maintains the leader's slots while monitoring followers, but not while a decision is pending", async () => {
-  const { observer, seen, maintained } = observed(process.pid);
-  observer.pace(30, "leader", false);
-  await untilSeen(() => expect(seen.mock.calls.length).toBeGreaterThan(2));
+  const { observer, onObservation, maintained } = createObserver(process.pid);
+  observer.setPolling(30, "leader", false);
+  await eventually(() => expect(onObservation.mock.calls.length).toBeGreaterThan(2));
   expect(maintained).not.toHaveBeenCalled();
-  observer.pace(60, "leader", true);
-  await untilSeen(() => expect(maintained).toHaveBeenCalledOnce());
+  observer.setPolling(60, "leader", true);
+  await eventually(() => expect(maintained).toHaveBeenCalledOnce());
 });
 
 test("polls as soon as a walsender exits during close monitoring, regardless of the interval", async () => {
   const walsender = spawn("sleep", ["60"], { stdio: "ignore" });
-  const { observer, seen } = observed(walsender.pid ?? 0);
-  observer.pace(3_600_000, "leader", true);
-  await untilSeen(() => expect(seen).toHaveBeenCalledOnce());
+  const { observer, onObservation } = createObserver(walsender.pid ?? 0);
+  observer.setPolling(3_600_000, "leader", true);
+  await eventually(() => expect(onObservation).toHaveBeenCalledOnce());
   walsender.kill("SIGKILL");
-  await untilSeen(() => expect(seen).toHaveBeenCalledTimes(2));
+  await eventually(() => expect(onObservation).toHaveBeenCalledTimes(2));
 });

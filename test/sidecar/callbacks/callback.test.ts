@@ -2,34 +2,34 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Callback, type CallbackOptions, type Role } from "../../../src/sidecar/callbacks/callback.js";
-import { roleNews, startNews } from "../../../src/sidecar/callbacks/events.js";
+import { roleChangeNotifications, startStopNotifications } from "../../../src/sidecar/callbacks/events.js";
 import { readLine } from "../../../src/telemetry/recent_lines.js";
 import { tempDir } from "../../temp_dir.js";
 
-async function callback(
+async function createCallback(
   script: string,
   { settleMs = 0, ...more }: Partial<CallbackOptions> & { settleMs?: number } = {},
 ) {
-  const folder = await tempDir();
-  const told = join(folder, "told");
-  const program = join(folder, "program");
+  const dir = await tempDir();
+  const told = join(dir, "told");
+  const scriptPath = join(dir, "program");
   await writeFile(told, "");
-  await writeFile(program, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  await writeFile(scriptPath, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const now: { role: Role | null } = { role: "replica" };
   const warnings: string[] = [];
   const logged: string[] = [];
   const ended: string[] = [];
-  const output = join(folder, "output");
-  let looks = 0;
+  const output = join(dir, "output");
+  let polls = 0;
   const role = () => {
-    looks++;
+    polls++;
     return now.role;
   };
   const options: CallbackOptions = {
-    commandOf: () => `${program} 'a b'`,
+    commandFor: () => `${scriptPath} 'a b'`,
     cluster: "shop",
     node: "n1",
-    news: roleNews(role, settleMs),
+    notification: roleChangeNotifications(role, settleMs),
     outputFile: output,
     environment: { PATH: process.env.PATH, TOLD: told, QUORATE_X_PASSWORD: "no" },
     log: {
@@ -41,22 +41,22 @@ async function callback(
     },
     ...more,
   };
-  const made = new Callback(options);
-  onTestFinished(() => made.close());
+  const runner = new Callback(options);
+  onTestFinished(() => runner.close());
   /** Waits until the current role has been polled. */
-  const seen = async () => {
-    const before = looks;
-    await expect.poll(() => looks).toBeGreaterThan(before + 1);
+  const waitForPoll = async () => {
+    const before = polls;
+    await expect.poll(() => polls).toBeGreaterThan(before + 1);
   };
   return {
-    made,
+    runner,
     now,
     warnings,
     logged,
     ended,
     output,
     told,
-    seen,
+    waitForPoll,
     lines: async () => (await readFile(told, "utf8")).split("\n").filter(Boolean),
   };
 }
@@ -64,13 +64,13 @@ async function callback(
 const WRITES = 'echo "$@" "$QUORATE_NODE$QUORATE_X_PASSWORD" >>"$TOLD"';
 
 test("runs the command for the first role and each change, with the cluster name and no password", async () => {
-  const { made, now, lines } = await callback(WRITES);
-  made.start();
+  const { runner, now, lines } = await createCallback(WRITES);
+  runner.start();
   await expect.poll(lines).toEqual(["a b on_role_change replica shop n1"]);
   now.role = "primary";
   await expect.poll(lines).toHaveLength(2);
   now.role = "replica";
-  made.close();
+  runner.close();
   await expect
     .poll(lines)
     .toEqual(["replica", "primary", "replica"].map((role) => `a b on_role_change ${role} shop n1`));
@@ -79,8 +79,8 @@ test("runs the command for the first role and each change, with the cluster name
 test("a Patroni 3 script receives master through docs/operations/switchover.md#scripts-for-patroni-3", async () => {
   const page = await readFile("docs/operations/switchover.md", "utf8");
   const [, lines = ""] = /### Scripts for Patroni 3\n[^#]*```sh\n#!\/bin\/sh\n([^`]*)```/.exec(page) ?? [];
-  const folder = await tempDir();
-  const old = join(folder, "old");
+  const dir = await tempDir();
+  const old = join(dir, "old");
   await writeFile(
     old,
     '#!/bin/sh\ncase "$2" in master) echo moves "$@" >>"$TOLD" ;; *) echo "$@" >>"$TOLD" ;; esac\n',
@@ -88,40 +88,40 @@ test("a Patroni 3 script receives master through docs/operations/switchover.md#s
       mode: 0o755,
     },
   );
-  const program = join(folder, "program");
-  await writeFile(program, `#!/bin/sh\n${lines.replace("/usr/local/bin/move-address", old)}`, { mode: 0o755 });
-  const told = await callback("true", { commandOf: () => program });
-  told.made.start();
+  const scriptPath = join(dir, "program");
+  await writeFile(scriptPath, `#!/bin/sh\n${lines.replace("/usr/local/bin/move-address", old)}`, { mode: 0o755 });
+  const told = await createCallback("true", { commandFor: () => scriptPath });
+  told.runner.start();
   await expect.poll(told.lines).toEqual(["on_role_change replica shop"]);
   told.now.role = "primary";
   await expect.poll(told.lines).toEqual(["on_role_change replica shop", "moves on_role_change master shop"]);
 });
 
 test("reports no role change while a leader's sidecar is restarted", async () => {
-  const { made, now, lines, seen, output } = await callback(WRITES, { settleMs: 60_000 });
+  const { runner, now, lines, waitForPoll, output } = await createCallback(WRITES, { settleMs: 60_000 });
   now.role = null;
-  made.start();
-  await seen();
+  runner.start();
+  await waitForPoll();
   now.role = "primary";
   await expect.poll(lines).toEqual(["a b on_role_change primary shop n1"]);
   // While the sidecar prepares to detach, it already reports that it is no longer the leader.
-  made.pause();
+  runner.pause();
   now.role = null;
-  const beside = await callback("true");
-  beside.made.start();
-  await beside.seen();
-  made.leave();
+  const other = await createCallback("true");
+  other.runner.start();
+  await other.waitForPoll();
+  runner.detach();
   await writeFile(output, "of the last run");
-  made.close();
+  runner.close();
   // A new run would truncate the file immediately.
   expect(await readFile(output, "utf8")).toBe("of the last run");
   expect(await lines()).toHaveLength(1);
 });
 
 test("reports replica without a known leader: at once for a former leader, otherwise after a delay", async () => {
-  const { made, now, lines } = await callback(WRITES, { settleMs: 500 });
+  const { runner, now, lines } = await createCallback(WRITES, { settleMs: 500 });
   now.role = null;
-  made.start();
+  runner.start();
   await expect.poll(lines).toEqual(["a b on_role_change replica shop n1"]);
   now.role = "primary";
   await expect.poll(lines).toHaveLength(2);
@@ -130,35 +130,35 @@ test("reports replica without a known leader: at once for a former leader, other
 });
 
 test("skips all but the last role change during a run", async () => {
-  const { made, now, lines, seen, ended, told } = await callback(
+  const { runner, now, lines, waitForPoll, ended, told } = await createCallback(
     `${WRITES}; until [ -e "$TOLD.go" ]; do sleep 0.05; done`,
   );
-  made.start();
+  runner.start();
   await expect.poll(lines).toHaveLength(1);
   now.role = "primary";
-  await seen();
+  await waitForPoll();
   now.role = "replica";
   await writeFile(`${told}.go`, "");
   await expect.poll(() => ended).toHaveLength(1);
-  await seen();
+  await waitForPoll();
   expect([ended.length, await lines()]).toEqual([1, ["a b on_role_change replica shop n1"]]);
 });
 
 test("logs a failure with the command's output, and logs a timeout", async () => {
-  const fails = await callback("echo no such address >&2; exit 7");
-  fails.made.start();
+  const fails = await createCallback("echo no such address >&2; exit 7");
+  fails.runner.start();
   await expect.poll(() => fails.warnings).toEqual([expect.stringMatching(/\b7\b.*no such address/)]);
   const { mark, text } = readLine(fails.logged[0] ?? "");
   expect(mark).toBe("callback_failed");
   expect(text, "a report omits the output, which may contain secrets").not.toContain("no such address");
-  const hangs = await callback("sleep 60", { deadlineS: 1 });
-  hangs.made.start();
+  const hangs = await createCallback("sleep 60", { deadlineS: 1 });
+  hangs.runner.start();
   await expect.poll(() => hangs.warnings, { timeout: 8000 }).toEqual([expect.stringMatching(/\b1 s\b/)]);
 });
 
 test("on_start runs when PostgreSQL accepts clients, and on_stop with its last role when it stops", () => {
   const now: { role: Role | null; runs: boolean } = { role: null, runs: true };
-  const news = startNews(
+  const news = startStopNotifications(
     () => now.role,
     () => now.runs,
   );

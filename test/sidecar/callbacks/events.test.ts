@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
-import { callbacksOf } from "../../../src/sidecar/callbacks/events.js";
+import { createCallbacks } from "../../../src/sidecar/callbacks/events.js";
 
 test("a witness runs no role callbacks", () => {
   const commands = { on_role_change: "true", on_start: "true", on_stop: null };
   const of = (witness: boolean) => {
     const node = { id: "n3", data_dir: "/data", witness, callbacks: commands } as unknown as NodeConfig;
-    return callbacksOf({ node, config: { cluster: "shop" } } as Parameters<typeof callbacksOf>[0]);
+    return createCallbacks({ node, config: { cluster: "shop" } } as Parameters<typeof createCallbacks>[0]);
   };
   expect([of(false).length, of(true).length]).toEqual([2, 0]);
 });

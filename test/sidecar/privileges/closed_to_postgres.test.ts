@@ -5,10 +5,10 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { leaveCluster } from "../../../src/sidecar/leave/leave_cluster.js";
-import { readOfNode } from "../../../src/sidecar/privileges/command.js";
-import { leaveRoot } from "../../../src/sidecar/privileges/drop_privileges.js";
-import { closedFiles } from "../../../src/sidecar/privileges/node_user.js";
-import { tryNode } from "../../../src/sidecar/reload/dry_run.js";
+import { readNodeFile } from "../../../src/sidecar/privileges/command.js";
+import { dropPrivileges } from "../../../src/sidecar/privileges/drop_privileges.js";
+import { findUnreadableFiles } from "../../../src/sidecar/privileges/node_user.js";
+import { validateNode } from "../../../src/sidecar/reload/dry_run.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;
@@ -16,7 +16,7 @@ const OTHER = 12_345;
 describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
-  const paths = (folder: string) => ({ ca: at("ca.crt"), cert: at("tls.crt"), key: at(folder, "tls.key") });
+  const paths = (dir: string) => ({ ca: at("ca.crt"), cert: at("tls.crt"), key: at(dir, "tls.key") });
 
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), "quorate-reach-"));
@@ -25,15 +25,15 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
   });
   afterEach(() => rm(root, { recursive: true, force: true }));
 
-  async function keyIn(folder: string, mode: number, owner: number): Promise<void> {
-    await mkdir(at(folder));
-    await writeFile(at(folder, "tls.key"), "", { mode: 0o600 });
-    await chmod(at(folder), mode);
-    await chown(at(folder), owner, owner);
+  async function keyIn(dir: string, mode: number, owner: number): Promise<void> {
+    await mkdir(at(dir));
+    await writeFile(at(dir, "tls.key"), "", { mode: 0o600 });
+    await chmod(at(dir), mode);
+    await chown(at(dir), owner, owner);
   }
 
-  async function nodeOf(folder: string) {
-    const { ca, cert, key } = paths(folder);
+  async function nodeOf(dir: string) {
+    const { ca, cert, key } = paths(dir);
     const nodes = ["n1", "n2", "n3"].map((id, i) => `  ${id}: { host: 10.0.0.${i + 1} }`).join("\n");
     const text = `cluster: shop\npolicy: majority\ntls: { ca: ${ca}, cert: ${cert}, key: ${key} }\nnodes:\n${nodes}\n`;
     await writeFile(at("quorate.yaml"), text);
@@ -41,7 +41,7 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
     if (result.kind === "refused") throw new Error(JSON.stringify(result.problems));
     const [node] = result.config.nodes;
     if (node === undefined) throw new Error("the configuration has no node");
-    return { config: result.config, node: { ...node, data_dir: at(folder, "data") } };
+    return { config: result.config, node: { ...node, data_dir: at(dir, "data") } };
   }
 
   it("suggests a command to create a data_dir in a root-owned directory that the user can move", async () => {
@@ -52,7 +52,7 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
     await keyIn("any", 0o755, 0);
     const { config, node } = await nodeOf("any");
     const dataDir = at("theirs", "of-root", "n1");
-    await expect(leaveRoot(config, { ...node, data_dir: dataDir }, null)).rejects.toThrow(
+    await expect(dropPrivileges(config, { ...node, data_dir: dataDir }, null)).rejects.toThrow(
       `install -d -o ${user.name} ${dataDir}`,
     );
   });
@@ -62,20 +62,20 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
     await keyIn("of-root", 0o700, 0);
     await keyIn("theirs", 0o755, OTHER);
     await keyIn("closed", 0o700, OTHER);
-    expect(await closedFiles(paths("of-root"), user)).toEqual([{ name: "key", trouble: null }]);
-    const next = async (folder: string) => (await closedFiles(paths(folder), user))[0]?.trouble?.next;
+    expect(await findUnreadableFiles(paths("of-root"), user)).toEqual([{ name: "key", problem: null }]);
+    const next = async (dir: string) => (await findUnreadableFiles(paths(dir), user))[0]?.problem?.next;
     const key = at("theirs", "tls.key");
     expect(await next("theirs")).toContain(`chown ${user.name} ${key} && chmod 600 ${key}`);
     expect(await next("closed")).toContain(`install -D -m 600 ${at("closed", "tls.key")} /etc/quorate/tls/tls.key`);
     await chown(key, user.uid, user.gid);
-    expect(await closedFiles(paths("theirs"), user)).toEqual([]);
-    expect(await closedFiles(paths("missing"), user)).toEqual([]);
+    expect(await findUnreadableFiles(paths("theirs"), user)).toEqual([]);
+    expect(await findUnreadableFiles(paths("missing"), user)).toEqual([]);
   });
 
   it("config check and reload report such a key before a sidecar starts", async () => {
     await keyIn("theirs", 0o755, OTHER);
     await mkdir(at("theirs", "data", "state"), { recursive: true });
-    expect(await tryNode((await nodeOf("theirs")).node)).toMatchObject([
+    expect(await validateNode((await nodeOf("theirs")).node)).toMatchObject([
       { code: "tls_file_of_root", key: ["tls", "key"] },
     ]);
   });
@@ -83,14 +83,14 @@ describe("paths that the PostgreSQL user cannot read", NEEDS_ROOT, () => {
   it("a node that never started under a root-owned directory is missing, not inaccessible", async () => {
     await keyIn("of-root", 0o700, 0);
     const { config, node } = await nodeOf("of-root");
-    await expect(readOfNode(node, join(node.data_dir, "state"))).rejects.toMatchObject({ code: "ENOENT" });
-    const order = {
+    await expect(readNodeFile(node, join(node.data_dir, "state"))).rejects.toMatchObject({ code: "ENOENT" });
+    const request = {
       config,
       node,
       as: { kind: "standby", conninfo: null },
       dryRun: false,
       warn: () => undefined,
     } as const;
-    expect((await leaveCluster(order)).refusal?.code).toBe("not_here");
+    expect((await leaveCluster(request)).refusal?.code).toBe("not_here");
   });
 });

@@ -2,8 +2,8 @@ import { chmod, chown, lchown, link, lstat, mkdir, mkdtemp, readFile, rm, symlin
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { giveDirectories } from "../../../src/sidecar/privileges/directories.js";
-import { isOutOfReach } from "../../../src/sidecar/privileges/out_of_reach.js";
+import { prepareNodeDirectories } from "../../../src/sidecar/privileges/directories.js";
+import { isProtectedFrom } from "../../../src/sidecar/privileges/out_of_reach.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const USER = { name: "nobody", uid: 65_534, gid: 65_534, drop: true };
@@ -13,7 +13,7 @@ describe("transferring a node's directories from root to the PostgreSQL user", N
   let root: string;
   const at = (...names: string[]) => join(root, ...names);
   const ownerOf = async (...names: string[]) => (await lstat(at(...names))).uid;
-  const give = (dataDir: string) => giveDirectories({ dataDir, cluster: "shop", node: "n1", user: USER });
+  const transfer = (dataDir: string) => prepareNodeDirectories({ dataDir, cluster: "shop", node: "n1", user: USER });
 
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), "quorate-root-"));
@@ -23,14 +23,14 @@ describe("transferring a node's directories from root to the PostgreSQL user", N
     await rm(root, { recursive: true, force: true });
   });
 
-  async function makeOld(...names: string[]): Promise<void> {
+  async function createLegacyNode(...names: string[]): Promise<void> {
     await mkdir(at(...names, "state"), { recursive: true });
     for (const file of ["quorate.state", "quorate.lock", "credentials.json"])
       await writeFile(at(...names, "state", file), STATE, { mode: 0o600 });
   }
 
   it("creates the directories and leaves their parents owned by root", async () => {
-    give(at("shop", "n1"));
+    transfer(at("shop", "n1"));
     expect([await ownerOf("shop"), await ownerOf("shop", "n1"), await ownerOf("shop", "n1", "state")]).toEqual([
       0,
       USER.uid,
@@ -39,18 +39,18 @@ describe("transferring a node's directories from root to the PostgreSQL user", N
   });
 
   it("transfers files that an older version wrote as root, without following symlinks", async () => {
-    await makeOld("n1");
+    await createLegacyNode("n1");
     await writeFile(at("secret"), "s", { mode: 0o600 });
     await symlink(at("secret"), at("n1", "state", "link"));
-    give(at("n1"));
+    transfer(at("n1"));
     for (const file of ["quorate.state", "quorate.lock", "credentials.json"])
       expect(await ownerOf("n1", "state", file)).toBe(USER.uid);
     expect(await ownerOf("secret")).toBe(0);
   });
 
   it("transfers only sidecar files once the user owns the directory", async () => {
-    await makeOld("n1");
-    give(at("n1"));
+    await createLegacyNode("n1");
+    transfer(at("n1"));
     const state = (name: string) => at("n1", "state", name);
     // The older version runs again for a while. The user moves a root-owned file here and links to others.
     await rm(state("quorate.state"));
@@ -59,7 +59,7 @@ describe("transferring a node's directories from root to the PostgreSQL user", N
     await writeFile(at("other.state"), STATE, { mode: 0o600 });
     await link(at("other.state"), state("second name"));
     await symlink(at("other.state"), state("link"));
-    give(at("n1"));
+    transfer(at("n1"));
     expect(await ownerOf("n1", "state", "quorate.state")).toBe(USER.uid);
     expect(await ownerOf("n1", "state", "moved")).toBe(0);
     expect(await ownerOf("other.state")).toBe(0);
@@ -72,21 +72,21 @@ describe("transferring a node's directories from root to the PostgreSQL user", N
     await writeFile(at("etc", "n1", "state", "passwords"), "p", { mode: 0o600 });
     await symlink(at("etc"), at("home", "shop"));
     await lchown(at("home", "shop"), USER.uid, USER.gid);
-    give(at("home", "shop", "n1"));
-    give(at("home", "shop", "n2"));
+    transfer(at("home", "shop", "n1"));
+    transfer(at("home", "shop", "n2"));
     expect([await ownerOf("etc", "n1"), await ownerOf("etc", "n1", "state")]).toEqual([0, 0]);
     expect(await ownerOf("etc", "n1", "state", "passwords")).toBe(0);
     await expect(lstat(at("etc", "n2"))).rejects.toThrow(/ENOENT/);
   });
 
   it("transfers an older version's node in the user's home directory, and no other node", async () => {
-    await makeOld("home", "n1");
-    await makeOld("home", "other");
+    await createLegacyNode("home", "n1");
+    await createLegacyNode("home", "other");
     const other = await readFile(at("home", "other", "state", "quorate.state"), "utf8");
     await writeFile(at("home", "other", "state", "quorate.state"), other.replace('"n1"', '"n2"'));
     await chown(at("home"), USER.uid, USER.gid);
-    give(at("home", "n1"));
-    give(at("home", "other"));
+    transfer(at("home", "n1"));
+    transfer(at("home", "other"));
     expect([await ownerOf("home", "n1"), await ownerOf("home", "n1", "state")]).toEqual([USER.uid, USER.uid]);
     expect([await ownerOf("home", "other"), await ownerOf("home", "other", "state")]).toEqual([0, 0]);
   });
@@ -102,12 +102,12 @@ describe("transferring a node's directories from root to the PostgreSQL user", N
     await chmod(at("group"), 0o775);
     await chown(at("group"), 0, USER.gid);
     await symlink("shared/../group", at("link"));
-    const found = (...names: string[]) => isOutOfReach(at(...names), user);
-    expect(found("missing", "n1")).toBe(true);
-    expect(found("shared", "roots")).toBe(true);
-    expect(found("shared", "theirs")).toBe(false);
-    expect(found("shared", "missing")).toBe(false);
-    expect(found("group", "file")).toBe(false);
-    expect(found("link", "file")).toBe(false);
+    const isProtected = (...names: string[]) => isProtectedFrom(at(...names), user);
+    expect(isProtected("missing", "n1")).toBe(true);
+    expect(isProtected("shared", "roots")).toBe(true);
+    expect(isProtected("shared", "theirs")).toBe(false);
+    expect(isProtected("shared", "missing")).toBe(false);
+    expect(isProtected("group", "file")).toBe(false);
+    expect(isProtected("link", "file")).toBe(false);
   });
 });

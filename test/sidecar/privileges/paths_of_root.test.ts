@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { openDebianFiles } from "../../../src/sidecar/privileges/debian_files.js";
-import { bentAt } from "../../../src/sidecar/privileges/out_of_reach.js";
+import { findUnsafeComponent } from "../../../src/sidecar/privileges/out_of_reach.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const OTHER = 12_345;
@@ -21,17 +21,17 @@ describe("paths that only root can redirect", NEEDS_ROOT, () => {
     await rm(root, { recursive: true, force: true });
   });
 
-  async function folder(name: string, mode: number, owner = 0): Promise<void> {
+  async function createDir(name: string, mode: number, owner = 0): Promise<void> {
     await mkdir(at(name));
     await chmod(at(name), mode);
     await chown(at(name), owner, owner);
   }
 
   it("returns the first path component that another user could redirect", async () => {
-    await folder("tls", 0o755);
-    await folder("home", 0o700, OTHER);
-    await folder("open", 0o775);
-    await folder("shared", 0o1777);
+    await createDir("tls", 0o755);
+    await createDir("home", 0o700, OTHER);
+    await createDir("open", 0o775);
+    await createDir("shared", 0o1777);
     for (const name of ["tls", "home", "open", "shared"]) await writeFile(at(name, "tls.key"), "");
     await link(at("tls", "tls.key"), at("shared", "second name"));
     await symlink("../home/tls.key", at("tls", "link"));
@@ -40,11 +40,11 @@ describe("paths that only root can redirect", NEEDS_ROOT, () => {
     await writeFile(at("tls", "theirs"), "");
     await chown(at("tls", "theirs"), OTHER, OTHER);
     for (const path of [at("tls", "tls.key"), at("live"), at("shared", "tls.key"), at("tls", "theirs")])
-      expect(bentAt(path), path).toBeNull();
-    expect(bentAt(at("home", "tls.key"))).toBe(at("home"));
-    expect(bentAt(at("open", "tls.key"))).toBe(at("open"));
-    expect(bentAt(at("shared", "second name"))).toBe(at("shared", "second name"));
-    expect(bentAt(at("tls", "link"))).toBe(at("home"));
+      expect(findUnsafeComponent(path), path).toBeNull();
+    expect(findUnsafeComponent(at("home", "tls.key"))).toBe(at("home"));
+    expect(findUnsafeComponent(at("open", "tls.key"))).toBe(at("open"));
+    expect(findUnsafeComponent(at("shared", "second name"))).toBe(at("shared", "second name"));
+    expect(findUnsafeComponent(at("tls", "link"))).toBe(at("home"));
   });
 
   it("opens only those Debian configuration files that only root can write", async () => {

@@ -9,13 +9,13 @@ import { compareNumbers } from "../../../src/core/ruleset/ruleset.js";
 import type { Machine } from "../world/machine.js";
 import type { Postgres } from "../world/postgres.js";
 import type { Branch, Tip } from "../world/wal.js";
-import { cutAt, holds, placeOf, positionOf, rulesetsOf, sayTip } from "../world/wal.js";
+import { findRecord, formatTip, holds, positionOf, rulesetsOf, truncateAt } from "../world/wal.js";
 import type { World } from "../world/world.js";
 import { Durability } from "./durability.js";
 import { markLeasesAwaited } from "./lease_marks.js";
-import { obliging, rulesetText } from "./oracle.js";
+import { rulesetKey, rulesetsInEffect } from "./oracle.js";
 
-interface Watched {
+interface ObservedLeadership {
   term: bigint;
   stage: string;
   changing: string;
@@ -39,7 +39,7 @@ export class Checker {
   acknowledgedCount = 0;
   private readonly branches = new Map<bigint, Branch>();
   private readonly chosen: Chosen[] = [];
-  private readonly watched: Watched[] = [];
+  private readonly observedLeadership: ObservedLeadership[] = [];
   private readonly electing: string[] = [];
   private readonly firstRecords = new Map<bigint, Tip>();
   private readonly durability: Durability;
@@ -49,7 +49,7 @@ export class Checker {
   }
 
   started(machine: Machine): void {
-    this.watched[machine.index] = { term: 0n, stage: "", changing: "" };
+    this.observedLeadership[machine.index] = { term: 0n, stage: "", changing: "" };
     this.electing[machine.index] = "idle";
   }
 
@@ -65,14 +65,14 @@ export class Checker {
       return at.timeline === request.position.timeline && at.lsn >= request.position.lsn;
     });
     if (holder === undefined) return;
-    const at = cutAt(holder.postgres.flushed, request.position.lsn, request.position.timeline);
+    const at = truncateAt(holder.postgres.flushed, request.position.lsn, request.position.timeline);
     this.chosen.push({ term: request.term, at });
     this.world.mark("chosen");
     if (machine.durable().promise.term > request.term) this.world.mark("chosen_though_outbid");
     if (this.decided !== null && this.decided.branch.timeline < request.term && !holds(at, this.decided))
       this.world.violate(
         "I1",
-        `the candidate of term ${request.term} is at ${sayTip(at)} and is missing ${sayTip(this.decided)}`,
+        `the candidate of term ${request.term} is at ${formatTip(at)} and is missing ${formatTip(this.decided)}`,
       );
   }
 
@@ -97,7 +97,7 @@ export class Checker {
     if (this.decided !== null && this.decided.branch.timeline < branch.timeline && !holds(tip, this.decided))
       this.world.violate(
         "I1",
-        `${postgres.machine.id} was promoted to timeline ${branch.timeline} without ${sayTip(this.decided)}`,
+        `${postgres.machine.id} was promoted to timeline ${branch.timeline} without ${formatTip(this.decided)}`,
       );
   }
 
@@ -105,18 +105,18 @@ export class Checker {
 
   acknowledged(postgres: Postgres, tip: Tip, by: string): void {
     this.acknowledgedCount++;
-    this.world.say(`${postgres.machine.id} acknowledges ${sayTip(tip)} (${by})`);
+    this.world.log(`${postgres.machine.id} acknowledges ${formatTip(tip)} (${by})`);
     this.decide(tip, `${postgres.machine.id} acknowledged`);
     const { timeline } = tip.branch;
     for (const { term, at } of this.chosen) {
       if (term > timeline && !holds(at, tip))
         this.world.violate(
           "I4",
-          `${postgres.machine.id} acknowledged ${sayTip(tip)}, which is missing from term ${term}`,
+          `${postgres.machine.id} acknowledged ${formatTip(tip)}, which is missing from term ${term}`,
         );
     }
-    const rulesets = this.durability.mustBeDurable("I6", postgres.machine, tip, "was acknowledged");
-    if (rulesets.length > 1 && new Set(rulesets.map(rulesetText)).size > 1)
+    const rulesets = this.durability.assertDurable("I6", postgres.machine, tip, "was acknowledged");
+    if (rulesets.length > 1 && new Set(rulesets.map(rulesetKey)).size > 1)
       this.world.mark("acknowledged_under_a_joint_rule");
   }
 
@@ -128,7 +128,7 @@ export class Checker {
   }
 
   /** Sessions on a leader may read only decided rows, since any other row could still be lost (I10). */
-  shown(postgres: Postgres, tip: Tip): void {
+  readFromLeader(postgres: Postgres, tip: Tip): void {
     const { primary, machine } = postgres;
     if (primary === null) return;
     this.decide(tip, `${machine.id} exposed`);
@@ -136,20 +136,23 @@ export class Checker {
   }
 
   /** A standby must not serve reads until it has streamed since its last start. */
-  shownByStandby(postgres: Postgres): void {
+  readFromStandby(postgres: Postgres): void {
     if (!postgres.streamedSinceStart)
       this.world.violate("I10", `standby ${postgres.machine.id} served a read without having streamed since its start`);
   }
 
-  private decide(tip: Tip, who: string): void {
+  private decide(tip: Tip, description: string): void {
     const { decided } = this;
     if (holds(tip, decided)) this.decided = tip;
     else if (!holds(decided, tip))
-      this.world.violate("I1", `${who} ${sayTip(tip)}, which conflicts with the decided position ${sayTip(decided)}`);
+      this.world.violate(
+        "I1",
+        `${description} ${formatTip(tip)}, which conflicts with the decided position ${formatTip(decided)}`,
+      );
   }
 
   /** Records WAL that the unmanaged primary acknowledged before adoption. */
-  heldBefore(tip: Tip): void {
+  acknowledgedBeforeAdoption(tip: Tip): void {
     this.decided = tip;
   }
 
@@ -161,7 +164,7 @@ export class Checker {
         this.firstRecords.set(record.number.term, tip);
       return;
     }
-    this.durability.marks.set(record, tip);
+    this.durability.markers.set(record, tip);
     if (record.state === "void") {
       if (this.world.config.leases) this.world.mark("void_written_with_leases");
       return;
@@ -177,10 +180,10 @@ export class Checker {
       this.world.violate("I7", `${postgres.machine.id} wrote a decided marker for a ruleset that is not in its WAL`);
     this.markDecided(records, proposal);
     const before = { branch: tip.branch, count: tip.count - 1 };
-    const at = placeOf(before, proposal);
+    const at = findRecord(before, proposal);
     if (at === null) return;
-    for (const ruleset of this.durability.rulesInForceAt(before, postgres.machine)) {
-      if (!this.durability.heldByEnough(ruleset, postgres.machine, at))
+    for (const ruleset of this.durability.effectiveRulesetsAt(before, postgres.machine)) {
+      if (!this.durability.isFlushedByQuorum(ruleset, postgres.machine, at))
         this.world.violate(
           "I7",
           `ruleset (${record.number.term}, ${record.number.subterm}) was marked decided while flushed only on ` +
@@ -191,30 +194,30 @@ export class Checker {
 
   private markDecided(records: readonly RulesetRecord[], proposal: RulesetRecord): void {
     const { number, ruleset } = proposal;
-    const found = obliging(records.filter((r) => r.number.term < number.term));
-    const finishes = number.subterm === 0 && new Set(found.map(rulesetText)).size > 1;
-    this.world.operators.decided(number, finishes ? found.at(-1) : undefined);
+    const earlierRulesets = rulesetsInEffect(records.filter((r) => r.number.term < number.term));
+    const finishes = number.subterm === 0 && new Set(earlierRulesets.map(rulesetKey)).size > 1;
+    this.world.operators.decided(number, finishes ? earlierRulesets.at(-1) : undefined);
     if (finishes) {
       this.world.mark("found_undecided_finished");
       if (this.world.config.leases) this.world.mark("found_undecided_finished_with_leases");
     }
-    const isBack = ruleset?.cohort.some((m) => {
-      const machine = this.world.named(m.id);
+    const isReadded = ruleset?.cohort.some((m) => {
+      const machine = this.world.machineById(m.id);
       return machine !== undefined && machine.incarnations > 1 && machine.disk?.incarnation === m.incarnation;
     });
-    if (isBack) this.world.mark("wiped_node_put_back");
+    if (isReadded) this.world.mark("wiped_node_put_back");
   }
 
   /** A ruleset change was reported as done, so every later leader's WAL must contain its decided marker. */
   changeDone(machine: Machine, number: RulesetNumber): void {
     const log = machine.postgres.flushed;
-    const mark = rulesetsOf(log).find((r) => r.state === "decided" && compareNumbers(r.number, number) === 0);
-    const at = mark === undefined ? undefined : this.durability.marks.get(mark);
+    const marker = rulesetsOf(log).find((r) => r.state === "decided" && compareNumbers(r.number, number) === 0);
+    const at = marker === undefined ? undefined : this.durability.markers.get(marker);
     const name = `(${number.term}, ${number.subterm})`;
     if (at === undefined)
       this.world.violate("ledger", `${machine.id} reported ruleset ${name} as done, but its WAL has no decided marker`);
     if (this.world.config.leases) this.world.mark("change_done_with_leases");
-    this.durability.mustBeDurable("I7", machine, at, `(the decided marker of ${name}) was reported as done`);
+    this.durability.assertDurable("I7", machine, at, `(the decided marker of ${name}) was reported as done`);
     this.decide(at, `${machine.id} reported ${name} done:`);
   }
 
@@ -225,16 +228,16 @@ export class Checker {
   changeVoided(machine: Machine, number: RulesetNumber): void {
     const log = machine.postgres.flushed;
     const record = rulesetsOf(log).find((r) => r.state === "void" && compareNumbers(r.number, number) === 0);
-    const at = record === undefined ? undefined : this.durability.marks.get(record);
+    const at = record === undefined ? undefined : this.durability.markers.get(record);
     const name = `(${number.term}, ${number.subterm})`;
     if (at === undefined)
       this.world.violate("ledger", `${machine.id} reported ruleset ${name} as voided, but its WAL has no void record`);
-    this.durability.mustBeDurable("ledger", machine, at, `(the void record of ${name}) was reported`);
+    this.durability.assertDurable("ledger", machine, at, `(the void record of ${name}) was reported`);
     this.decide(at, `${machine.id} reported ${name} voided:`);
   }
 
   /** Called after every event that a sidecar's loop has handled. */
-  look(machine: Machine): void {
+  check(machine: Machine): void {
     const { loop } = machine;
     if (loop === null) return;
     const { leading, election } = loop.state.volatile;
@@ -244,20 +247,21 @@ export class Checker {
       if (election.stage === "recruiting" && this.electing.filter((s) => s === "recruiting").length > 1)
         this.world.mark("two_coordinators");
     }
-    const seen = this.watched[machine.index];
-    if (seen === undefined) return;
+    const observed = this.observedLeadership[machine.index];
+    if (observed === undefined) return;
     const stage = leading?.stage ?? "";
     const changing = leading?.change?.stage ?? "";
-    if (changing !== seen.changing) {
-      seen.changing = changing;
+    if (changing !== observed.changing) {
+      observed.changing = changing;
       if (changing === "writing") this.world.mark("joint_rule_in_force");
     }
     const term = leading?.term ?? 0n;
-    if (seen.stage === stage && seen.term === term) return;
-    const since = this.established.get(seen.term)?.atUs;
-    if (seen.stage === "established" && since !== undefined) this.tenureUs.set(seen.term, this.world.nowUs - since);
-    seen.stage = stage;
-    seen.term = term;
+    if (observed.stage === stage && observed.term === term) return;
+    const since = this.established.get(observed.term)?.atUs;
+    if (observed.stage === "established" && since !== undefined)
+      this.tenureUs.set(observed.term, this.world.nowUs - since);
+    observed.stage = stage;
+    observed.term = term;
     if (stage === "established" && !this.established.has(term)) this.establish(machine, term);
   }
 
@@ -267,7 +271,7 @@ export class Checker {
       this.world.violate("I1", `${machine.id} was established in term ${term} without a first record`);
     if (tip.branch.writer !== machine.index)
       this.world.violate("I3", `${machine.id} was established in another node's term`);
-    this.durability.mustBeDurable("I6", machine, tip, `established ${machine.id}`);
+    this.durability.assertDurable("I6", machine, tip, `established ${machine.id}`);
     this.decide(tip, `${machine.id} was established with`);
     this.markEstablished(machine, term, tip);
     markLeasesAwaited(machine);
@@ -288,9 +292,9 @@ export class Checker {
       if (t > before && t < term && !this.branches.has(t)) world.mark("chosen_but_never_established");
   }
 
-  door(postgres: Postgres): void {
-    if (postgres.door === "shut") return;
-    this.world.staleReads.look(postgres);
+  clientAccessChanged(postgres: Postgres): void {
+    if (postgres.clientAccess === "shut") return;
+    this.world.staleReads.check(postgres);
     if (postgres.primary !== null && !this.established.has(postgres.primary))
       this.world.violate(
         "I10",

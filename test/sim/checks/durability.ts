@@ -2,37 +2,40 @@ import type { Ruleset, RulesetNumber, RulesetRecord } from "../../../src/core/ru
 import { compareNumbers } from "../../../src/core/ruleset/ruleset.js";
 import type { Machine } from "../world/machine.js";
 import type { Tip } from "../world/wal.js";
-import { holds, rulesetsOf, sayTip } from "../world/wal.js";
+import { formatTip, holds, rulesetsOf } from "../world/wal.js";
 import type { World } from "../world/world.js";
-import { enough, obliging } from "./oracle.js";
+import { hasQuorum, rulesetsInEffect } from "./oracle.js";
 
 /** Determines whether a record is durable, from the WAL on all disks and the rulesets in effect. */
 export class Durability {
   /** The WAL position of each decided or void marker. */
-  readonly marks = new Map<RulesetRecord, Tip>();
+  readonly markers = new Map<RulesetRecord, Tip>();
   /** The ruleset that each term's recruitment proved void. The leader may crash before it writes the void record. */
   readonly provedVoid = new Map<bigint, RulesetNumber>();
 
   constructor(private readonly world: World) {}
 
   /** Requires durability under every ruleset in effect at the end of the leader's flushed WAL. */
-  mustBeDurable(invariant: string, leader: Machine, tip: Tip, what: string): Ruleset[] {
-    const rulesets = this.rulesInForceAt(leader.postgres.flushed ?? tip, leader);
+  assertDurable(invariant: string, leader: Machine, tip: Tip, what: string): Ruleset[] {
+    const rulesets = this.effectiveRulesetsAt(leader.postgres.flushed ?? tip, leader);
     for (const ruleset of rulesets) {
-      if (!this.heldByEnough(ruleset, leader, tip))
-        this.world.violate(invariant, `${sayTip(tip)} ${what} while flushed only on ${this.holders(tip).join(", ")}`);
+      if (!this.isFlushedByQuorum(ruleset, leader, tip))
+        this.world.violate(
+          invariant,
+          `${formatTip(tip)} ${what} while flushed only on ${this.holders(tip).join(", ")}`,
+        );
     }
     return rulesets;
   }
 
-  heldByEnough(ruleset: Ruleset, leader: Machine, tip: Tip): boolean {
+  isFlushedByQuorum(ruleset: Ruleset, leader: Machine, tip: Tip): boolean {
     const by = { id: leader.id, incarnation: leader.disk?.incarnation ?? "" };
-    return enough(ruleset, by, (id, incarnation) => {
-      const machine = this.world.named(id);
+    return hasQuorum(ruleset, by, (id, incarnation) => {
+      const machine = this.world.machineById(id);
       if (machine === undefined) return false;
       if (machine.disk?.incarnation === incarnation && holds(machine.postgres.flushed, tip)) return true;
       // WAL destroyed by a fault that the policy does not tolerate still counts, because the leader acted correctly.
-      return machine.formerCopies.some((copy) => copy.incarnation === incarnation && holds(copy.tip, tip));
+      return machine.destroyedWal.some((copy) => copy.incarnation === incarnation && holds(copy.tip, tip));
     });
   }
 
@@ -45,15 +48,15 @@ export class Durability {
    * new one, or immediately for a leader that was elected with the marker in its WAL
    * (docs/development/protocol.md#the-decided-mark).
    */
-  rulesInForceAt(tip: Tip, leader: Machine): Ruleset[] {
-    return obliging(this.recordsFor(tip, leader), (mark) => {
-      const at = this.marks.get(mark);
-      const ruleset = at === undefined ? undefined : obliging(rulesetsOf(at)).at(-1);
+  effectiveRulesetsAt(tip: Tip, leader: Machine): Ruleset[] {
+    return rulesetsInEffect(this.recordsFor(tip, leader), (marker) => {
+      const at = this.markers.get(marker);
+      const ruleset = at === undefined ? undefined : rulesetsInEffect(rulesetsOf(at)).at(-1);
       return (
         at === undefined ||
         ruleset === undefined ||
         at.branch.timeline < tip.branch.timeline ||
-        this.heldByEnough(ruleset, this.world.machine(at.branch.writer), at)
+        this.isFlushedByQuorum(ruleset, this.world.machine(at.branch.writer), at)
       );
     });
   }
@@ -67,8 +70,8 @@ export class Durability {
     const term = tip.branch.timeline;
     const number = this.provedVoid.get(term);
     if (number === undefined) return records;
-    for (const mark of this.marks.keys())
-      if (mark.state === "decided" && compareNumbers(mark.number, number) === 0)
+    for (const marker of this.markers.keys())
+      if (marker.state === "decided" && compareNumbers(marker.number, number) === 0)
         this.world.violate(
           "I7",
           `${leader.id} treats ruleset (${number.term}, ${number.subterm}) as void, but it was marked decided`,

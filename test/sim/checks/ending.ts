@@ -1,9 +1,9 @@
 /** The last phase of a run: repairs some machines and checks liveness. */
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
-import { demandTimelyFailover } from "./failover_time.js";
-import { comesToRest } from "./rest.js";
-import { demandFewTerms, staySlow } from "./slow.js";
+import { assertTimelyFailover } from "./failover_time.js";
+import { waitForConvergence } from "./rest.js";
+import { assertFewTerms, staySlow } from "./slow.js";
 
 /**
  * Recovery time limit, in failure detection timeouts. Allows for a clone, initdb, or a coordinator's longest backoff.
@@ -13,7 +13,7 @@ const BOUND_US = 300_000_000;
 
 /** Repairs these machines and permanently partitions them from the others. */
 function heal(world: World, core: readonly Machine[]): void {
-  world.network.separate(core.reduce((mask, m) => mask | (1 << m.index), 0));
+  world.network.partition(core.reduce((mask, m) => mask | (1 << m.index), 0));
   for (const machine of world.machines)
     machine.postgres.replication.timeOut((other) => core.includes(machine) !== core.includes(other));
   for (const machine of world.machines) {
@@ -43,16 +43,16 @@ function heal(world: World, core: readonly Machine[]): void {
  * I9: once the core is repaired, a leader is established, writes are acknowledged, the others follow, and elections
  * stop.
  */
-export function demandProgress(world: World, core: readonly Machine[]): void {
-  world.say(`--- healed: ${core.map((m) => m.id).join(", ")}; the others are frozen`);
+export function assertProgress(world: World, core: readonly Machine[]): void {
+  world.log(`--- healed: ${core.map((m) => m.id).join(", ")}; the others are frozen`);
   heal(world, core);
   const slower = Math.max(1, world.config.slowAtTheEnd);
   const boundUs = slower * (BOUND_US + BOUND_DETECTS * world.config.detectMs * 1000);
-  if (!comesToRest(world, core, boundUs)) return;
+  if (!waitForConvergence(world, core, boundUs)) return;
   world.mark("progress_after_healing");
-  if (world.config.slowAtTheEnd > 0) demandFewTerms(world, core);
+  if (world.config.slowAtTheEnd > 0) assertFewTerms(world, core);
   const [fault] = world.config.leaderFaults;
-  if (fault !== undefined && healAll(world, core, boundUs)) demandTimelyFailover(world, world.machines, fault);
+  if (fault !== undefined && healAll(world, core, boundUs)) assertTimelyFailover(world, world.machines, fault);
 }
 
 /**
@@ -61,15 +61,15 @@ export function demandProgress(world: World, core: readonly Machine[]): void {
 function healAll(world: World, core: readonly Machine[], boundUs: number): boolean {
   const { machines } = world;
   if (core.length === machines.length) return true;
-  world.say("--- all are healed");
+  world.log("--- all are healed");
   for (const machine of machines) if (!core.includes(machine)) machine.postgres.kill("power");
   heal(world, machines);
-  return comesToRest(world, machines, boundUs);
+  return waitForConvergence(world, machines, boundUs);
 }
 
 /** The converse of I9: too few machines never acknowledge a new write. */
-export function demandSilence(world: World, few: readonly Machine[]): void {
-  world.say(`--- only ${few.map((m) => m.id).join(", ")} are healed: too few`);
+export function assertNoCommits(world: World, few: readonly Machine[]): void {
+  world.log(`--- only ${few.map((m) => m.id).join(", ")} are healed: too few`);
   heal(world, few);
   const detectUs = world.config.detectMs * 1000;
   // Wait for the longest delay, so that messages in flight can arrive.

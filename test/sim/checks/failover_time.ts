@@ -6,8 +6,8 @@ import { timingsFrom } from "../../../src/core/timings.js";
 import type { LeaderFault } from "../schedule/config.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
-import { mustSucceed } from "./core.js";
-import { isSettled, leaderOf, lineOf } from "./rest.js";
+import { mustElectLeader } from "./core.js";
+import { describeMachine, isSettled, leaderOf } from "./rest.js";
 
 /** Interval between client writes. */
 const WRITE_EVERY_US = 100_000;
@@ -31,7 +31,7 @@ export function failoverBoundUs(world: World, fault: LeaderFault, others: readon
   // If a leader that steps down cannot prove that it is fenced, its successor waits for the lease to expire.
   const stepDownMs = t.heartbeatMs + leaseMs;
   const probesMs = PROBE_EVERY_MS + FLUSH_GRACE_MS + t.stallMs + stepDownMs;
-  const noticeMs: Record<LeaderFault, number> = {
+  const detectionMs: Record<LeaderFault, number> = {
     postmaster_killed: leaseMs,
     host_crashes: t.detectMs,
     partitioned: t.detectMs,
@@ -40,26 +40,26 @@ export function failoverBoundUs(world: World, fault: LeaderFault, others: readon
     storage_hangs: probesMs,
     refuses_connections: probesMs,
   };
-  const electMs = (others.length + 1) * t.rankDelayMs + t.askLateMs + t.graceMs;
+  const electMs = (others.length + 1) * t.rankDelayMs + t.recruitDelayMs + t.graceMs;
   const workUs = OPERATIONS_US + 20 * latencyUs[1] + 4 * (persistUs[1] + flushUs[1] + replayUs[1]) + 2 * namesLateUs;
-  return (noticeMs[fault] + electMs) * 1000 + workUs + 2 * WRITE_EVERY_US;
+  return (detectionMs[fault] + electMs) * 1000 + workUs + 2 * WRITE_EVERY_US;
 }
 
 /**
  * I12: after one permanent leader fault, writes resume within the bound if the other nodes are healthy and sufficient.
  */
-export function demandTimelyFailover(world: World, core: readonly Machine[], fault: LeaderFault): void {
-  awaitCalm(world, core);
+export function assertTimelyFailover(world: World, core: readonly Machine[], fault: LeaderFault): void {
+  waitForSteadyState(world, core);
   const leader = leaderOf(core);
   const others = core.filter((m) => m !== leader);
-  if (leader === undefined || !isSettled(core) || !mustSucceed(world, others)) return;
-  const lagging = fallBehind(world, leader, others);
+  if (leader === undefined || !isSettled(core) || !mustElectLeader(world, others)) return;
+  const lagging = injectReplayLag(world, leader, others);
   // Only the new primary's own replay may take longer with more WAL.
   const candidates = others.filter((m) => m !== lagging);
   const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
   const boundUs = replayUs + failoverBoundUs(world, fault, others);
-  world.say(`--- a single fault of ${leader.id}: ${fault}`);
-  inflict(world, leader, fault);
+  world.log(`--- a single fault of ${leader.id}: ${fault}`);
+  injectFault(world, leader, fault);
   const faultUs = world.nowUs;
   const writes: number[] = [];
   const resumed = () => writes.some((write) => world.clients.ledger[write] === "acknowledged");
@@ -75,18 +75,19 @@ export function demandTimelyFailover(world: World, core: readonly Machine[], fau
   world.violate(
     "I12",
     `no write was acknowledged for ${ms} ms after ${fault} on ${leader.id}: ` +
-      `${core.map((m) => lineOf(m)).join("; ")}`,
+      `${core.map((m) => describeMachine(m)).join("; ")}`,
   );
 }
 
 /** Gives one standby a replay lag far beyond the bound, provided that another can be elected. Returns that standby. */
-function fallBehind(world: World, leader: Machine, others: readonly Machine[]): Machine | undefined {
+function injectReplayLag(world: World, leader: Machine, others: readonly Machine[]): Machine | undefined {
   const [lagging, ...rest] = others.filter((m) => m.postgres.replaysSlowly);
-  const rules = leader.loop?.state.volatile.leading?.rulesInForce ?? [];
+  const rulesets = leader.loop?.state.volatile.leading?.effectiveRulesets ?? [];
   const voters = new Set(others.map(({ id }) => id));
-  const mayLead = ({ id }: Machine) => rules.every((r) => memberOf(r, id)?.eligible) && suffices(rules, voters, id);
+  const mayLead = ({ id }: Machine) =>
+    rulesets.every((r) => memberOf(r, id)?.eligible) && suffices(rulesets, voters, id);
   if (lagging === undefined || !rest.some(mayLead)) return undefined;
-  world.say(`--- ${lagging.id} falls behind in replay`);
+  world.log(`--- ${lagging.id} falls behind in replay`);
   lagging.postgres.ownReplayUsPerByte = LAGGING_US_PER_BYTE;
   for (let write = 0; write < LAGGING_WRITES; write++) {
     world.clients.write((m) => m === leader);
@@ -96,7 +97,7 @@ function fallBehind(world: World, leader: Machine, others: readonly Machine[]): 
 }
 
 /** Waits until earlier faults have no remaining effect and the leader has not stepped down recently. */
-function awaitCalm(world: World, core: readonly Machine[]): void {
+function waitForSteadyState(world: World, core: readonly Machine[]): void {
   const { detectMs, chaosUs } = world.config;
   const overUs = world.chaosFromUs + chaosUs + AFTERMATH_US + AFTERMATH_DETECTS * detectMs * 1000;
   world.run(Math.max(world.nowUs, overUs));
@@ -108,14 +109,14 @@ function awaitCalm(world: World, core: readonly Machine[]): void {
   world.run(world.nowUs + leader.realUs(Math.max(0, leftMs)) + world.rng("leader fault").below(detectMs * 1000));
 }
 
-function inflict(world: World, leader: Machine, fault: LeaderFault): void {
+function injectFault(world: World, leader: Machine, fault: LeaderFault): void {
   const own = 1 << leader.index;
   const rest = 2 ** world.machines.length - 1 - own;
   switch (fault) {
     case "postmaster_killed":
       return leader.postgres.killPostmaster();
     case "host_crashes":
-      return leader.dieMachine(FOREVER_US);
+      return leader.crashMachine(FOREVER_US);
     case "partitioned":
     case "replication_cut":
       world.network.cut(fault === "partitioned" ? "all" : "wal", own, rest, 1);

@@ -5,7 +5,7 @@
 
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
-import { isEnough } from "../../core/policy_oracle.js";
+import { satisfiesPolicy } from "../../core/policy_oracle.js";
 
 /** A leader or candidate. The same ID with a different incarnation is a different node. */
 export interface Leader {
@@ -17,25 +17,29 @@ export interface Leader {
  * Whether the nodes for which `holds` is true form a quorum for this leader. A leader that is not an eligible member
  * needs the quorum of some eligible member, and does not count itself.
  */
-export function enough(ruleset: Ruleset, leader: Leader, holds: (id: string, incarnation: string) => boolean): boolean {
+export function hasQuorum(
+  ruleset: Ruleset,
+  leader: Leader,
+  holds: (id: string, incarnation: string) => boolean,
+): boolean {
   const own = ruleset.cohort.find((m) => m.id === leader.id && m.incarnation === leader.incarnation);
   const held = ruleset.cohort.filter((m) => holds(m.id, m.incarnation) && (own?.eligible === true || m !== own));
-  const may = own?.eligible === true ? [own] : ruleset.cohort.filter((m) => m.eligible);
-  return may.some((m) => held.includes(m) && isEnough(ruleset.policy, m, held, ruleset.cohort));
+  const possibleLeaders = own?.eligible === true ? [own] : ruleset.cohort.filter((m) => m.eligible);
+  return possibleLeaders.some((m) => held.includes(m) && satisfiesPolicy(ruleset.policy, m, held, ruleset.cohort));
 }
 
 /** Whether no member outside `set` can form a quorum from nodes outside `set`. */
-export function revoked(ruleset: Ruleset, set: ReadonlySet<string>): boolean {
-  return !ruleset.cohort.some((m) => m.eligible && !set.has(m.id) && enough(ruleset, m, (id) => !set.has(id)));
+export function isRevoked(ruleset: Ruleset, set: ReadonlySet<string>): boolean {
+  return !ruleset.cohort.some((m) => m.eligible && !set.has(m.id) && hasQuorum(ruleset, m, (id) => !set.has(id)));
 }
 
 /**
  * The rulesets in effect in a WAL: the last decided one, and all later ones that are not void. `counts` returns whether
  * a marker is durable. The first ruleset counts as decided.
  */
-export function obliging(
+export function rulesetsInEffect(
   records: readonly RulesetRecord[],
-  counts: (mark: RulesetRecord) => boolean = () => true,
+  counts: (marker: RulesetRecord) => boolean = () => true,
 ): Ruleset[] {
   let live: { term: bigint; subterm: number; ruleset: Ruleset }[] = [];
   for (const record of records) {
@@ -53,6 +57,6 @@ export function obliging(
 }
 
 /** Returns the same string for rulesets with the same content. */
-export function rulesetText({ policy, cohort }: Ruleset): string {
+export function rulesetKey({ policy, cohort }: Ruleset): string {
   return `${policyText(policy)}: ${cohort.map((m) => `${m.id}/${m.incarnation}/${m.eligible ? "" : "!"}`).join(" ")}`;
 }

@@ -7,15 +7,18 @@ import type { World } from "../world/world.js";
 /** Checks I5: a promise never decreases, survives any crash, and is on disk before any message that depends on it. */
 export class Promises {
   /** The highest promise that each machine has sent to another node in its current incarnation. */
-  private readonly told: { incarnation: string; term: bigint; attempts: Map<bigint, string> }[] = [];
+  private readonly announced: { incarnation: string; term: bigint; attempts: Map<bigint, string> }[] = [];
 
   constructor(private readonly world: World) {}
 
   started(machine: Machine): void {
-    const told = this.toldBy(machine);
+    const announced = this.announcedBy(machine);
     const { promise } = machine.durable();
-    if (promise.term < told.term)
-      this.world.violate("I5", `${machine.id} started with promise ${promise.term} after sending promise ${told.term}`);
+    if (promise.term < announced.term)
+      this.world.violate(
+        "I5",
+        `${machine.id} started with promise ${promise.term} after sending promise ${announced.term}`,
+      );
   }
 
   persisted(machine: Machine, durable: Durable): void {
@@ -25,37 +28,37 @@ export class Promises {
   }
 
   /** A promise must be on disk before a response contains it. */
-  answered(machine: Machine, kind: CallKind, call: string, result: CallResult): void {
+  responded(machine: Machine, kind: CallKind, call: string, result: CallResult): void {
     if (!result.ok) return;
     const disk = machine.disk?.promise;
-    const own = machine.durable().promise;
-    if (disk === undefined || disk.term < own.term)
+    const promised = machine.durable().promise;
+    if (disk === undefined || disk.term < promised.term)
       this.world.violate(
         "I5",
-        `${machine.id} responded to ${kind} ${call} with promise ${own.term}, but has ${disk?.term} on disk`,
+        `${machine.id} responded to ${kind} ${call} with promise ${promised.term}, but has ${disk?.term} on disk`,
       );
-    const told = this.toldBy(machine);
-    if (own.term > told.term) told.term = own.term;
-    if (kind !== "recruit" || own.attempt === null) return;
-    const before = told.attempts.get(own.term);
-    if (before !== undefined && before !== own.attempt.nonce)
-      this.world.violate("I5", `${machine.id} promised term ${own.term} to two attempts`);
-    told.attempts.set(own.term, own.attempt.nonce);
+    const announced = this.announcedBy(machine);
+    if (promised.term > announced.term) announced.term = promised.term;
+    if (kind !== "recruit" || promised.attempt === null) return;
+    const before = announced.attempts.get(promised.term);
+    if (before !== undefined && before !== promised.attempt.nonce)
+      this.world.violate("I5", `${machine.id} promised term ${promised.term} to two attempts`);
+    announced.attempts.set(promised.term, promised.attempt.nonce);
   }
 
   /** Called after a snapshot restore, which loses promises through no fault of the core. */
-  forgetWord(machine: Machine): void {
-    this.told.splice(machine.index, 1, { incarnation: "", term: 0n, attempts: new Map() });
+  resetAfterRestore(machine: Machine): void {
+    this.announced.splice(machine.index, 1, { incarnation: "", term: 0n, attempts: new Map() });
   }
 
-  private toldBy(machine: Machine) {
+  private announcedBy(machine: Machine) {
     const { incarnation } = machine.durable();
-    let told = this.told[machine.index];
-    if (told?.incarnation !== incarnation) {
-      told = { incarnation, term: 0n, attempts: new Map() };
-      this.told[machine.index] = told;
+    let announced = this.announced[machine.index];
+    if (announced?.incarnation !== incarnation) {
+      announced = { incarnation, term: 0n, attempts: new Map() };
+      this.announced[machine.index] = announced;
     }
-    return told;
+    return announced;
   }
 
   sent(machine: Machine, kind: CallKind, request: CallRequest): void {

@@ -1,7 +1,7 @@
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
-import { incarnationOf, mustSucceed, returns, usable } from "./core.js";
+import { canParticipate, canVote, incarnationOf, mustElectLeader } from "./core.js";
 
 /**
  * A run must end with this many failure detection timeouts without an election. Slow nodes take longer to start one.
@@ -13,16 +13,16 @@ const QUIET_DETECTS_SLOW = 10;
  * I9: waits until a leader is established, writes are acknowledged, the others follow, and elections have stopped.
  * @returns false if the ruleset has changed so that these machines are no longer sufficient.
  */
-export function comesToRest(world: World, core: readonly Machine[], boundUs: number): boolean {
+export function waitForConvergence(world: World, core: readonly Machine[], boundUs: number): boolean {
   const detectUs = world.config.detectMs * 1000;
   const quietUs = (world.config.slowAtTheEnd > 0 ? QUIET_DETECTS_SLOW : QUIET_DETECTS) * detectUs;
   const until = world.nowUs + boundUs;
   let write = -1;
   let acknowledgedTerm = 0n;
   let quietUntil = 0;
-  let over = false;
-  const beat = () => {
-    if (over) return;
+  let finished = false;
+  const poll = () => {
+    if (finished) return;
     const leader = leaderOf(core);
     const term = highestTerm(core);
     if (write >= 0 && world.clients.ledger[write] === "acknowledged" && leader !== undefined) {
@@ -32,23 +32,23 @@ export function comesToRest(world: World, core: readonly Machine[], boundUs: num
       quietUntil = 0;
       if (write < 0 || world.clients.ledger[write] !== "waiting") write = world.clients.write((m) => core.includes(m));
     }
-    world.after(detectUs / 4, beat);
+    world.after(detectUs / 4, poll);
   };
-  beat();
+  poll();
   world.run(until, () => quietUntil > 0 && world.nowUs >= quietUntil);
-  over = true;
+  finished = true;
   if (quietUntil > 0 && world.nowUs >= quietUntil) return true;
   // The leader may have decided a ruleset that requires frozen machines while they still appeared connected.
-  if (!mustSucceed(world, core)) {
-    const rewound = core.some((m) => returns(m) && !usable(m));
+  if (!mustElectLeader(world, core)) {
+    const rewound = core.some((m) => canParticipate(m) && !canVote(m));
     world.mark(rewound ? "core_without_a_rewound_vote" : "core_outgrown");
     return false;
   }
-  const seen = core.map((m) => lineOf(m)).join("; ");
+  const states = core.map((m) => describeMachine(m)).join("; ");
   return world.violate(
     "I9",
     `${core.map((m) => m.id).join(", ")} are sufficient, but did not converge within ${(until / 1e6).toFixed(0)} ` +
-      `s: ${seen}`,
+      `s: ${states}`,
   );
 }
 
@@ -56,28 +56,29 @@ export function comesToRest(world: World, core: readonly Machine[], boundUs: num
 export function isSettled(core: readonly Machine[]): boolean {
   const leader = leaderOf(core);
   const leading = leader?.loop?.state.volatile.leading;
-  if (leader === undefined || leading == null || leading.change !== null || leading.mark !== "durable") return false;
+  if (leader === undefined || leading == null || leading.change !== null || leading.decidedMarker !== "durable")
+    return false;
   return core.every((m) => m === leader || follows(m, leader, leading.ruleset));
 }
 
 export function leaderOf(core: readonly Machine[]): Machine | undefined {
   const leaders = core.filter(
-    (m) => m.loop?.state.volatile.leading?.stage === "established" && m.postgres.door === "open",
+    (m) => m.loop?.state.volatile.leading?.stage === "established" && m.postgres.clientAccess === "open",
   );
   return leaders.length === 1 ? leaders[0] : undefined;
 }
 
 function follows(machine: Machine, leader: Machine, ruleset: Ruleset): boolean {
-  if (!returns(machine)) return true;
-  const named = ruleset.cohort.some((m) => m.id === machine.id && m.incarnation === incarnationOf(machine));
+  if (!canParticipate(machine)) return true;
+  const isMember = ruleset.cohort.some((m) => m.id === machine.id && m.incarnation === incarnationOf(machine));
   const { admitObservers, observers } = machine.world.config;
   const invited = [...observers, ...(leader.loop?.state.volatile.leading?.invited ?? [])];
   const wiped = ruleset.cohort.some((m) => m.id === machine.id);
-  if (!named && !(admitObservers && (wiped || invited.includes(machine.id)))) return true;
+  if (!isMember && !(admitObservers && (wiped || invited.includes(machine.id)))) return true;
   const state = machine.loop?.state;
   // A node in no ruleset that promised a higher term waits for that term (docs/development/protocol.md#adding-nodes).
-  const leads = leader.loop?.state.volatile.leading?.term ?? 0n;
-  if (!named && state !== undefined && state.durable.promise.term > leads) return true;
+  const leaderTerm = leader.loop?.state.volatile.leading?.term ?? 0n;
+  if (!isMember && state !== undefined && state.durable.promise.term > leaderTerm) return true;
   return state?.volatile.following?.leader === leader.id && state.volatile.postgres.streaming;
 }
 
@@ -90,7 +91,7 @@ export function highestTerm(core: readonly Machine[]): bigint {
   return highest;
 }
 
-export function lineOf(machine: Machine): string {
+export function describeMachine(machine: Machine): string {
   const state = machine.loop?.state;
   if (state === undefined) return `${machine.id} down${machine.refused === null ? "" : ` (${machine.refused})`}`;
   const { leading, following, election, blocked, postgres } = state.volatile;

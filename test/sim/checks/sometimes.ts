@@ -8,7 +8,7 @@ import { LEADER_FAULTS } from "../schedule/config.js";
  * attempt by a diverged follower, so these are not listed. Neither is `not_ready` for Recruit (sixteen calls waiting at
  * once), which occurs in one of several thousand runs.
  */
-const NOTES = [
+const LOG_EVENTS = [
   ...["promised", "recruited", "recruiting", "recruit_refused", "chosen", "elected", "election_ended", "promoting"],
   ...["promoted", "established", "decided", "stepped_down", "stopping", "follows", "follow_refused", "streaming"],
   ...["cloning", "swapped", "suspected", "suspected_first_hand", "postgres_exited", "postgres_failed"],
@@ -88,8 +88,8 @@ const WORLD = [
   ),
 ];
 
-export const LISTED: readonly string[] = [...NOTES, ...REFUSALS, ...WORLD];
+export const REQUIRED_STATES: readonly string[] = [...LOG_EVENTS, ...REFUSALS, ...WORLD];
 
-export function unhit(marks: Readonly<Record<string, number>>): string[] {
-  return LISTED.filter((mark) => (marks[mark] ?? 0) === 0);
+export function unreachedStates(marks: Readonly<Record<string, number>>): string[] {
+  return REQUIRED_STATES.filter((mark) => (marks[mark] ?? 0) === 0);
 }

@@ -19,20 +19,20 @@ export class StaleReads {
 
   established(term: bigint): void {
     if (term > this.newest) this.newest = term;
-    for (const { postgres } of this.world.machines) this.look(postgres);
+    for (const { postgres } of this.world.machines) this.check(postgres);
   }
 
   /** Called whenever this server's client access, process or term changes. */
-  look(postgres: Postgres): void {
+  check(postgres: Postgres): void {
     const { world } = this;
-    const term = servesReadsOf(postgres);
+    const term = servingTerm(postgres);
     if (term === null || term >= this.newest || !world.config.leases) return;
     // The server is still frozen in this microsecond.
     if (world.nowUs <= postgres.pausedUntilUs) return;
     const graceUs = postgres.thawedUs + THAW_US - world.nowUs;
     if (graceUs > 0) {
       world.mark("stale_after_a_thaw");
-      world.after(graceUs, () => this.look(postgres));
+      world.after(graceUs, () => this.check(postgres));
     } else this.served(postgres, term);
   }
 
@@ -41,7 +41,7 @@ export class StaleReads {
     const { primary } = postgres;
     if (primary === null || primary >= this.newest) return;
     this.world.mark("stale_read");
-    if (this.world.config.leases) this.look(postgres);
+    if (this.world.config.leases) this.check(postgres);
   }
 
   private served(postgres: Postgres, term: bigint): void {
@@ -56,7 +56,7 @@ export class StaleReads {
 }
 
 /** The term in which this server would serve a read as leader. Null if it rejects clients or is a standby. */
-function servesReadsOf({ machine, running, door, primary, orphansOf }: Postgres): bigint | null {
+function servingTerm({ machine, running, clientAccess, primary, orphansOf }: Postgres): bigint | null {
   if (!machine.powered) return null;
-  return running && door === "open" ? primary : orphansOf;
+  return running && clientAccess === "open" ? primary : orphansOf;
 }

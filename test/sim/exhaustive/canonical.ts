@@ -63,19 +63,19 @@ export function canonical(state: State, opInFlight: boolean): State {
 }
 
 function postgresOf(now: LocalPostgres, fresh: LocalPostgres, opInFlight: boolean): LocalPostgres {
-  const { data, process, finalPosition, receiver, op, clone, position, rulesets, door } = now;
+  const { data, process, finalPosition, receiver, op, clone, position, rulesets, clientAccess } = now;
   return {
     ...fresh,
     data,
     process,
     finalPosition,
-    receiver: receiver && { ...receiver, dialledMs: NEVER, streamsSinceMs: null },
+    receiver: receiver && { ...receiver, connectStartedMs: NEVER, streamsSinceMs: null },
     op: op === null || !opInFlight ? null : { ...op, id: OP },
     clone: clone && { ...clone, op: CLONE_OP, startedMs: 0, percent: 0 },
     // While WAL is being received, the position is only an estimate for the pre-vote. The final position is exact.
     position: finalPosition?.position ?? { timeline: position.timeline, lsn: 0n },
     rulesets,
-    door,
+    clientAccess,
     observing: "",
   };
 }
@@ -87,18 +87,18 @@ function electionOf(election: Election): Election {
     cause: "",
     suspectedMs: 0,
     startedMs: 0,
-    askAgainMs: NEVER,
+    resendAtMs: NEVER,
     graceUntilMs: 0,
-    askLateMs: 0,
+    recruitLateAtMs: 0,
     awaitAllUntilMs: NEVER,
-    asked: [...election.asked].sort(),
-    answers: Object.fromEntries(Object.entries(election.answers).sort(([a], [b]) => (a < b ? -1 : 1))),
+    contacted: [...election.contacted].sort(),
+    replies: Object.fromEntries(Object.entries(election.replies).sort(([a], [b]) => (a < b ? -1 : 1))),
     refusals: {},
     failedAttempts: 0,
   };
 }
 
 /** Serializes a value so that two values are equal if and only if their strings are. */
-export function textOfValue(value: unknown): string {
+export function serialize(value: unknown): string {
   return JSON.stringify(value, (_, v: unknown) => (typeof v === "bigint" ? `${v}n` : v));
 }

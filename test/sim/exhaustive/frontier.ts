@@ -58,7 +58,7 @@ export class Frontier {
 }
 
 /** A growable array of uint32 values, large enough for one entry per state. */
-export class Numbers {
+export class Uint32List {
   length = 0;
   private numbers = new Uint32Array(1 << 16);
 

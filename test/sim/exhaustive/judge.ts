@@ -1,10 +1,10 @@
 import { bitsOf } from "../../core/exhaustive/every_cohort.js";
 import { Oracle } from "../../core/exhaustive/oracle.js";
-import type { Log } from "./log_tree.js";
-import { entriesOf, holds, textOf } from "./log_tree.js";
-import type { Local } from "./node_table.js";
+import type { Wal } from "./log_tree.js";
+import { containsWal, entriesOf, formatEntry } from "./log_tree.js";
+import type { NodeState } from "./node_table.js";
 
-export interface Verdict {
+export interface CheckResult {
   readonly facts: readonly number[];
   readonly violation: string | null;
 }
@@ -12,31 +12,39 @@ export interface Verdict {
 /** An event that the checker records. `record` is an acknowledged commit, or an established leader's first record. */
 type Fact =
   | { readonly kind: "promoted"; readonly term: bigint; readonly node: string }
-  | { readonly kind: "acknowledged" | "established"; readonly term: bigint; readonly record: Log };
+  | { readonly kind: "acknowledged" | "established"; readonly term: bigint; readonly record: Wal };
 
 /**
  * Checks the invariants (docs/development/protocol.md#invariants) across the cluster after each step. The core itself
  * asserts I5, I10 and everything else that a single node can check.
  */
-export class Judge {
+export class InvariantChecker {
   private readonly ids: readonly string[];
   private readonly all: Fact[] = [];
   private readonly numbers = new Map<string, number>();
   /** Caches the facts and violations of each node state, by state ID. */
-  private readonly shown = new Map<number, { readonly facts: readonly number[]; readonly wrong: readonly string[] }>();
+  private readonly shown = new Map<
+    number,
+    { readonly facts: readonly number[]; readonly violations: readonly string[] }
+  >();
 
   constructor(ids: readonly string[]) {
     this.ids = ids;
   }
 
   /** @param i index of the node that changed. */
-  look(facts: readonly number[], now: readonly Local[], i: number): Verdict {
-    const { facts: shown, wrong } = this.shownBy(now[i] as Local);
+  check(facts: readonly number[], now: readonly NodeState[], i: number): CheckResult {
+    const { facts: shown, violations } = this.factsOf(now[i] as NodeState);
     const added = shown.filter((fact) => !facts.includes(fact));
     if (added.length === 0) return { facts, violation: null };
     const all = [...facts, ...added].sort((a, b) => a - b);
     const known = all.map((id) => this.all[id] as Fact);
-    const broken = [...wrong, ...oneLeaderATerm(known), ...preserved(known, now, this.ids), ...oneHistory(known, now)];
+    const broken = [
+      ...violations,
+      ...checkOneLeaderPerTerm(known),
+      ...checkCommitsPreserved(known, now, this.ids),
+      ...checkSingleHistory(known, now),
+    ];
     return { facts: all, violation: broken[0] ?? null };
   }
 
@@ -45,20 +53,20 @@ export class Judge {
     return [...new Set(this.all.map(({ kind, term }) => `${kind} ${term}`))].sort();
   }
 
-  private shownBy(local: Local) {
+  private factsOf(local: NodeState) {
     const found = this.shown.get(local.id);
     if (found !== undefined) return found;
     const facts: Fact[] = [];
-    const { table, state } = local;
-    if (table.primary > 0n) facts.push({ kind: "promoted", term: table.primary, node: state.config.self });
+    const { postgres, state } = local;
+    if (postgres.primary > 0n) facts.push({ kind: "promoted", term: postgres.primary, node: state.config.self });
     const { leading } = state.volatile;
-    const first = leading?.stage === "established" ? at(table.log, leading.firstRecord ?? 0n) : undefined;
+    const first = leading?.stage === "established" ? at(postgres.log, leading.firstRecord ?? 0n) : undefined;
     if (leading?.stage === "established" && first !== undefined)
       facts.push({ kind: "established", term: leading.term, record: first });
-    const commits = released(local);
+    const commits = releasedCommits(local);
     for (const { record } of commits) facts.push({ kind: "acknowledged", term: record.timeline, record });
-    const wrong = commits.flatMap(({ record, holders }) => enforcedIsJudged(local, holders, record));
-    const shown = { facts: facts.map((fact) => this.numberOf(fact)), wrong };
+    const violations = commits.flatMap(({ record, holders }) => checkPolicySatisfied(local, holders, record));
+    const shown = { facts: facts.map((fact) => this.numberOf(fact)), violations };
     this.shown.set(local.id, shown);
     return shown;
   }
@@ -72,13 +80,13 @@ export class Judge {
   }
 }
 
-function at(log: Log | null, lsn: bigint): Log | undefined {
+function at(log: Wal | null, lsn: bigint): Wal | undefined {
   return entriesOf(log).find((l) => l.lsn === lsn);
 }
 
 /** The commits that PostgreSQL would release, based only on the current synchronous_standby_names. */
-function released({ table }: Local): { readonly record: Log; readonly holders: readonly string[] }[] {
-  const { primary, names, log, acknowledged } = table;
+function releasedCommits({ postgres }: NodeState): { readonly record: Wal; readonly holders: readonly string[] }[] {
+  const { primary, names, log, acknowledged } = postgres;
   if (primary === 0n) return [];
   const need = Number(/^ANY (\d+)/.exec(names)?.[1] ?? 0);
   const listed = [...names.matchAll(/"([^"@]+)@(\d+)"/g)]
@@ -91,20 +99,20 @@ function released({ table }: Local): { readonly record: Log; readonly holders: r
 }
 
 /** I6: the nodes whose acks release a commit satisfy the policy of every ruleset in effect on this leader. */
-function enforcedIsJudged(leader: Local, holders: readonly string[], record: Log): string[] {
+function checkPolicySatisfied(leader: NodeState, holders: readonly string[], record: Wal): string[] {
   const { leading } = leader.state.volatile;
   const self = leader.state.config.self;
-  const rules = leading === null ? [] : [...leading.rulesInForce];
-  return rules
+  const rulesets = leading === null ? [] : [...leading.effectiveRulesets];
+  return rulesets
     .filter((ruleset) => !new Oracle(ruleset).holds(Number(self.slice(1)), bitsOf([self, ...holders])))
     .map(
       () =>
-        `I6: ${textOf(record.entry)} was released by ${self}+${holders.join("+")}, which does not satisfy the ` +
+        `I6: ${formatEntry(record.entry)} was released by ${self}+${holders.join("+")}, which does not satisfy the ` +
         "policy",
     );
 }
 
-function oneLeaderATerm(facts: readonly Fact[]): string[] {
+function checkOneLeaderPerTerm(facts: readonly Fact[]): string[] {
   const terms = facts.filter((f) => f.kind === "promoted").map((f) => f.term);
   return terms
     .filter((term, n) => terms.indexOf(term) !== n)
@@ -112,23 +120,23 @@ function oneLeaderATerm(facts: readonly Fact[]): string[] {
 }
 
 /** I1 in its strong form, and I4: every later leader has all acknowledged commits when it is promoted. */
-function preserved(facts: readonly Fact[], now: readonly Local[], ids: readonly string[]): string[] {
-  return now.flatMap(({ table }, n) =>
+function checkCommitsPreserved(facts: readonly Fact[], now: readonly NodeState[], ids: readonly string[]): string[] {
+  return now.flatMap(({ postgres }, n) =>
     facts
-      .filter((f) => f.kind === "acknowledged" && table.primary > f.term && !holds(table.log, f.record))
+      .filter((f) => f.kind === "acknowledged" && postgres.primary > f.term && !containsWal(postgres.log, f.record))
       .map(
-        (f) => `I1: ${ids[n]} was promoted in term ${table.primary} without a commit acknowledged in term ${f.term}`,
+        (f) => `I1: ${ids[n]} was promoted in term ${postgres.primary} without a commit acknowledged in term ${f.term}`,
       ),
   );
 }
 
 /** I2: an established leader has the first record of every earlier established leader. */
-function oneHistory(facts: readonly Fact[], now: readonly Local[]): string[] {
-  return now.flatMap(({ table, state }) => {
+function checkSingleHistory(facts: readonly Fact[], now: readonly NodeState[]): string[] {
+  return now.flatMap(({ postgres, state }) => {
     const { leading } = state.volatile;
     if (leading?.stage !== "established") return [];
     return facts
-      .filter((f) => f.kind === "established" && f.term < leading.term && !holds(table.log, f.record))
+      .filter((f) => f.kind === "established" && f.term < leading.term && !containsWal(postgres.log, f.record))
       .map((f) => `I2: the leader of term ${leading.term} is established without the first record of term ${f.term}`);
   });
 }

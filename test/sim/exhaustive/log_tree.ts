@@ -14,9 +14,9 @@ export type Entry =
 /**
  * A WAL, as its last record and a link to the previous one. Equal WALs are the same object, so a prefix is an ancestor.
  */
-export interface Log {
+export interface Wal {
   readonly id: number;
-  readonly parent: Log | null;
+  readonly parent: Wal | null;
   readonly timeline: Term;
   readonly lsn: Lsn;
   readonly entry: Entry;
@@ -27,22 +27,22 @@ const BYTES = 16n;
 /**
  * All WALs of a search. Two leaders of one timeline would share records here, so that case is checked separately (I3).
  */
-export class LogTree {
-  private readonly known = new Map<string, Log>();
-  readonly all: Log[] = [];
+export class WalTree {
+  private readonly known = new Map<string, Wal>();
+  readonly all: Wal[] = [];
 
-  append(parent: Log | null, timeline: Term, entry: Entry): Log {
-    const key = `${parent?.id ?? -1}/${timeline}/${textOf(entry)}`;
+  append(parent: Wal | null, timeline: Term, entry: Entry): Wal {
+    const key = `${parent?.id ?? -1}/${timeline}/${formatEntry(entry)}`;
     const found = this.known.get(key);
     if (found !== undefined) return found;
-    const log: Log = { id: this.all.length, parent, timeline, lsn: (parent?.lsn ?? 0n) + BYTES, entry };
+    const log: Wal = { id: this.all.length, parent, timeline, lsn: (parent?.lsn ?? 0n) + BYTES, entry };
     this.known.set(key, log);
     this.all.push(log);
     return log;
   }
 }
 
-export function textOf(entry: Entry): string {
+export function formatEntry(entry: Entry): string {
   if (entry.kind === "write") return entry.name;
   if (entry.kind === "opens") return "opens";
   const { number, state, ruleset } = entry.record;
@@ -52,7 +52,7 @@ export function textOf(entry: Entry): string {
 }
 
 /** Whether every record of `part` is in `whole`. */
-export function holds(whole: Log | null, part: Log | null): boolean {
+export function containsWal(whole: Wal | null, part: Wal | null): boolean {
   if (part === null) return true;
   let at = whole;
   while (at !== null && at.lsn > part.lsn) at = at.parent;
@@ -60,27 +60,27 @@ export function holds(whole: Log | null, part: Log | null): boolean {
 }
 
 /** The first record of `whole` after `part`. Undefined if there is none, or if `part` is not a prefix. */
-export function nextAfter(whole: Log | null, part: Log | null): Log | undefined {
+export function nextAfter(whole: Wal | null, part: Wal | null): Wal | undefined {
   let at = whole;
   while (at !== null && at.parent !== part) at = at.parent;
   return at ?? undefined;
 }
 
-export function positionOf(log: Log | null): Position {
+export function positionOf(log: Wal | null): Position {
   return log === null ? POSITION_EMPTY : { timeline: log.timeline, lsn: log.lsn };
 }
 
-export function entriesOf(log: Log | null): Log[] {
-  const entries: Log[] = [];
+export function entriesOf(log: Wal | null): Wal[] {
+  const entries: Wal[] = [];
   for (let at = log; at !== null; at = at.parent) entries.push(at);
   return entries.reverse();
 }
 
-export function recordsOf(log: Log | null): RulesetRecord[] {
+export function recordsOf(log: Wal | null): RulesetRecord[] {
   return entriesOf(log).flatMap((l) => (l.entry.kind === "ruleset" ? [l.entry.record] : []));
 }
 
-export function historyOf(log: Log | null, timeline: Term): History {
+export function historyOf(log: Wal | null, timeline: Term): History {
   const ends = new Map<Term, Lsn>();
   for (const entry of entriesOf(log)) ends.set(entry.timeline, entry.lsn);
   const ancestors = [...ends].filter(([t]) => t < timeline).map(([t, end]) => ({ timeline: t, end }));

@@ -1,7 +1,7 @@
-import type { FollowRequest, PromoteRequest, RecruitAnswer, RecruitRequest } from "../../../src/core/messages/nodes.js";
+import type { FollowRequest, PromoteRequest, RecruitReply, RecruitRequest } from "../../../src/core/messages/nodes.js";
 import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
-import { textOfValue } from "./canonical.js";
-import type { Local } from "./node_table.js";
+import { serialize } from "./canonical.js";
+import type { NodeState } from "./node_table.js";
 
 /**
  * A sent request stays in the network, so it can arrive in any order, repeatedly, or never. A response arrives
@@ -17,16 +17,16 @@ export type Message =
       readonly from: NodeId;
       readonly to: NodeId;
       readonly request: RecruitRequest;
-      readonly answer: RecruitAnswer;
+      readonly answer: RecruitReply;
     };
 
 /** Interns messages: equal messages get the same ID. */
-export class Post {
+export class MessageTable {
   private readonly known = new Map<string, number>();
   readonly all: Message[] = [];
 
   numberOf(message: Message): number {
-    const text = textOfValue(message);
+    const text = serialize(message);
     const found = this.known.get(text);
     if (found !== undefined) return found;
     const id = this.all.length;
@@ -40,7 +40,7 @@ export class Post {
  * Whether a message can no longer have any effect and can be dropped. Promises, `promotionStarted` and the acks that a
  * primary has received only increase, and a coordinator never resumes an abandoned attempt.
  */
-export function isSpent(message: Message, receiver: Local, sender: Local): boolean {
+export function isObsolete(message: Message, receiver: NodeState, sender: NodeState): boolean {
   const { promise, promotionStarted } = receiver.state.durable;
   switch (message.kind) {
     case "recruit": {
@@ -48,9 +48,9 @@ export function isSpent(message: Message, receiver: Local, sender: Local): boole
       if (promise.term !== term) return promise.term > term;
       if (promise.attempt?.nonce !== attempt.nonce) return true;
       const { election } = sender.state.volatile;
-      const asks =
+      const isRecruiting =
         election.stage === "recruiting" && election.attempt.nonce === attempt.nonce && election.term === term;
-      return !asks || election.answers[message.to] !== undefined;
+      return !isRecruiting || election.replies[message.to] !== undefined;
     }
     case "promote": {
       const { term, attempt } = message.request;

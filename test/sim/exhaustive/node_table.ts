@@ -2,13 +2,13 @@ import type { Term } from "../../../src/core/log/position.js";
 import type { PostgresAction } from "../../../src/core/messages/postgres.js";
 import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
-import type { Log } from "./log_tree.js";
+import type { Wal } from "./log_tree.js";
 
 /** A minimal model of PostgreSQL that performs every action atomically, or is down. */
-export interface Table {
+export interface PostgresModel {
   /** Null without data. */
   readonly system: string | null;
-  readonly log: Log | null;
+  readonly log: Wal | null;
   /** The term in which the server is a primary, or 0. */
   readonly primary: Term;
   readonly receiver: { readonly leader: NodeId; readonly term: Term } | null;
@@ -19,15 +19,15 @@ export interface Table {
 }
 
 /** One machine: the core's state, its PostgreSQL, and the operations in progress. */
-export interface Local {
+export interface NodeState {
   readonly id: number;
   readonly state: State;
-  readonly table: Table;
+  readonly postgres: PostgresModel;
   readonly op: PostgresAction | null;
   readonly clone: Extract<PostgresAction, { kind: "clone" }> | null;
 }
 
-export const NO_DATA: Table = {
+export const NO_DATA: PostgresModel = {
   system: null,
   log: null,
   primary: 0n,
@@ -38,6 +38,6 @@ export const NO_DATA: Table = {
 };
 
 /** The server after a crash, when only its on-disk state remains. */
-export function crashed(table: Table): Table {
-  return { ...NO_DATA, system: table.system, log: table.log, names: table.names };
+export function crashed(postgres: PostgresModel): PostgresModel {
+  return { ...NO_DATA, system: postgres.system, log: postgres.log, names: postgres.names };
 }

@@ -3,14 +3,14 @@ import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import { step } from "../../../src/core/step.js";
-import { NEVER, NOW, STAMP, textOfValue } from "./canonical.js";
-import { type Log, LogTree } from "./log_tree.js";
-import { type Message, Post } from "./message.js";
-import { crashed, type Local } from "./node_table.js";
-import { type Change, callOf, NodeTurn } from "./turn_of_a_node.js";
+import { NEVER, NOW, STAMP, serialize } from "./canonical.js";
+import { type Wal, WalTree } from "./log_tree.js";
+import { type Message, MessageTable } from "./message.js";
+import { crashed, type NodeState } from "./node_table.js";
+import { type Change, callOf, NodeStep } from "./turn_of_a_node.js";
 
 /** A node after an action, or the invariant violation that the core reported. */
-export type Result = { readonly local: Local; readonly sent: readonly number[] } | { readonly broken: string };
+export type Result = { readonly local: NodeState; readonly sent: readonly number[] } | { readonly broken: string };
 
 const ACTIONS = [
   "deliver",
@@ -25,20 +25,20 @@ const ACTIONS = [
   "restart",
 ] as const;
 /** Limit on the distinct node IDs, incarnations and system identifiers in a search. */
-const WORDS_MAX = 64;
+const STRINGS_MAX = 64;
 
 /** Encodes an action on a node as one number, the key under which its results are cached. */
-function numbered(kind: (typeof ACTIONS)[number], number = 0, word = 0): number {
-  return (number * WORDS_MAX + word) * ACTIONS.length + ACTIONS.indexOf(kind);
+function actionKey(kind: (typeof ACTIONS)[number], number = 0, word = 0): number {
+  return (number * STRINGS_MAX + word) * ACTIONS.length + ACTIONS.indexOf(kind);
 }
 
-class Words {
+class StringTable {
   private readonly known = new Map<string, number>();
 
   numberOf(word: string): number {
     const found = this.known.get(word);
     if (found !== undefined) return found;
-    assert(this.known.size < WORDS_MAX, "too many distinct strings; increase the limit of the string table");
+    assert(this.known.size < STRINGS_MAX, "too many distinct strings; increase the limit of the string table");
     this.known.set(word, this.known.size);
     return this.known.size - 1;
   }
@@ -49,22 +49,22 @@ class Words {
  * three state IDs. There are far fewer node states than worlds, and `step` runs only once per state and event.
  */
 export class Nodes {
-  readonly tree = new LogTree();
-  readonly post = new Post();
-  readonly all: Local[] = [];
+  readonly tree = new WalTree();
+  readonly messages = new MessageTable();
+  readonly all: NodeState[] = [];
   steps = 0;
-  private readonly known = new Map<string, Local>();
-  private readonly origins = new Words();
+  private readonly known = new Map<string, NodeState>();
+  private readonly origins = new StringTable();
   /** Indexed by state ID, then by action. */
   private readonly results: Map<number, readonly Result[]>[] = [];
 
-  intern({ state, table, op, clone }: Omit<Change, "sent" | "unheard">): Local {
+  intern({ state, table, op, clone }: Omit<Change, "sent" | "unheard">): NodeState {
     const { sidecarStart } = state.config;
     const { log, ...rest } = table;
-    const text = textOfValue([sidecarStart, state.durable, state.volatile, log?.id ?? null, rest, op, clone]);
+    const text = serialize([sidecarStart, state.durable, state.volatile, log?.id ?? null, rest, op, clone]);
     const found = this.known.get(text);
     if (found !== undefined) return found;
-    const local: Local = { id: this.all.length, state, table, op, clone };
+    const local: NodeState = { id: this.all.length, state, postgres: table, op, clone };
     this.all.push(local);
     this.results.push(new Map());
     this.known.set(text, local);
@@ -73,21 +73,21 @@ export class Nodes {
 
   /** @param mayCrash also returns the results of a crash before the node has handled its messages to itself. */
   private after(
-    local: Local,
+    local: NodeState,
     action: number,
     mayCrash: boolean,
-    act: (ctx: NodeTurn, heed: boolean) => void,
+    act: (ctx: NodeStep, handleSelfMessages: boolean) => void,
   ): readonly Result[] {
     const memo = action * 2 + (mayCrash ? 1 : 0);
     const known = this.results[local.id] as Map<number, readonly Result[]>;
     const found = known.get(memo);
     if (found !== undefined) return found;
     this.steps++;
-    const results = [this.tryOut(local, act, true)];
+    const results = [this.tryAction(local, act, true)];
     if (mayCrash) {
-      const ctx = new NodeTurn(local, this.tree);
+      const ctx = new NodeStep(local, this.tree);
       act(ctx, false);
-      if (ctx.hasUnheardMail()) {
+      if (ctx.hasPendingSelfMessages()) {
         const crash = this.restarted(this.intern(ctx.change()), 1);
         results.push("broken" in crash ? crash : { local: crash.local, sent: this.numbers(ctx.sent) });
       }
@@ -96,10 +96,14 @@ export class Nodes {
     return results;
   }
 
-  private tryOut(local: Local, act: (ctx: NodeTurn, heed: boolean) => void, heed: boolean): Result {
+  private tryAction(
+    local: NodeState,
+    act: (ctx: NodeStep, handleSelfMessages: boolean) => void,
+    handleSelfMessages: boolean,
+  ): Result {
     try {
-      const ctx = new NodeTurn(local, this.tree);
-      act(ctx, heed);
+      const ctx = new NodeStep(local, this.tree);
+      act(ctx, handleSelfMessages);
       return { local: this.intern(ctx.change()), sent: this.numbers(ctx.sent) };
     } catch (error) {
       return { broken: error instanceof Error ? `${error.name}: ${error.message}` : String(error) };
@@ -107,79 +111,90 @@ export class Nodes {
   }
 
   private numbers(messages: readonly Message[]): number[] {
-    return messages.map((m) => this.post.numberOf(m));
+    return messages.map((m) => this.messages.numberOf(m));
   }
 
-  deliver(local: Local, id: number, sender: Local, mayCrash: boolean): readonly Result[] {
-    const message = this.post.all[id];
+  deliver(local: NodeState, id: number, sender: NodeState, mayCrash: boolean): readonly Result[] {
+    const message = this.messages.all[id];
     if (message === undefined) throw new Error(`unknown message ${id}`);
     const { incarnation: i, systemIdentifier: s } = sender.state.durable;
-    return this.after(local, numbered("deliver", id, this.origins.numberOf(`${i} ${s}`)), mayCrash, (ctx, heed) => {
-      const from = { node: message.from, incarnation: i, systemIdentifier: s };
-      switch (message.kind) {
-        case "recruit":
-          return ctx.take(
-            { kind: "recruit", call: callOf(message.from, message.request), from, request: message.request },
-            heed,
-          );
-        case "promote":
-          return ctx.take({ kind: "promote", call: "promote", from, request: message.request }, heed);
-        case "follow":
-          return ctx.take({ kind: "follow", call: "follow", from, request: message.request }, heed);
-        case "answer": {
-          const result = { ok: true, answer: message.answer } as const;
-          return ctx.take({ kind: "recruit_result", peer: message.from, request: message.request, result }, heed);
+    return this.after(
+      local,
+      actionKey("deliver", id, this.origins.numberOf(`${i} ${s}`)),
+      mayCrash,
+      (ctx, handleSelfMessages) => {
+        const from = { node: message.from, incarnation: i, systemIdentifier: s };
+        switch (message.kind) {
+          case "recruit":
+            return ctx.deliver(
+              { kind: "recruit", call: callOf(message.from, message.request), from, request: message.request },
+              handleSelfMessages,
+            );
+          case "promote":
+            return ctx.deliver(
+              { kind: "promote", call: "promote", from, request: message.request },
+              handleSelfMessages,
+            );
+          case "follow":
+            return ctx.deliver({ kind: "follow", call: "follow", from, request: message.request }, handleSelfMessages);
+          case "answer": {
+            const result = { ok: true, answer: message.answer } as const;
+            return ctx.deliver(
+              { kind: "recruit_result", peer: message.from, request: message.request, result },
+              handleSelfMessages,
+            );
+          }
         }
-      }
-    });
+      },
+    );
   }
 
-  operate(local: Local): readonly Result[] {
-    return this.after(local, numbered("operate"), false, (ctx) => ctx.operate());
+  operate(local: NodeState): readonly Result[] {
+    return this.after(local, actionKey("operate"), false, (ctx) => ctx.operate());
   }
 
-  write(local: Local): readonly Result[] {
-    return this.after(local, numbered("write"), false, (ctx) => ctx.write());
+  write(local: NodeState): readonly Result[] {
+    return this.after(local, actionKey("write"), false, (ctx) => ctx.write());
   }
 
-  postgresDies(local: Local): readonly Result[] {
-    return this.after(local, numbered("exit"), false, (ctx) => ctx.exited());
+  postgresDies(local: NodeState): readonly Result[] {
+    return this.after(local, actionKey("exit"), false, (ctx) => ctx.exited());
   }
 
-  receive(local: Local, record: Log): readonly Result[] {
-    return this.after(local, numbered("receive", record.id), false, (ctx) => {
+  receive(local: NodeState, record: Wal): readonly Result[] {
+    return this.after(local, actionKey("receive", record.id), false, (ctx) => {
       ctx.table = { ...ctx.table, log: record };
     });
   }
 
   /** A standby acknowledges WAL, and the leader polls its PostgreSQL. */
-  acknowledged(local: Local, standby: NodeId, lsn: bigint): readonly Result[] {
-    return this.after(local, numbered("acknowledged", Number(lsn), this.origins.numberOf(standby)), false, (ctx) => {
+  acknowledged(local: NodeState, standby: NodeId, lsn: bigint): readonly Result[] {
+    return this.after(local, actionKey("acknowledged", Number(lsn), this.origins.numberOf(standby)), false, (ctx) => {
       ctx.table = { ...ctx.table, acknowledged: { ...ctx.table.acknowledged, [standby]: lsn } };
       ctx.observe();
     });
   }
 
-  cloned(local: Local, log: Log | null, system: string): readonly Result[] {
-    return this.after(local, numbered("cloned", (log?.id ?? -1) + 1, this.origins.numberOf(system)), false, (ctx) =>
+  cloned(local: NodeState, log: Wal | null, system: string): readonly Result[] {
+    return this.after(local, actionKey("cloned", (log?.id ?? -1) + 1, this.origins.numberOf(system)), false, (ctx) =>
       ctx.cloned(log, system),
     );
   }
 
   /** A coordinator stops waiting for unresponsive nodes. */
-  stopWaiting(local: Local, mayCrash: boolean): readonly Result[] {
-    return this.after(local, numbered("stop"), mayCrash, (ctx, heed) => {
+  stopWaiting(local: NodeState, mayCrash: boolean): readonly Result[] {
+    return this.after(local, actionKey("stop"), mayCrash, (ctx, handleSelfMessages) => {
       const { election } = ctx.state.volatile;
       if (election.stage !== "recruiting") return;
       const volatile = { ...ctx.state.volatile, election: { ...election, awaitAllUntilMs: 0 } };
       ctx.state = { ...ctx.state, volatile };
-      ctx.take({ kind: "tick" }, heed);
+      ctx.deliver({ kind: "tick" }, handleSelfMessages);
     });
   }
 
   /** Power-cycles the node. */
-  restart(local: Local): readonly Result[] {
-    const memo = numbered("restart") * 2;
+  restart(local: NodeState): readonly Result[] {
+    const memo = actionKey("restart") * 2;
     const known = this.results[local.id] as Map<number, readonly Result[]>;
     const results = known.get(memo) ?? [this.restarted(local)];
     known.set(memo, results);
@@ -191,14 +206,14 @@ export class Nodes {
    * attempt that its own promise does not record. Otherwise no later attempt has the same term, so the nonce can be
    * reused.
    */
-  private restarted(local: Local, boots = 0): Result {
+  private restarted(local: NodeState, boots = 0): Result {
     const { config, durable } = local.state;
     const [name = "", before = "1"] = config.sidecarStart.split(".");
-    const data = { present: local.table.system !== null, previousDataKept: false };
+    const data = { present: local.postgres.system !== null, previousDataKept: false };
     const state = initialState({ ...config, sidecarStart: `${name}.${Number(before) + boots}` }, durable, data, 0);
-    return this.tryOut(
-      { id: -1, state, table: crashed(local.table), op: null, clone: null },
-      (ctx) => ctx.take({ kind: "tick" }),
+    return this.tryAction(
+      { id: -1, state, postgres: crashed(local.postgres), op: null, clone: null },
+      (ctx) => ctx.deliver({ kind: "tick" }),
       true,
     );
   }
@@ -207,22 +222,33 @@ export class Nodes {
    * Starts an attempt as if the node had received promises up to `heard` and won its pre-vote. A leader does so only if
    * a member has made a higher promise.
    */
-  elect(local: Local, heard: bigint, others: readonly NodeId[], termMax: bigint, mayCrash: boolean): readonly Result[] {
-    const results = this.after(local, numbered("elect", Number(heard)), mayCrash, (ctx, heed) =>
-      beginElection(ctx, heard, others, heed),
+  elect(
+    local: NodeState,
+    highestPromise: bigint,
+    others: readonly NodeId[],
+    termMax: bigint,
+    mayCrash: boolean,
+  ): readonly Result[] {
+    const results = this.after(local, actionKey("elect", Number(highestPromise)), mayCrash, (ctx, handleSelfMessages) =>
+      beginElection(ctx, highestPromise, others, handleSelfMessages),
     );
     // Drop results that start no election or exceed the search's term limit.
-    return results.filter((r) => "broken" in r || (r.local !== local && electing(r) <= termMax));
+    return results.filter((r) => "broken" in r || (r.local !== local && electionTerm(r) <= termMax));
   }
 }
 
-function electing(result: { readonly local: Local }): bigint {
+function electionTerm(result: { readonly local: NodeState }): bigint {
   const { election } = result.local.state.volatile;
   const { promise } = result.local.state.durable;
   return election.stage === "recruiting" && election.term > promise.term ? election.term : promise.term;
 }
 
-function beginElection(ctx: NodeTurn, heard: bigint, others: readonly NodeId[], heed: boolean): void {
+function beginElection(
+  ctx: NodeStep,
+  highestPromise: bigint,
+  others: readonly NodeId[],
+  handleSelfMessages: boolean,
+): void {
   const { volatile, config } = ctx.state;
   const { leading } = volatile;
   ctx.state = {
@@ -230,7 +256,7 @@ function beginElection(ctx: NodeTurn, heard: bigint, others: readonly NodeId[], 
     volatile: {
       ...volatile,
       election: { stage: "idle", notBeforeMs: NEVER, failedAttempts: 0 },
-      leading: leading && { ...leading, refusedSinceMs: heard > leading.term ? 0 : null },
+      leading: leading && { ...leading, refusedSinceMs: highestPromise > leading.term ? 0 : null },
     },
   };
   const own = statusOf(ctx.state);
@@ -240,7 +266,7 @@ function beginElection(ctx: NodeTurn, heard: bigint, others: readonly NodeId[], 
       node: id,
       incarnation: `${id}-a`,
       sidecarStart: "any",
-      promise: heard,
+      promise: highestPromise,
       promises: [],
       seen: [],
       role: "none" as const,
@@ -266,5 +292,5 @@ function beginElection(ctx: NodeTurn, heard: bigint, others: readonly NodeId[], 
     nowMs: NOW,
   };
   ctx.state = { config, durable: ctx.state.durable, volatile: waiting };
-  ctx.take({ kind: "tick" }, heed);
+  ctx.deliver({ kind: "tick" }, handleSelfMessages);
 }

@@ -1,17 +1,17 @@
 import { commit } from "../commit.js";
 import type { Scenario } from "./scenario.js";
-import type { Found } from "./search.js";
+import type { SearchResult } from "./search.js";
 
-export interface Searched {
+export interface ScenarioResult {
   readonly scenario: Scenario;
-  readonly found: Found;
+  readonly found: SearchResult;
 }
 
-export function outcomeOf({ violation, complete }: Found): string {
+export function outcomeOf({ violation, complete }: SearchResult): string {
   return violation !== null ? "BROKEN" : complete ? "complete" : "cut";
 }
 
-export function summaryOf(all: readonly Searched[]): string {
+export function formatSummary(all: readonly ScenarioResult[]): string {
   const count = (outcome: string) => all.filter(({ found }) => outcomeOf(found) === outcome).length;
   const states = all.reduce((sum, { found }) => sum + found.states, 0);
   return (
@@ -21,9 +21,9 @@ export function summaryOf(all: readonly Searched[]): string {
 }
 
 /** The report in Markdown. */
-export function reportOf(all: readonly Searched[]): string {
-  const rows = all.map(({ scenario: { name, what, termMax, writes, crashes, attempts }, found }) => {
-    const cells = [name, what, termMax, writes, crashes, attempts, found.states, found.transitions, found.depth];
+export function formatReport(all: readonly ScenarioResult[]): string {
+  const rows = all.map(({ scenario: { name, description, termMax, writes, crashes, attempts }, found }) => {
+    const cells = [name, description, termMax, writes, crashes, attempts, found.states, found.transitions, found.depth];
     return `| ${cells.join(" | ")} | ${outcomeOf(found)} |`;
   });
   return `# Exhaustive search
@@ -33,7 +33,7 @@ protocol in each. A search that is \`cut\` reached its time or state limit first
 
 - command: \`npm run -s sim:exhaustive -- ${process.argv.slice(2).join(" ")}\`
 - commit ${commit()}, Node ${process.version}
-- ${summaryOf(all)}
+- ${formatSummary(all)}
 
 | scenario | description | highest term | writes | crashes | attempts | states | transitions | depth | result |
 |---|---|---|---|---|---|---|---|---|---|

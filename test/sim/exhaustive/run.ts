@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { outcomeOf, reportOf, type Searched, summaryOf } from "./report.js";
+import { formatReport, formatSummary, outcomeOf, type ScenarioResult } from "./report.js";
 import { SCENARIOS } from "./scenarios.js";
 import { search } from "./search.js";
 
@@ -18,34 +18,34 @@ const { values } = parseArgs({
   },
 });
 
-const say = (line: string) => process.stdout.write(`${line}\n`);
+const print = (line: string) => process.stdout.write(`${line}\n`);
 const chosen = SCENARIOS.filter((s) => values.scenario === undefined || s.name === values.scenario);
 if (chosen.length === 0)
   throw new Error(
     `unknown scenario ${values.scenario}; available scenarios: ${SCENARIOS.map((s) => s.name).join(", ")}`,
   );
 
-const all: Searched[] = [];
+const all: ScenarioResult[] = [];
 for (const scenario of chosen) {
   const began = performance.now();
-  const found = search(scenario, {
+  const result = search(scenario, {
     statesMax: Number(values.states),
     until: began + Number(values.minutes) * 60_000,
     now: () => performance.now(),
-    progress: say,
+    progress: print,
   });
-  all.push({ scenario, found });
+  all.push({ scenario, found: result });
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
-  const end = outcomeOf(found);
-  say(
-    `${scenario.name} (${scenario.what}): ${found.states} states, ${found.transitions} transitions, depth ` +
-      `${found.depth}, ${end}, ${seconds} s; ${found.steps} core steps over ${found.nodes} node states; reached: ` +
-      `${found.reached.join(", ")}`,
+  const end = outcomeOf(result);
+  print(
+    `${scenario.name} (${scenario.description}): ${result.states} states, ${result.transitions} transitions, depth ` +
+      `${result.depth}, ${end}, ${seconds} s; ${result.steps} core steps over ${result.nodes} node states; reached: ` +
+      `${result.reached.join(", ")}`,
   );
-  if (found.violation === null) continue;
-  say(`  ${found.violation.what}`);
-  for (const line of found.violation.trace) say(`    ${line}`);
+  if (result.violation === null) continue;
+  print(`  ${result.violation.what}`);
+  for (const line of result.violation.trace) print(`    ${line}`);
 }
-say(summaryOf(all));
-if (values.report !== undefined) writeFileSync(values.report, reportOf(all));
-process.exitCode = all.some(({ found }) => found.violation !== null) ? 1 : 0;
+print(formatSummary(all));
+if (values.report !== undefined) writeFileSync(values.report, formatReport(all));
+process.exitCode = all.some(({ found: result }) => result.violation !== null) ? 1 : 0;

@@ -1,18 +1,18 @@
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
-import { freshDurable } from "../../../src/core/state/durable.js";
+import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
-import type { Log } from "./log_tree.js";
+import type { Wal } from "./log_tree.js";
 import { NO_DATA } from "./node_table.js";
 import type { Nodes } from "./nodes.js";
-import { NodeTurn } from "./turn_of_a_node.js";
+import { NodeStep } from "./turn_of_a_node.js";
 import type { World } from "./world.js";
 
 /** One bounded search: the nodes, their initial WAL, and the limits on events. */
 export interface Scenario {
   readonly name: string;
-  readonly what: string;
+  readonly description: string;
   readonly ids: readonly string[];
   readonly initial: InitialRuleset;
   readonly termMax: bigint;
@@ -44,7 +44,7 @@ export function ruleset(members: string, policy: Policy): Ruleset {
 export function start(nodes: Nodes, scenario: Scenario): World {
   const locals = scenario.ids.map((id, i) => {
     const records = scenario.logs[i] ?? null;
-    const durable = freshDurable("shop", id, `${id}-a`);
+    const durable = initialDurable("shop", id, `${id}-a`);
     const promised = { term: 2n, attempt: { node: "n9", nonce: "before" } };
     const config = {
       self: id,
@@ -60,14 +60,15 @@ export function start(nodes: Nodes, scenario: Scenario): World {
       admitObservers: false,
       observers: [],
     };
-    let log: Log | null = null;
+    let log: Wal | null = null;
     for (const entry of records ?? [])
       log = nodes.tree.append(log, entry.number.term, { kind: "ruleset", record: entry });
-    const word = records === null ? durable : { ...durable, promise: promised, hadData: true, systemIdentifier: "s" };
-    const state = initialState(config, word, { present: records !== null, previousDataKept: false }, 0);
+    const persisted =
+      records === null ? durable : { ...durable, promise: promised, hadData: true, systemIdentifier: "s" };
+    const state = initialState(config, persisted, { present: records !== null, previousDataKept: false }, 0);
     const table = records === null ? NO_DATA : { ...NO_DATA, log, system: "s" };
-    const ctx = new NodeTurn({ state, table, op: null, clone: null }, nodes.tree);
-    ctx.take({ kind: "tick" });
+    const ctx = new NodeStep({ state, postgres: table, op: null, clone: null }, nodes.tree);
+    ctx.deliver({ kind: "tick" });
     return nodes.intern(ctx.change()).id;
   });
   return {

@@ -26,7 +26,7 @@ function scenario(
   logs: readonly (readonly RulesetRecord[] | null)[],
 ): Scenario {
   const initial = { policy: MAJORITY, nodes: IDS.map((id) => ({ id, labels: {} })) };
-  return { name, what, ids: IDS, initial, ...size, logs };
+  return { name, description: what, ids: IDS, initial, ...size, logs };
 }
 
 function same(log: readonly RulesetRecord[]) {

@@ -10,17 +10,17 @@ const COMPLETE = byDepth(SMALLEST, BOUNDED);
 describe("exhaustive search of a small cluster finds no invariant violation", () => {
   for (const scenario of COMPLETE)
     it(
-      `${scenario.name}: ${scenario.what}`,
+      `${scenario.name}: ${scenario.description}`,
       () => {
         const now = () => performance.now();
-        const found = search(scenario, { statesMax: 1_000_000, until: now() + DEADLINE_MS, now, progress: () => {} });
+        const result = search(scenario, { statesMax: 1_000_000, until: now() + DEADLINE_MS, now, progress: () => {} });
         process.stdout.write(
-          `exhaustive: ${scenario.name}: ${found.states} states, ${found.transitions} transitions\n`,
+          `exhaustive: ${scenario.name}: ${result.states} states, ${result.transitions} transitions\n`,
         );
-        expect(found.violation).toBeNull();
-        expect(found.complete).toBe(true);
+        expect(result.violation).toBeNull();
+        expect(result.complete).toBe(true);
         // A search that reached no leader and no commit would prove nothing.
-        expect(found.reached).toEqual(["acknowledged 3", "established 3", "promoted 3"]);
+        expect(result.reached).toEqual(["acknowledged 3", "established 3", "promoted 3"]);
       },
       DEADLINE_MS + 10_000,
     );
@@ -32,10 +32,10 @@ const LARGE_STATES = byDepth(1_000, 500_000);
 
 describe(`the first ${LARGE_STATES} states of the larger scenarios`, () => {
   for (const scenario of sampled(LARGER, 3))
-    it(`${scenario.name}: ${scenario.what}`, () => {
+    it(`${scenario.name}: ${scenario.description}`, () => {
       const bounds = { statesMax: LARGE_STATES, until: Number.POSITIVE_INFINITY, now: () => 0, progress: () => {} };
-      const found = search(scenario, bounds);
-      expect(found.violation).toBeNull();
-      expect(found.states).toBeGreaterThanOrEqual(1_000);
+      const result = search(scenario, bounds);
+      expect(result.violation).toBeNull();
+      expect(result.states).toBeGreaterThanOrEqual(1_000);
     }, 900_000);
 });

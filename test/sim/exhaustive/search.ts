@@ -1,12 +1,12 @@
-import { Frontier, Numbers } from "./frontier.js";
+import { Frontier, Uint32List } from "./frontier.js";
 import { Nodes } from "./nodes.js";
 import type { Scenario } from "./scenario.js";
 import { start } from "./scenario.js";
-import { Seen } from "./seen.js";
+import { VisitedSet } from "./seen.js";
 import type { World } from "./world.js";
 import { keyOf, Successors } from "./world.js";
 
-export interface Found {
+export interface SearchResult {
   readonly scenario: string;
   readonly states: number;
   readonly transitions: number;
@@ -32,48 +32,52 @@ export interface Bounds {
 const PROGRESS_EVERY = 100_000;
 
 /** Searches breadth-first, so that the first violation has the shortest trace. */
-export function search(scenario: Scenario, bounds: Bounds): Found {
+export function search(scenario: Scenario, bounds: Bounds): SearchResult {
   const nodes = new Nodes();
   const successors = new Successors(nodes, scenario);
   const first = start(nodes, scenario);
-  const seen = new Seen();
+  const visited = new VisitedSet();
   const frontier = new Frontier();
-  const origins = new Origins();
-  seen.add(keyOf(first));
+  const predecessors = new Predecessors();
+  visited.add(keyOf(first));
   frontier.push(first);
   let transitions = 0;
   let depth = 0;
   let levelEnds = 1;
-  const found = (complete: boolean, violation: Found["violation"]): Found => ({
+  const result = (complete: boolean, violation: SearchResult["violation"]): SearchResult => ({
     scenario: scenario.name,
-    states: seen.size,
+    states: visited.size,
     transitions,
     nodes: nodes.all.length,
     steps: nodes.steps,
     depth,
     complete,
     violation,
-    reached: successors.judge.reached(),
+    reached: successors.checker.reached(),
   });
   for (let at = 0; ; at++) {
-    if (seen.size >= bounds.statesMax || ((at & 255) === 0 && bounds.now() > bounds.until)) return found(false, null);
+    if (visited.size >= bounds.statesMax || ((at & 255) === 0 && bounds.now() > bounds.until))
+      return result(false, null);
     const world = frontier.shift();
-    if (world === undefined) return found(true, null);
+    if (world === undefined) return result(true, null);
     if (at === levelEnds) {
       depth++;
-      levelEnds = seen.size;
+      levelEnds = visited.size;
     }
     const next = successors.of(world);
-    for (const [way, { world: to, violation }] of next.entries()) {
+    for (const [choice, { world: to, violation }] of next.entries()) {
       transitions++;
       if (violation !== null)
-        return found(false, { what: violation, trace: explain(successors, first, [...origins.wayTo(at), way]) });
-      if (!seen.add(keyOf(to))) continue;
+        return result(false, {
+          what: violation,
+          trace: describePath(successors, first, [...predecessors.pathTo(at), choice]),
+        });
+      if (!visited.add(keyOf(to))) continue;
       frontier.push(to);
-      origins.push(at, way);
-      if (seen.size % PROGRESS_EVERY === 0)
+      predecessors.push(at, choice);
+      if (visited.size % PROGRESS_EVERY === 0)
         bounds.progress(
-          `${scenario.name}: ${seen.size} states, depth ${depth}, ${frontier.length} queued, ${nodes.all.length} ` +
+          `${scenario.name}: ${visited.size} states, depth ${depth}, ${frontier.length} queued, ${nodes.all.length} ` +
             "node states",
         );
     }
@@ -81,27 +85,27 @@ export function search(scenario: Scenario, bounds: Bounds): Found {
 }
 
 /** Stores each state's predecessor, to reconstruct the path to it. */
-class Origins {
-  private readonly parents = new Numbers();
-  private readonly ways = new Numbers();
+class Predecessors {
+  private readonly parents = new Uint32List();
+  private readonly choices = new Uint32List();
 
-  push(parent: number, way: number): void {
+  push(parent: number, choice: number): void {
     this.parents.push(parent);
-    this.ways.push(way);
+    this.choices.push(choice);
   }
 
-  wayTo(state: number): number[] {
-    const ways: number[] = [];
-    for (let at = state; at > 0; at = this.parents.at(at - 1)) ways.push(this.ways.at(at - 1));
-    return ways.reverse();
+  pathTo(state: number): number[] {
+    const choices: number[] = [];
+    for (let at = state; at > 0; at = this.parents.at(at - 1)) choices.push(this.choices.at(at - 1));
+    return choices.reverse();
   }
 }
 
 /** Replays a path and describes each step. */
-function explain(successors: Successors, first: World, ways: readonly number[]): string[] {
+function describePath(successors: Successors, first: World, choices: readonly number[]): string[] {
   let world = first;
-  return ways.map((way) => {
-    const step = successors.of(world, true)[way];
+  return choices.map((choice) => {
+    const step = successors.of(world, true)[choice];
     world = step?.world ?? world;
     return step?.action ?? "";
   });

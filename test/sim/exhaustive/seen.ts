@@ -7,7 +7,7 @@ export interface Key {
 /**
  * A hash set for more keys than a `Set` can hold (2^24). Uses open addressing with a load factor of at most one half.
  */
-export class Seen {
+export class VisitedSet {
   size = 0;
   private slots = new Uint32Array(1 << 16);
 

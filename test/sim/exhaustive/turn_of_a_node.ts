@@ -7,18 +7,18 @@ import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
 import { CLONE_OP, canonical, OP, STAMP } from "./canonical.js";
-import type { Log, LogTree } from "./log_tree.js";
+import type { Wal, WalTree } from "./log_tree.js";
 import { entriesOf, historyOf, positionOf, recordsOf } from "./log_tree.js";
 import type { Message } from "./message.js";
-import type { Local, Table } from "./node_table.js";
+import type { NodeState, PostgresModel } from "./node_table.js";
 import { crashed } from "./node_table.js";
 
 /** The changes that one step of the search makes to one node. */
 export interface Change {
   readonly state: State;
-  readonly table: Table;
+  readonly table: PostgresModel;
   readonly op: PostgresAction | null;
-  readonly clone: Local["clone"];
+  readonly clone: NodeState["clone"];
   readonly sent: readonly Message[];
   /** The node crashed after this step, before it handled its messages to itself. */
   readonly unheard: boolean;
@@ -31,24 +31,24 @@ export interface Change {
  * - `follow`, `set_door`: everything that they enable may also not happen.
  * - `swap`: a crash before it leaves the same state as before the clone.
  */
-const AT_ONCE: readonly PostgresAction["kind"][] = ["revoke", "follow", "set_door", "swap", "fence"];
+const IMMEDIATE_OPERATIONS: readonly PostgresAction["kind"][] = ["revoke", "follow", "set_door", "swap", "fence"];
 
 /** One search step on one node: handles an event, then the node's messages to itself and its immediate operations. */
-export class NodeTurn {
+export class NodeStep {
   state: State;
-  table: Table;
+  table: PostgresModel;
   op: PostgresAction | null;
-  clone: Local["clone"];
+  clone: NodeState["clone"];
   readonly sent: Message[] = [];
-  private readonly tree: LogTree;
-  private readonly mail: Event[] = [];
+  private readonly tree: WalTree;
+  private readonly selfMessages: Event[] = [];
   private opId = OP;
   private cloneId = CLONE_OP;
-  private swapIn: { readonly log: Log | null; readonly system: string } | null = null;
+  private swapIn: { readonly log: Wal | null; readonly system: string } | null = null;
 
-  constructor(local: Omit<Local, "id">, tree: LogTree) {
+  constructor(local: Omit<NodeState, "id">, tree: WalTree) {
     this.state = local.state;
-    this.table = local.table;
+    this.table = local.postgres;
     this.op = local.op;
     this.clone = local.clone;
     this.tree = tree;
@@ -59,16 +59,16 @@ export class NodeTurn {
   }
 
   /** @param heed false if the node crashes before it handles its messages to itself. */
-  take(event: Event, heed = true): void {
+  deliver(event: Event, handleSelfMessages = true): void {
     this.handle(event);
-    while (heed && this.mail.length > 0) this.handle(this.mail.shift() as Event);
+    while (handleSelfMessages && this.selfMessages.length > 0) this.handle(this.selfMessages.shift() as Event);
   }
 
   private handle(event: Event): void {
     const { state, output } = step(this.state, event, STAMP);
     this.state = state;
-    for (const effect of output.after) this.carryOut(effect);
-    while (this.op !== null && AT_ONCE.includes(this.op.kind)) this.operate();
+    for (const effect of output.after) this.applyEffect(effect);
+    while (this.op !== null && IMMEDIATE_OPERATIONS.includes(this.op.kind)) this.operate();
   }
 
   change(unheard = false): Change {
@@ -76,8 +76,8 @@ export class NodeTurn {
     return { state, table: this.table, op: this.op, clone: this.clone, sent: this.sent, unheard };
   }
 
-  hasUnheardMail(): boolean {
-    return this.mail.length > 0;
+  hasPendingSelfMessages(): boolean {
+    return this.selfMessages.length > 0;
   }
 
   /** Performs the pending operation. */
@@ -90,7 +90,7 @@ export class NodeTurn {
   }
 
   /** Completes the pending clone with the leader's current WAL. */
-  cloned(log: Log | null, system: string): void {
+  cloned(log: Wal | null, system: string): void {
     const { cloneId } = this;
     this.clone = null;
     this.swapIn = { log, system };
@@ -127,7 +127,7 @@ export class NodeTurn {
     this.handle({ kind: "postgres", report: { kind: "exited", reason: "" } });
   }
 
-  private carryOut(effect: Effect): void {
+  private applyEffect(effect: Effect): void {
     const { self } = this;
     const from = {
       node: self,
@@ -139,7 +139,7 @@ export class NodeTurn {
         return this.recruit(effect.to, from, { ...effect.request, seen: null });
       case "send_promote": {
         const request = { ...effect.request, cause: "" };
-        if (effect.to === self) this.mail.push({ kind: "promote", call: "promote", from, request });
+        if (effect.to === self) this.selfMessages.push({ kind: "promote", call: "promote", from, request });
         else this.sent.push({ kind: "promote", from: self, to: effect.to, request });
         return;
       }
@@ -157,7 +157,7 @@ export class NodeTurn {
   }
 
   private recruit(to: NodeId, from: Sender, request: RecruitRequest): void {
-    if (to === this.self) this.mail.push({ kind: "recruit", call: callOf(to, request), from, request });
+    if (to === this.self) this.selfMessages.push({ kind: "recruit", call: callOf(to, request), from, request });
     else this.sent.push({ kind: "recruit", from: this.self, to, request });
   }
 
@@ -166,7 +166,8 @@ export class NodeTurn {
     const request = { term: BigInt(term), attempt: { node, nonce }, seen: null };
     // Peer information is discarded (canonical.ts).
     const answer = { ...result.answer, promises: [], seen: [] };
-    if (to === this.self) this.mail.push({ kind: "recruit_result", peer: to, request, result: { ok: true, answer } });
+    if (to === this.self)
+      this.selfMessages.push({ kind: "recruit_result", peer: to, request, result: { ok: true, answer } });
     else this.sent.push({ kind: "answer", from: this.self, to, request, answer });
   }
 
@@ -202,7 +203,7 @@ export class NodeTurn {
           position: positionOf(table.log),
           rulesets: recordsOf(table.log),
           systemIdentifier: table.system ?? "?",
-          door: "shut",
+          clientAccess: "shut",
         };
       case "follow":
         this.table = { ...table, receiver: { leader: action.leader, term: action.term } };

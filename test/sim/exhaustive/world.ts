@@ -1,8 +1,8 @@
-import { Judge } from "./judge.js";
-import { holds, nextAfter } from "./log_tree.js";
+import { InvariantChecker } from "./judge.js";
+import { containsWal, nextAfter } from "./log_tree.js";
 import type { Message } from "./message.js";
-import { isSpent } from "./message.js";
-import type { Local } from "./node_table.js";
+import { isObsolete } from "./message.js";
+import type { NodeState } from "./node_table.js";
 import type { Nodes, Result } from "./nodes.js";
 import type { Scenario } from "./scenario.js";
 import type { Key } from "./seen.js";
@@ -67,32 +67,32 @@ export class Successors {
   private readonly nodes: Nodes;
   private readonly scenario: Scenario;
   private world: World = { locals: [], messages: [], facts: [], writes: 0, crashes: 0, attempts: 0 };
-  private locals: Local[] = [];
+  private locals: NodeState[] = [];
   private found: Successor[] = [];
   private explain = false;
   private readonly indexes: ReadonlyMap<string, number>;
-  readonly judge: Judge;
+  readonly checker: InvariantChecker;
 
   constructor(nodes: Nodes, scenario: Scenario) {
     this.nodes = nodes;
     this.scenario = scenario;
     this.indexes = new Map(scenario.ids.map((id, i) => [id, i]));
-    this.judge = new Judge(scenario.ids);
+    this.checker = new InvariantChecker(scenario.ids);
   }
 
   /** @param explain also describes each action. The order is always the same. */
   of(world: World, explain = false): readonly Successor[] {
     this.world = world;
     this.explain = explain;
-    this.locals = world.locals.map((id) => this.nodes.all[id] as Local);
+    this.locals = world.locals.map((id) => this.nodes.all[id] as NodeState);
     this.found = [];
     for (const id of world.messages) this.deliver(id);
-    for (let i = 0; i < this.locals.length; i++) this.actions(i, this.locals[i] as Local);
+    for (let i = 0; i < this.locals.length; i++) this.actions(i, this.locals[i] as NodeState);
     return this.found;
   }
 
   private deliver(id: number): void {
-    const message = this.nodes.post.all[id] as Message;
+    const message = this.nodes.messages.all[id] as Message;
     const to = this.index(message.to);
     const results = this.nodes.deliver(this.at(to), id, this.at(this.index(message.from)), this.world.crashes > 0);
     this.add(
@@ -102,38 +102,38 @@ export class Successors {
     );
   }
 
-  private actions(i: number, local: Local): void {
+  private actions(i: number, local: NodeState): void {
     const { nodes, scenario, world } = this;
     const id = scenario.ids[i] as string;
-    const { table, op, clone, state } = local;
+    const { postgres, op, clone, state } = local;
     if (op !== null) this.add(i, nodes.operate(local), this.explain ? `${id} ${op.kind}` : "");
-    if (table.receiver !== null) this.stream(i, local);
+    if (postgres.receiver !== null) this.stream(i, local);
     if (clone !== null) {
       const leader = this.at(this.index(clone.leader));
-      if (leader.table.primary === clone.term)
+      if (leader.postgres.primary === clone.term)
         this.add(
           i,
-          nodes.cloned(local, leader.table.log, leader.table.system ?? "?"),
+          nodes.cloned(local, leader.postgres.log, leader.postgres.system ?? "?"),
           this.explain ? `${id} has cloned ${clone.leader}` : "",
         );
     }
-    if (table.primary > 0n && table.open && world.writes > 0)
+    if (postgres.primary > 0n && postgres.open && world.writes > 0)
       this.add(i, nodes.write(local), this.explain ? `a client writes to ${id}` : "", WRITE);
     if (state.volatile.election.stage === "recruiting")
       this.add(i, nodes.stopWaiting(local, world.crashes > 0), this.explain ? `${id} stops waiting` : "");
     if (world.attempts > 0) this.elect(i, local);
     if (world.crashes > 0) {
       this.add(i, nodes.restart(local), this.explain ? `${id} crashes` : "", CRASH);
-      if (table.primary > 0n)
+      if (postgres.primary > 0n)
         this.add(i, nodes.postgresDies(local), this.explain ? `PostgreSQL crashes on ${id}` : "", CRASH);
     }
   }
 
-  private elect(i: number, local: Local): void {
+  private elect(i: number, local: NodeState): void {
     const { ids, termMax } = this.scenario;
     const others = ids.filter((_, n) => n !== i);
-    const heard = new Set([0n, ...others.map((id) => this.at(this.index(id)).state.durable.promise.term)]);
-    for (const promise of heard)
+    const promises = new Set([0n, ...others.map((id) => this.at(this.index(id)).state.durable.promise.term)]);
+    for (const promise of promises)
       this.add(
         i,
         this.nodes.elect(local, promise, others, termMax, this.world.crashes > 0),
@@ -142,19 +142,19 @@ export class Successors {
       );
   }
 
-  private stream(i: number, local: Local): void {
-    const { receiver, log } = local.table;
+  private stream(i: number, local: NodeState): void {
+    const { receiver, log } = local.postgres;
     if (receiver === null || log === null) return;
     const from = this.index(receiver.leader);
     const leader = this.at(from);
-    if (leader.table.primary !== receiver.term) return;
+    if (leader.postgres.primary !== receiver.term) return;
     const id = this.scenario.ids[i] as string;
-    if (!holds(leader.table.log, log)) {
+    if (!containsWal(leader.postgres.log, log)) {
       const violation = `${id} connected to a leader whose history does not contain its WAL`;
       this.found.push({ world: this.world, action: `${id} connects to ${receiver.leader}`, violation });
       return;
     }
-    const record = nextAfter(leader.table.log, log);
+    const record = nextAfter(leader.postgres.log, log);
     if (record !== undefined)
       this.add(
         i,
@@ -163,7 +163,7 @@ export class Successors {
       );
     // An ack in flight during a recruitment is equivalent to one delivered just before it
     // (docs/development/protocol.md#h10).
-    if ((leader.table.acknowledged[id] ?? 0n) < log.lsn)
+    if ((leader.postgres.acknowledged[id] ?? 0n) < log.lsn)
       this.add(
         from,
         this.nodes.acknowledged(leader, id, log.lsn),
@@ -175,24 +175,24 @@ export class Successors {
     const { world, locals } = this;
     results.forEach((result, variant) => {
       const text = variant === 0 || !this.explain ? action : `${action}, then crashes`;
-      const before = locals[i] as Local;
+      const before = locals[i] as NodeState;
       // Skip a crash that has no effect, since it would only consume the crash budget.
       if (!("broken" in result) && result.local === before && result.sent.length === 0) return;
       const paid = variant === 0 ? cost : { ...cost, ...CRASH };
       const next = this.apply(world, locals, i, result, text, paid);
       if (next.violation !== null || "broken" in result) return;
       for (const id of result.sent) {
-        const message = this.nodes.post.all[id] as Message;
-        if (message.kind === "answer") this.answered(next.world, id, message, text);
+        const message = this.nodes.messages.all[id] as Message;
+        if (message.kind === "answer") this.deliverResponse(next.world, id, message, text);
       }
     });
   }
 
   /** Delivers the response to its coordinator immediately. The world in which it is lost is a successor too. */
-  private answered(world: World, id: number, message: Message, action: string): void {
-    const locals = world.locals.map((n) => this.nodes.all[n] as Local);
+  private deliverResponse(world: World, id: number, message: Message, action: string): void {
+    const locals = world.locals.map((n) => this.nodes.all[n] as NodeState);
     const to = this.index(message.to);
-    const [receiver, sender] = [locals[to] as Local, locals[this.index(message.from)] as Local];
+    const [receiver, sender] = [locals[to] as NodeState, locals[this.index(message.from)] as NodeState];
     this.nodes.deliver(receiver, id, sender, world.crashes > 0).forEach((result, variant) => {
       if (!("broken" in result) && result.local === receiver) return;
       const text = this.explain
@@ -204,7 +204,7 @@ export class Successors {
 
   private apply(
     world: World,
-    locals: readonly Local[],
+    locals: readonly NodeState[],
     i: number,
     result: Result,
     action: string,
@@ -212,16 +212,16 @@ export class Successors {
   ): Successor {
     if ("broken" in result) return this.keep({ world, action, violation: result.broken });
     const now = locals.map((local, n) => (n === i ? result.local : local));
-    const verdict = this.judge.look(world.facts, now, i);
+    const checked = this.checker.check(world.facts, now, i);
     const next: World = {
       locals: now.map((local) => local.id),
-      messages: this.kept(world, result.sent, now),
-      facts: verdict.facts,
+      messages: this.remainingMessages(world, result.sent, now),
+      facts: checked.facts,
       writes: world.writes - (cost.writes ?? 0),
       crashes: world.crashes - (cost.crashes ?? 0),
       attempts: world.attempts - (cost.attempts ?? 0),
     };
-    return this.keep({ world: next, action, violation: verdict.violation });
+    return this.keep({ world: next, action, violation: checked.violation });
   }
 
   private keep(successor: Successor): Successor {
@@ -229,7 +229,7 @@ export class Successors {
     return successor;
   }
 
-  private kept(world: World, sent: readonly number[], now: readonly Local[]): number[] {
+  private remainingMessages(world: World, sent: readonly number[], now: readonly NodeState[]): number[] {
     const ids: number[] = [];
     for (const id of world.messages) if (this.isAlive(id, now)) ids.push(id);
     const before = ids.length;
@@ -237,13 +237,13 @@ export class Successors {
     return ids.length === before ? ids : ids.sort(ascending);
   }
 
-  private isAlive(id: number, now: readonly Local[]): boolean {
-    const message = this.nodes.post.all[id] as Message;
-    return !isSpent(message, now[this.index(message.to)] as Local, now[this.index(message.from)] as Local);
+  private isAlive(id: number, now: readonly NodeState[]): boolean {
+    const message = this.nodes.messages.all[id] as Message;
+    return !isObsolete(message, now[this.index(message.to)] as NodeState, now[this.index(message.from)] as NodeState);
   }
 
-  private at(i: number): Local {
-    return this.locals[i] as Local;
+  private at(i: number): NodeState {
+    return this.locals[i] as NodeState;
   }
 
   private index(id: string): number {

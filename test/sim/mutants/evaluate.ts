@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { call } from "./in_worker.js";
+import { callInWorker } from "./in_worker.js";
 import type { Mutant } from "./mutant.js";
 import type { Result, SeedTally } from "./runner.js";
 import { bundle, ROOT } from "./substitute.js";
@@ -13,7 +13,7 @@ export interface Budget {
   readonly seedsMs: number;
 }
 
-export interface Verdict {
+export interface Evaluation {
   readonly mutant: Mutant;
   /** The result of the script that the mutant names. */
   readonly result: Result;
@@ -25,22 +25,24 @@ const NO_SEEDS: Budget = { seeds: 0, seedsMs: 0 };
 /** The time limit for one script or one seed on a busy machine. */
 export const DEADLINE_MS = 120_000;
 
-export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_SEEDS): Promise<Verdict> {
+export async function evaluate(mutant: Mutant, { seeds, seedsMs }: Budget = NO_SEEDS): Promise<Evaluation> {
   const script = readFileSync(`${ROOT}test/datadriven/scripts/${mutant.script}`, "utf8");
   const directory = mkdtempSync(join(tmpdir(), "quorate-mutant-"));
   try {
     const file = join(directory, "bundle.mjs");
     await bundle("test/sim/mutants/runner.ts", mutant, file);
     const url = pathToFileURL(file).href;
-    const played = await call<Result>(url, "scriptResult", [script], DEADLINE_MS);
-    const result = played.kind === "returned" ? played.value : played.kind === "hung" ? "hung" : "crashed";
-    const tally = seeds === 0 ? null : await call<SeedTally>(url, "seedTally", [seeds, seedsMs], seedsMs + DEADLINE_MS);
+    const scriptOutcome = await callInWorker<Result>(url, "scriptResult", [script], DEADLINE_MS);
+    const result =
+      scriptOutcome.kind === "returned" ? scriptOutcome.value : scriptOutcome.kind === "hung" ? "hung" : "crashed";
+    const tally =
+      seeds === 0 ? null : await callInWorker<SeedTally>(url, "seedTally", [seeds, seedsMs], seedsMs + DEADLINE_MS);
     return { mutant, result, seeds: tally?.kind === "returned" ? tally.value : null };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-export function isKilled({ result, seeds }: Verdict): boolean {
+export function isKilled({ result, seeds }: Evaluation): boolean {
   return result === "invariant" || result === "trace" || (seeds?.killing.length ?? 0) > 0;
 }

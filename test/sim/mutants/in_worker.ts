@@ -11,7 +11,12 @@ export type Outcome<T> =
   | { readonly kind: "threw" | "hung"; readonly reason: string };
 
 /** Calls an exported function of a bundle in a worker thread, for at most `deadlineMs`. */
-export function call<T>(url: string, name: string, args: readonly unknown[], deadlineMs: number): Promise<Outcome<T>> {
+export function callInWorker<T>(
+  url: string,
+  name: string,
+  args: readonly unknown[],
+  deadlineMs: number,
+): Promise<Outcome<T>> {
   const worker = new Worker(WORKER, { eval: true, workerData: { url, name, args } });
   return new Promise((resolve) => {
     const end = (outcome: Outcome<T>) => {

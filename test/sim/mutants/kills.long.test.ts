@@ -31,8 +31,8 @@ it.each([
 ])(
   "%s: %s gives the result %s",
   async (name, statement, result, killed) => {
-    const verdict = await evaluate(inserting(name, statement));
-    expect([verdict.result, isKilled(verdict)]).toEqual([result, killed]);
+    const evaluation = await evaluate(inserting(name, statement));
+    expect([evaluation.result, isKilled(evaluation)]).toEqual([result, killed]);
   },
   TIMEOUT_MS,
 );

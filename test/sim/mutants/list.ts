@@ -3,18 +3,18 @@ import { ADOPT_MUTANTS } from "./list_adopt.js";
 import { CATCH_UP_MUTANTS } from "./list_catch_up.js";
 import { CHANGE_MUTANTS } from "./list_change.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
-import { COUNTED_MUTANTS } from "./list_counted.js";
-import { GIVE_UP_MUTANTS } from "./list_give_up.js";
-import { KEEPER_MUTANTS } from "./list_keeper.js";
+import { SYNC_STANDBY_MUTANTS } from "./list_counted.js";
+import { FORCE_REMOVE_MUTANTS } from "./list_give_up.js";
+import { STANDBY_MUTANTS } from "./list_keeper.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
-import { MOVE_MUTANTS } from "./list_moves.js";
-import { ORDER_MUTANTS } from "./list_orders.js";
+import { RELOCATION_MUTANTS } from "./list_moves.js";
+import { ADMIN_REQUEST_MUTANTS } from "./list_orders.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
-import { STRANGER_MUTANTS } from "./list_strangers.js";
+import { UNKNOWN_NODE_MUTANTS } from "./list_strangers.js";
 import { WITNESS_MUTANTS } from "./list_witness.js";
 import type { Mutant } from "./mutant.js";
 
@@ -25,19 +25,19 @@ import type { Mutant } from "./mutant.js";
 export const MUTANTS: readonly Mutant[] = [
   ...QUORUM_MUTANTS,
   ...ACCEPTOR_MUTANTS,
-  ...STRANGER_MUTANTS,
-  ...MOVE_MUTANTS,
+  ...UNKNOWN_NODE_MUTANTS,
+  ...RELOCATION_MUTANTS,
   ...COORDINATOR_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...REPLAY_LAG_MUTANTS,
   ...LEADER_MUTANTS,
-  ...COUNTED_MUTANTS,
+  ...SYNC_STANDBY_MUTANTS,
   ...CHANGE_MUTANTS,
   ...LEASE_MUTANTS,
-  ...KEEPER_MUTANTS,
+  ...STANDBY_MUTANTS,
   ...RESTART_MUTANTS,
-  ...ORDER_MUTANTS,
-  ...GIVE_UP_MUTANTS,
+  ...ADMIN_REQUEST_MUTANTS,
+  ...FORCE_REMOVE_MUTANTS,
   ...REWIND_MUTANTS,
   ...ADOPT_MUTANTS,
   ...WITNESS_MUTANTS,

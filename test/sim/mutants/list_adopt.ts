@@ -21,15 +21,15 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
   {
     name: "adopted-data-counts-as-empty",
     file: "src/core/keeper/reports.ts",
-    find: "const position = hadData || ruled ? report.position : POSITION_EMPTY;",
-    replace: "const position = (hadData && adopting == null) || ruled ? report.position : POSITION_EMPTY;",
+    find: "const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;",
+    replace: "const position = (hadData && adopting == null) || hasRuleset ? report.position : POSITION_EMPTY;",
     why: "Adopted data counts even though its WAL has no ruleset, or initdb would replace it (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopt_power_lost.txt",
   },
   {
     name: "adopted-data-replaced",
     file: "src/core/keeper/keeper.ts",
-    find: "if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))\n      return keepAdopted(ctx, following.leader);",
+    find: "if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))\n      return reportDivergedAdoption(ctx, following.leader);",
     replace: "",
     why: "Adopted data that diverges from the leader's is never replaced by a clone (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopted_data_is_never_replaced.txt",

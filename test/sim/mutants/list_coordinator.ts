@@ -17,8 +17,8 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "non-voters-count",
     file: "src/core/proposal/decide.ts",
-    find: "const voters = answers.filter((a) => a.voter && !a.stranger);",
-    replace: "const voters = answers.filter((a) => !a.stranger);",
+    find: "const voters = answers.filter((a) => a.voter && !a.unknownNode);",
+    replace: "const voters = answers.filter((a) => !a.unknownNode);",
     why: "A non-voter's response does not count in a recruitment (docs/development/protocol.md#h7)",
     script: "lost_data_is_no_answer.txt",
   },
@@ -115,7 +115,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "restored-snapshot-votes",
     file: ANSWERS,
-    find: "    voter: a.voter && !isFromThePast(state, id, ofMembers, election.term),\n",
+    find: "    voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),\n",
     replace: "    voter: a.voter,\n",
     why: "A node that reports a lower promise than its peers observed is a non-voter (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_others_remember.txt",
@@ -123,7 +123,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "decreased-promise-undetected",
     file: "src/core/detector/peers.ts",
-    find: "return seen.term > status.promise ? status.sidecarStart !== seen.under : hasForgotten(status.promises, seen);",
+    find: "return seen.term > status.promise ? status.sidecarStart !== seen.under : hasLostPromise(status.promises, seen);",
     replace: "return false;",
     why: "Nodes store the last promise that they observed of each peer, and detect a decrease (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
@@ -131,7 +131,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruit-omits-known-promise",
     file: RECRUITING,
-    find: "seen: seenOf(state, id),",
+    find: "seen: peerRecordOf(state, id),",
     replace: "seen: null,",
     why: "Recruit includes a node's last known promise, so that a restored node detects the restore before it responds (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_unheard.txt",
@@ -139,15 +139,15 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "lost-promise-not-retained",
     file: "src/core/detector/peers.ts",
-    find: "forgot || (seen !== null && status.promise < seen.term) ? seen : shownBy(id, status, seen)",
-    replace: "shownBy(id, status, seen)",
+    find: "lostPromise || (seen !== null && status.promise < seen.term) ? seen : reportedPromise(id, status, seen)",
+    replace: "reportedPromise(id, status, seen)",
     why: "Peers retain a lost promise until the restored node has made it again (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_follows_again.txt",
   },
   {
     name: "status-omits-known-promises",
     file: "src/core/status/status.ts",
-    find: "    seen: allSeen(state),\n",
+    find: "    seen: allPeerRecords(state),\n",
     replace: "    seen: [],\n",
     why: "Each status includes the last known promises of the other nodes (docs/development/protocol.md#restored-and-foreign-data)",
     script: "restored_from_the_past.txt",
@@ -172,8 +172,8 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "superseded-attempt-continues",
     file: RECRUITING,
-    find: "if (lost)",
-    replace: "if (Boolean(0) && lost)",
+    find: "if (isOutbid)",
+    replace: "if (Boolean(0) && isOutbid)",
     why: "A superseded attempt ends, and its term is not reused (docs/development/protocol.md#recruitment)",
     script: "two_coordinators_one_term.txt",
   },
@@ -196,7 +196,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruits-only-ruleset-members",
     file: "src/core/coordinator/recruiting.ts",
-    find: "widened: election.widened || !decideOnAnswers(ctx, election).ok,",
+    find: "widened: election.widened || !decideOnReplies(ctx, election).ok,",
     replace: "widened: false,",
     why: "If the ruleset members are not sufficient, the coordinator also recruits the other nodes that the pre-vote counted (docs/development/protocol.md#recruitment)",
     script: "asks_whom_only_a_status_names.txt",

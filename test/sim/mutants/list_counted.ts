@@ -1,25 +1,25 @@
 import type { Mutant } from "./mutant.js";
 
-const COUNTED = "src/core/leader/counted.ts";
+const SYNC_STANDBYS = "src/core/leader/counted.ts";
 /** The simulated adapter follows the same procedure as the real one, so mutating it shows why each step is needed. */
 const WORLD = "test/sim/world/operations.ts";
 const LOSSES = "counted_after_losses.txt";
 
 /** Guards of a setting that is stricter than the policy (docs/concepts/durability.md#enforcement-by-postgresql). */
-export const COUNTED_MUTANTS: readonly Mutant[] = [
+export const SYNC_STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "setting-never-recomputed",
-    file: COUNTED,
-    find: "if (!holds(there)) return",
-    replace: "if (Boolean(1) || (!holds(there))) return",
+    file: SYNC_STANDBYS,
+    find: "if (!isQuorum(responsive)) return",
+    replace: "if (Boolean(1) || (!isQuorum(responsive))) return",
     why: "The leader recomputes the setting when a required follower is lost (docs/concepts/durability.md#enforcement-by-postgresql)",
     script: LOSSES,
   },
   {
     name: "setting-without-gate",
     file: WORLD,
-    find: "put(GATE, () => {",
-    replace: "put(parseNames(text), () => {",
+    find: "put(BARRIER, () => {",
+    replace: "put(parseSyncStandbyNames(text), () => {",
     why: "No commit is released between two settings, because a mixture of both would release some too early (docs/development/postgres.md#changing-synchronous_standby_names)",
     script: "settings_between_losses.txt",
   },

@@ -1,22 +1,22 @@
 import type { Mutant } from "./mutant.js";
 
-const ORDER = "src/core/orders/give_up.ts";
+const REQUEST = "src/core/orders/give_up.ts";
 const PROPOSAL = "src/core/proposal/give_up.ts";
-const RULES = "src/core/ruleset/in_force.ts";
+const RULESETS = "src/core/ruleset/in_force.ts";
 
 /** Guards of the force-removal of lost nodes. */
-export const GIVE_UP_MUTANTS: readonly Mutant[] = [
+export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "removes-reachable-node",
-    file: ORDER,
-    find: "if (there.length > 0)",
+    file: REQUEST,
+    find: "if (running.length > 0)",
     replace: "if (false)",
     why: "A reachable node is not force-removed (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_refused.txt",
   },
   {
     name: "removes-followed-leader",
-    file: ORDER,
+    file: REQUEST,
     find: "if (served !== null)",
     replace: "if (Boolean(0) && served !== null)",
     why: "A leader from which another node streams is not force-removed (docs/development/protocol.md#force-removing-lost-nodes)",
@@ -25,7 +25,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
   {
     name: "removes-responding-node",
     file: PROPOSAL,
-    find: "if (back.length > 0)",
+    find: "if (responding.length > 0)",
     replace: "if (false)",
     why: "A node that responds to the recruitment is not force-removed (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "give_up_comes_too_late.txt",
@@ -48,7 +48,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "removed-nodes-still-required",
-    file: RULES,
+    file: RULESETS,
     find: "          decided = proposal;\n          pending = [];\n",
     replace: "          pending.push(proposal);\n",
     why: "The force-removal ruleset supersedes all earlier ones (docs/development/protocol.md#force-removing-lost-nodes)",
@@ -56,16 +56,16 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "removal-lost-in-compaction",
-    file: RULES,
-    find: "if (givenUpBy === null || givenUpBy === base) return binding;",
-    replace: "if (givenUpBy !== undefined) return binding;",
+    file: RULESETS,
+    find: "if (forceRemovedBy === null || forceRemovedBy === base) return binding;",
+    replace: "if (forceRemovedBy !== undefined) return binding;",
     why: "Later leaders retain the list of force-removed nodes (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
   },
   {
     name: "removed-node-ignores-removal",
     file: "src/core/step.ts",
-    find: "    heedGivenUp(ctx, status);\n",
+    find: "    handleForceRemoval(ctx, status);\n",
     replace: "",
     why: "A force-removed node steps down as soon as it learns of its removal (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",
@@ -89,7 +89,7 @@ export const GIVE_UP_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-node-serves-reads",
     file: "src/core/keeper/keeper.ts",
-    find: 'if (ctx.durable.givenUp === true && postgres.door === "open") {',
+    find: "if (ctx.durable.givenUp === true && postgres.clientAccess === \"open\") {",
     replace: "if (false) {",
     why: "A force-removed node rejects client connections (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "given_up_nodes_come_back.txt",

@@ -1,13 +1,13 @@
 import type { Mutant } from "./mutant.js";
 
-const KEEPER = "src/core/keeper/keeper.ts";
+const STANDBY_MANAGER = "src/core/keeper/keeper.ts";
 const REPORTS = "src/core/keeper/reports.ts";
 
 /** Guards of the standby manager: which WAL and clones a standby accepts, and when it accepts clients. */
-export const KEEPER_MUTANTS: readonly Mutant[] = [
+export const STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "connects-uncontained",
-    file: KEEPER,
+    file: STANDBY_MANAGER,
     find: "if (\n    unserved ||\n    isEmptyPosition(finalPosition.position) ||\n    !contains(following.ready.history, finalPosition.position)\n  ) {",
     replace: "if (unserved || isEmptyPosition(finalPosition.position)) {",
     why: "A follower connects to its leader only if its position is contained in the leader's history (docs/development/protocol.md#terms-and-timelines)",
@@ -15,31 +15,31 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "connects-early-uncontained",
-    file: KEEPER,
-    find: "held.timeline === beginsAt.timeline && held.lsn <= beginsAt.lsn",
-    replace: "held.timeline === beginsAt.timeline",
+    file: STANDBY_MANAGER,
+    find: "local.timeline === beginsAt.timeline && local.lsn <= beginsAt.lsn",
+    replace: "local.timeline === beginsAt.timeline",
     why: "A follower connects before the promotion only if the future history contains its position (docs/development/protocol.md#promotion)",
     script: "change_voided_by_a_recruitment.txt",
   },
   {
     name: "responds-with-partial-record",
-    file: KEEPER,
-    find: "  if (astray !== null) return startAfresh(ctx, astray);\n",
+    file: STANDBY_MANAGER,
+    find: "  if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);\n",
     replace: "",
     why: "A partial record that fills its segment is removed before a node responds to a coordinator of an older version (docs/development/protocol.md#partial-wal-records)",
     script: "partial_record_of_an_earlier_coordinator.txt",
   },
   {
     name: "follows-with-empty-timeline",
-    file: KEEPER,
-    find: " || asksInVain(ctx, following)",
+    file: STANDBY_MANAGER,
+    find: " || recoverFromUnavailableWal(ctx, following)",
     replace: "",
     why: "A server that switched to a timeline without receiving a record does not follow a leader that lacks that timeline (docs/development/protocol.md#partial-wal-records)",
     script: "empty_timeline_is_left.txt",
   },
   {
     name: "swap-below-old-position",
-    file: KEEPER,
+    file: STANDBY_MANAGER,
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && contains(following.ready.history, ready.position);",
     why: "A clone replaces the old data only at or above the old position (docs/development/protocol.md#h7)",
@@ -47,7 +47,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "swap-uncontained",
-    file: KEEPER,
+    file: STANDBY_MANAGER,
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && comparePositions(ready.position, old) >= 0;",
     why: "A clone replaces the old data only if its position is contained in the leader's history (docs/development/protocol.md#rejoining)",
@@ -55,31 +55,31 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "swap-with-other-system-id",
-    file: KEEPER,
-    find: "if (!fits || ready.systemIdentifier !== following.ready.systemIdentifier) {",
-    replace: "if (!fits) {",
+    file: STANDBY_MANAGER,
+    find: "if (!isSafe || ready.systemIdentifier !== following.ready.systemIdentifier) {",
+    replace: "if (!isSafe) {",
     why: "A clone with another system identifier never replaces the old data (docs/development/protocol.md#rejoining)",
     script: "clone_that_does_not_fit.txt",
   },
   {
     name: "receives-from-older-leader",
-    file: KEEPER,
-    find: "volatile.pending !== null || following === null || elsewhere || refused || ",
+    file: STANDBY_MANAGER,
+    find: "volatile.pending !== null ||\n    following === null ||\n    streamsFromOtherTerm ||\n    refused ||\n",
     replace: "volatile.pending !== null || following === null || refused || ",
     why: "A node stops receiving from the old leader before it follows a new one (docs/development/protocol.md#promotion)",
     script: "old_leader_is_not_received_from.txt",
   },
   {
     name: "recruited-follower-receives",
-    file: KEEPER,
-    find: "volatile.pending !== null || following === null || elsewhere || refused || ",
+    file: STANDBY_MANAGER,
+    find: "volatile.pending !== null ||\n    following === null ||\n    streamsFromOtherTerm ||\n    refused ||\n",
     replace: "refused || ",
     why: "A node that has promised a higher term stops receiving WAL (docs/development/protocol.md#recruitment)",
     script: "answer_of_an_older_attempt.txt",
   },
   {
     name: "client-access-before-streaming",
-    file: KEEPER,
+    file: STANDBY_MANAGER,
     find: "if (postgres.receiver === null || !postgres.streaming) return;",
     replace: "if (postgres.receiver === null) return;",
     why: "A follower accepts clients only once it is streaming (docs/development/protocol.md#i10)",
@@ -87,8 +87,8 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "clone-over-lost-data",
-    file: KEEPER,
-    find: "if (following?.ready != null && !hasLostItsData(ctx.state())) cloneOrSwap(ctx, following);",
+    file: STANDBY_MANAGER,
+    find: "if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);",
     replace: "if (following?.ready != null) cloneOrSwap(ctx, following);",
     why: "A node that has lost its data does not clone automatically, because it would regain its vote (docs/development/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
@@ -96,7 +96,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   {
     name: "wal-without-ruleset-counts",
     file: REPORTS,
-    find: "const position = hadData || ruled ? report.position : POSITION_EMPTY;",
+    find: "const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = report.position;",
     why: "WAL without a ruleset counts as empty (docs/development/protocol.md#bootstrap)",
     script: "bootstrap_founder_dies_before_its_first_record.txt",
@@ -128,8 +128,8 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   {
     name: "client-access-open-after-exit",
     file: REPORTS,
-    find: "restartAtMs: led ?",
-    replace: "door: ctx.postgres.door,\n    restartAtMs: led ?",
+    find: "restartAtMs: wasLeader ?",
+    replace: "clientAccess: ctx.postgres.clientAccess,\n    restartAtMs: wasLeader ?",
     why: "PostgreSQL always starts with client access closed (docs/development/protocol.md#terms-and-timelines)",
     script: "coordinator_promotes_and_dies.txt",
   },
@@ -144,7 +144,7 @@ export const KEEPER_MUTANTS: readonly Mutant[] = [
   {
     name: "votes-without-rulesets",
     file: "src/core/view/self.ts",
-    find: " && !hasLostItsRulesets(state);",
+    find: " && !hasLostRulesets(state);",
     replace: ";",
     why: "A node that cannot read its rulesets is a non-voter (docs/development/protocol.md#h6)",
     script: "h6_rulesets_dropped_before_a_recruitment.txt",

@@ -37,15 +37,15 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "lease-counted-from-receipt",
     file: "src/core/term/lease_held.ts",
-    find: "  const untilMs = grant.stampMs + Math.min(grant.leaseMs, askedLeaseMs(ctx));\n",
-    replace: "  const untilMs = ctx.nowMs + Math.min(grant.leaseMs, askedLeaseMs(ctx));\n",
+    find: "  const untilMs = grant.stampMs + Math.min(grant.leaseMs, requestedLeaseMs(ctx));\n",
+    replace: "  const untilMs = ctx.nowMs + Math.min(grant.leaseMs, requestedLeaseMs(ctx));\n",
     why: "The leader counts its lease from the request, not from the response (docs/development/protocol.md#leases)",
     script: "lease_clock_rates.txt",
   },
   {
     name: "one-grant-suffices",
     file: "src/core/term/lease_held.ts",
-    find: "    refusing.add(id);\n    if (blocks(ruleset, refusing)) return untilMs;\n",
+    find: "    blocking.add(id);\n    if (blocks(ruleset, blocking)) return untilMs;\n",
     replace: "    return untilMs;\n",
     why: "The leader and its grantors together must block every sufficient recruitment (docs/development/protocol.md#leases)",
     script: "lease_of_five.txt",
@@ -53,7 +53,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "lease-under-newest-ruleset-only",
     file: "src/core/term/lease_held.ts",
-    find: "return [...leading.rulesInForce, leading.ruleset];",
+    find: "return [...leading.effectiveRulesets, leading.ruleset];",
     replace: "return [leading.ruleset];",
     why: "A lease must hold under every effective ruleset (docs/development/protocol.md#leases)",
     script: "lease_change_waits.txt",
@@ -85,7 +85,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "established-without-lease",
     file: "src/core/term/lease_held.ts",
-    find: "if (awaited.length === 0 && holdsLease(ctx, rulesOf(leading))) return true;",
+    find: "if (awaited.length === 0 && holdsLease(ctx, leaseRulesets(leading))) return true;",
     replace: "if (awaited.length === 0) return true;",
     why: "A leader needs its own lease before it is established (docs/development/protocol.md#establishing-a-leader)",
     script: "lease_needed_to_be_established.txt",
@@ -93,7 +93,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "remaining-leases-not-forwarded",
     file: "src/core/coordinator/leases_to_await.ts",
-    find: "if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;",
+    find: "if (holder.leader !== null && lookUp(replies, holder.leader) !== undefined) continue;",
     replace: "if (holder.leader !== null) continue;",
     why: "The coordinator sends the new leader the remaining time of the old leases (docs/development/protocol.md#leases)",
     script: "lease_waited_out.txt",
@@ -101,8 +101,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: "restarted-grantor-ignored",
     file: "src/core/coordinator/leases_to_await.ts",
-    find: "if (holder.leader !== null && lookUp(answers, holder.leader) !== undefined) continue;",
-    replace: "if (lease.leader === null || lookUp(answers, lease.leader) !== undefined) continue;",
+    find: "if (holder.leader !== null && lookUp(replies, holder.leader) !== undefined) continue;",
+    replace: "if (lease.leader === null || lookUp(replies, lease.leader) !== undefined) continue;",
     why: "The new leader waits for the full lease of a restarted grantor that no longer knows the leader (docs/development/protocol.md#leases)",
     script: "lease_detect_lowered.txt",
   },

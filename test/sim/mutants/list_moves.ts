@@ -1,17 +1,17 @@
 import type { Mutant } from "./mutant.js";
 
-const COPIED = "src/core/acceptor/copied.ts";
+const RELOCATION = "src/core/acceptor/copied.ts";
 const NODE = "moved_node.txt";
 const BACK = "moved_back.txt";
 const EARLY = "moved_early.txt";
 const APART = "moved_apart.txt";
 
 /** Guards against duplicate instances of one node (docs/development/protocol.md#copied-nodes). */
-export const MOVE_MUTANTS: readonly Mutant[] = [
+export const RELOCATION_MUTANTS: readonly Mutant[] = [
   {
     name: "relocated-node-votes-immediately",
     file: "src/core/view/self.ts",
-    find: " && !isCopied(state)",
+    find: " && !isRelocating(state)",
     replace: "",
     why: "A relocated node votes only once no election can succeed with another instance (docs/development/protocol.md#copied-nodes)",
     script: NODE,
@@ -26,8 +26,8 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "relocation-completes-alone",
-    file: COPIED,
-    find: "  if (!isKnownToHaveMoved(ctx.state())) return;\n",
+    file: RELOCATION,
+    find: "  if (!isRelocationConfirmed(ctx.state())) return;\n",
     replace: "",
     why: "A relocated node waits until enough members have recorded it that no election can succeed with another instance (docs/development/protocol.md#copied-nodes)",
     script: BACK,
@@ -35,15 +35,15 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "relocation-completes-without-revocation",
     file: "src/core/view/copied.ts",
-    find: "every((ruleset) => revokes(ruleset, aware))",
-    replace: "every(() => aware.size > 1)",
+    find: "every((ruleset) => revokes(ruleset, confirmed))",
+    replace: "every(() => confirmed.size > 1)",
     why: "A leader that has not learned of the relocation may complete commits with another instance (docs/development/protocol.md#copied-nodes)",
     script: APART,
   },
   {
     name: "stale-instance-follows",
     file: "src/core/acceptor/acceptor.ts",
-    find: "  if (isCopied(ctx)) {\n",
+    find: "  if (isRelocating(ctx)) {\n",
     replace: "  if (false) {\n",
     why: "A leader would count the acks of a stale instance, and unreachable nodes may elect without it (docs/development/protocol.md#copied-nodes)",
     script: BACK,
@@ -51,15 +51,15 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "stale-instance-stays-active",
     file: "src/core/acceptor/restored.ts",
-    find: "    ...(left ? { place: LEFT } : {}),\n",
+    find: "    ...(isSuperseded ? { place: LOCATION_SUPERSEDED } : {}),\n",
     replace: "",
     why: "An instance that learns of a later relocation stays inactive until the node has relocated back (docs/development/protocol.md#copied-nodes)",
     script: BACK,
   },
   {
     name: "votes-with-outdated-copy",
-    file: COPIED,
-    find: ", nonVoter: durable.nonVoter || (durable.hadData && isLed(ctx.state())) });",
+    file: RELOCATION,
+    find: ", nonVoter: durable.nonVoter || (durable.hadData && peersHaveLeader(ctx.state())) });",
     replace: " });",
     why: "PostgreSQL may have kept running after its data was copied, so the copy catches up before it votes (docs/development/protocol.md#copied-nodes)",
     script: EARLY,
@@ -75,15 +75,15 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "casts-deciding-vote",
     file: "src/core/acceptor/restored.ts",
-    find: " && !mayTipElection(ctx.state())",
+    find: " && !isVoteUnsafe(ctx.state())",
     replace: "",
     why: "A node that may lack WAL that it acknowledged must not represent a quorum (docs/development/protocol.md#restored-and-foreign-data)",
     script: EARLY,
   },
   {
     name: "relocation-uses-configured-nodes",
-    file: COPIED,
-    find: "  if (durable.hadData && durable.adopting == null && rulesKnown(ctx.state()) === undefined) return;\n",
+    file: RELOCATION,
+    find: "  if (durable.hadData && durable.adopting == null && newestTrustedRulesets(ctx.state()) === undefined) return;\n",
     replace: "",
     why: "The configuration of a copy may list fewer nodes than the ruleset in its WAL (docs/development/protocol.md#copied-nodes)",
     script: EARLY,
@@ -91,7 +91,7 @@ export const MOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "follow-sent-to-stale-instance",
     file: "src/core/leader/follow_calls.ts",
-    find: "    if (isUnawareOfItsMove(ctx.state(), id)) continue;\n",
+    find: "    if (isStaleInstance(ctx.state(), id)) continue;\n",
     replace: "",
     why: "A stale instance may receive Follow before it learns of the relocation (docs/development/protocol.md#copied-nodes)",
     script: BACK,

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 const COORDINATOR = "src/core/coordinator/coordinator.ts";
 
 /** Guards of administrative requests: switchover, failover and pause. */
-export const ORDER_MUTANTS: readonly Mutant[] = [
+export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
   {
     name: "resumes-after-handover",
     file: "src/core/orders/failover.ts",
@@ -15,7 +15,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   {
     name: "elects-while-paused",
     file: COORDINATOR,
-    find: "  if (ctx.durable.pause.paused && ordered === null && seen !== null) return holdBack(ctx, seen);\n",
+    find: "  if (ctx.durable.pause.paused && requested === null && detected !== null) return reportPausedElection(ctx, detected);\n",
     replace: "",
     why: "While elections are paused, no sidecar starts one automatically (docs/development/protocol.md#operator-requests)",
     script: "paused.txt",
@@ -23,7 +23,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   {
     name: "pause-from-another-cluster",
     file: "src/core/orders/pause.ts",
-    find: "  if (otherSystemId(ctx, { node, incarnation, systemIdentifier }) !== null) return;\n",
+    find: "  if (systemIdMismatch(ctx, { node, incarnation, systemIdentifier }) !== null) return;\n",
     replace: "",
     why: "A node with another system identifier cannot pause this cluster (docs/development/protocol.md#restored-and-foreign-data)",
     script: "pause_of_another_cluster.txt",
@@ -31,7 +31,7 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   {
     name: "client-access-reopened",
     file: "src/core/leader/leader.ts",
-    find: "  if (isHandingOver(ctx)) return enforce(ctx);\n",
+    find: "  if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);\n",
     replace: "",
     why: "A leader that is handing over does not reopen client access (docs/development/protocol.md#operator-requests)",
     script: "switchover_deadline.txt",
@@ -39,16 +39,16 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
   {
     name: "setting-unenforced-during-handover",
     file: "src/core/leader/leader.ts",
-    find: "if (isHandingOver(ctx)) return enforce(ctx);",
-    replace: "if (isHandingOver(ctx)) return;",
+    find: "if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);",
+    replace: "if (isSwitchingOver(ctx)) return;",
     why: "A leader that is handing over still reverts external changes to synchronous_standby_names (docs/development/protocol.md#i6)",
     script: "switchover_names_set_by_hand.txt",
   },
   {
     name: "drain-skipped",
     file: "src/core/orders/switchover.ts",
-    find: "looks >= LOOKS_NEEDED && has >= seen.flushLsn",
-    replace: "looks >= LOOKS_NEEDED",
+    find: "looks >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn",
+    replace: "looks >= POLLS_NEEDED",
     why: "The leader steps down only when the target has all WAL (docs/development/protocol.md#operator-requests)",
     script: "switchover_drains.txt",
   },

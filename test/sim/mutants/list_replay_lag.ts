@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-const KEEPER = "src/core/keeper/keeper.ts";
+const STANDBY_MANAGER = "src/core/keeper/keeper.ts";
 const CATCHING_UP = "src/core/coordinator/catching_up.ts";
 
 /** Guards for nodes that vote before they have replayed their WAL (docs/development/protocol.md#replay-lag). */
@@ -8,7 +8,7 @@ export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
   {
     name: "promotes-with-unreplayed-rulesets",
     file: CATCHING_UP,
-    find: "if (hasRulesOfItsPosition(recruiting, proposal))",
+    find: "if (hasRulesetsAtPosition(recruiting, proposal))",
     replace: "if (true)",
     why: "Promote is not sent until the rulesets were read as of the highest position (docs/development/protocol.md#h6)",
     script: "replay_lag_hides_a_ruleset.txt",
@@ -31,7 +31,7 @@ export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "walreceiver-with-partial-record",
-    file: KEEPER,
+    file: STANDBY_MANAGER,
     find: " || (partialRecord && position.timeline !== term)",
     replace: "",
     why: "A walreceiver would request the rest of a partial record (docs/development/protocol.md#partial-wal-records)",

@@ -5,7 +5,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "restart-record-while-undecided",
     file: "src/core/sidecar_restart/restart_record.ts",
-    find: 'leading.mark !== "durable" || ',
+    find: "leading.decidedMarker !== \"durable\" || ",
     replace: "",
     why: "A leader with an undecided ruleset leaves no restart record, because the next sidecar would treat it as decided (docs/development/protocol.md#sidecar-restarts)",
     script: "adopted_after_a_change.txt",
@@ -29,15 +29,15 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "reattaches-below-promise",
     file: "src/core/sidecar_restart/adopt.ts",
-    find: "if (under !== promise.term || found.history.timeline !== under)",
-    replace: "if (under > promise.term)",
+    find: "if (serverTerm !== promise.term || server.history.timeline !== serverTerm)",
+    replace: "if (serverTerm > promise.term)",
     why: "A sidecar reattaches to PostgreSQL only in the term that the node has promised (docs/development/protocol.md#sidecar-restarts)",
     script: "restarted_sidecar_in_doubt.txt",
   },
   {
     name: "reattaches-without-lease",
     file: "src/core/sidecar_restart/adopt.ts",
-    find: "untilMs <= ctx.nowMs) return",
+    find: "untilMs <= ctx.nowMs)\n    return",
     replace: "untilMs < 0) return",
     why: "A sidecar reattaches to a primary only while its lease has not expired (docs/development/protocol.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
@@ -53,7 +53,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "restart-record-during-handover",
     file: "src/core/sidecar_restart/restart_record.ts",
-    find: " || isHandingOver(state)) return null;",
+    find: " || isSwitchingOver(state)) return null;",
     replace: ") return null;",
     why: "A leader that is handing over leaves no restart record, because client access may be closing (docs/development/protocol.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
@@ -61,8 +61,8 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "restart-record-after-term-ended",
     file: "src/runtime/loop.ts",
-    find: "    this.ports.fuse.update(result.state);\n",
-    replace: "    if (result.state.volatile.leading !== null) this.ports.fuse.update(result.state);\n",
+    find: "    this.ports.fencingWatchdog.update(result.state);\n",
+    replace: "    if (result.state.volatile.leading !== null) this.ports.fencingWatchdog.update(result.state);\n",
     why: "The fencing watchdog is notified immediately when a term ends, so that no later sidecar resumes it (docs/development/protocol.md#sidecar-restarts)",
     script: "killed_leader_adopted.txt",
   },

@@ -25,8 +25,8 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "rewinds-before-checkpoint",
     file: REWIND,
-    find: 'if (facts.others === "suffice" && facts.checkpointed) return { way: "rewind" };',
-    replace: 'if (facts.others === "suffice") return { way: "rewind" };',
+    find: "if (facts.others === \"suffice\" && facts.checkpointed) return { method: \"rewind\" };",
+    replace: "if (facts.others === \"suffice\") return { method: \"rewind\" };",
     why: "A rewind waits for the new leader's first checkpoint, before which pg_rewind does nothing (docs/development/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
@@ -41,7 +41,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "rewinds-while-vote-needed",
     file: REWIND,
-    find: '  return suffice(streaming) ? "suffice" : suffice(heard) ? "not_yet" : "too_few";',
+    find: "  return suffice(streaming) ? \"suffice\" : suffice(reachable) ? \"not_yet\" : \"too_few\";",
     replace: '  return suffice(streaming) || true ? "suffice" : "too_few";',
     why: "A node whose vote is needed clones instead of rewinding (docs/development/protocol.md#rejoining)",
     script: "clone_since_the_vote_is_needed.txt",
@@ -65,8 +65,8 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "failed-rewind-counts-as-data",
     file: REWIND,
-    find: '  return left === "present" && (before === "rewind_incomplete" || failed === "rewind") ? "rewind_incomplete" : left;',
-    replace: "  return left;",
+    find: "  return remaining === \"present\" && (before === \"rewind_incomplete\" || failed === \"rewind\")\n    ? \"rewind_incomplete\"\n    : remaining;",
+    replace: "  return remaining;",
     why: "Data left by a failed rewind has no valid position (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",
   },

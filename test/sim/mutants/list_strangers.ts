@@ -3,18 +3,18 @@ import type { Mutant } from "./mutant.js";
 const ACCEPTOR = "src/core/acceptor/acceptor.ts";
 const MEMBERSHIP = "src/core/view/membership.ts";
 const LEADERS = "src/core/view/leaders.ts";
-const STRANGERS = "strangers_are_promised_nothing.txt";
+const UNKNOWN_NODES = "strangers_are_promised_nothing.txt";
 const LEAP = "a_leap_of_a_member_is_refused.txt";
 
 /** Guards that keep unknown nodes and implausibly high terms out of elections. */
-export const STRANGER_MUTANTS: readonly Mutant[] = [
+export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "unknown-node-gets-promise",
     file: ACCEPTOR,
-    find: "  if (refusesStranger(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;\n",
+    find: "  if (refuseIfUntrusted(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;\n",
     replace: "",
     why: "Recruit from a node that is in no ruleset must not depose a leader",
-    script: STRANGERS,
+    script: UNKNOWN_NODES,
   },
   {
     name: "unknown-node-followed",
@@ -22,7 +22,7 @@ export const STRANGER_MUTANTS: readonly Mutant[] = [
     find: "const isKnown = mayLeadTerm(ctx.state(), from, request.term);",
     replace: "const isKnown = true;",
     why: "Following is a promise, so a node does not follow an unknown node",
-    script: STRANGERS,
+    script: UNKNOWN_NODES,
   },
   {
     name: "promote-from-non-coordinator",
@@ -35,15 +35,15 @@ export const STRANGER_MUTANTS: readonly Mutant[] = [
   {
     name: "unknown-node-raises-term",
     file: MEMBERSHIP,
-    find: "heard.filter((_, i) => isNamedThere[i])",
-    replace: "heard",
+    find: "reporting.filter((_, i) => memberFlags[i])",
+    replace: "reporting",
     why: "The promise of an unknown node does not count toward the highest term",
-    script: STRANGERS,
+    script: UNKNOWN_NODES,
   },
   {
     name: "unknown-node-ruleset-trusted",
     file: MEMBERSHIP,
-    find: "      if (!isBelieved(id) && !names(rules, id, status.incarnation)) return true;\n",
+    find: "      if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;\n",
     replace: "",
     why: "A ruleset reported by an unknown node does not establish membership",
     script: "what_strangers_tell_changes_nothing.txt",
@@ -59,8 +59,8 @@ export const STRANGER_MUTANTS: readonly Mutant[] = [
   {
     name: "new-members-treated-as-unknown",
     file: MEMBERSHIP,
-    find: "isConclusive(state, proven, heard) ? proven :",
-    replace: "heard !== null ? proven :",
+    find: "isConclusive(state, proven, reporting) ? proven :",
+    replace: "reporting !== null ? proven :",
     why: "A node that was down while members were replaced elects together with the new members (I9)",
     script: "asks_whom_only_a_status_names.txt",
   },

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import type { Verdict } from "./evaluate.js";
+import type { Evaluation } from "./evaluate.js";
 import { evaluate, isKilled } from "./evaluate.js";
 import { MUTANTS } from "./list.js";
-import { row, tableOf, toJson } from "./table.js";
+import { formatReport, formatRow, toJson } from "./table.js";
 import { typeErrors } from "./type_errors.js";
 
 const USAGE = `Disables each guard of the protocol in turn and reports whether the tests detect it.
@@ -41,15 +41,15 @@ if (chosen.length === 0) throw new Error(`no mutant matches ${values.name}`);
 const errors = typeErrors(chosen);
 if (errors.length > 0) throw new Error(`mutants do not type-check:\n${errors.join("\n")}`);
 
-const verdicts: Verdict[] = [];
+const evaluations: Evaluation[] = [];
 for (const mutant of chosen) {
-  const verdict = await evaluate(mutant, budget);
-  verdicts.push(verdict);
-  if (!json) process.stdout.write(`${row(verdict)}\n`);
+  const evaluation = await evaluate(mutant, budget);
+  evaluations.push(evaluation);
+  if (!json) process.stdout.write(`${formatRow(evaluation)}\n`);
 }
-const killed = verdicts.filter(isKilled).length;
+const killed = evaluations.filter(isKilled).length;
 process.stdout.write(
-  json ? `${JSON.stringify(toJson(verdicts), null, 2)}\n` : `${verdicts.length} mutants, ${killed} killed\n`,
+  json ? `${JSON.stringify(toJson(evaluations), null, 2)}\n` : `${evaluations.length} mutants, ${killed} killed\n`,
 );
-if (values.report !== undefined) writeFileSync(values.report, tableOf(verdicts));
-process.exitCode = killed < verdicts.length ? 1 : 0;
+if (values.report !== undefined) writeFileSync(values.report, formatReport(evaluations));
+process.exitCode = killed < evaluations.length ? 1 : 0;

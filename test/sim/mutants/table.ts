@@ -1,41 +1,47 @@
 import { commit } from "../commit.js";
-import type { Verdict } from "./evaluate.js";
+import type { Evaluation } from "./evaluate.js";
 import { isKilled } from "./evaluate.js";
 import { MUTANTS } from "./list.js";
 
-function seedsText({ seeds }: Verdict): string {
+function seedsText({ seeds }: Evaluation): string {
   if (seeds === null) return "";
   const { killing, ran } = seeds;
   return `${killing.length} of ${ran} seeds${killing.length === 0 ? "" : `, first ${killing[0]}`}`;
 }
 
 /** Formats the test results for a mutant in one line. */
-function by(verdict: Verdict): string {
-  return `${verdict.mutant.script}: ${verdict.result}${verdict.seeds === null ? "" : `; ${seedsText(verdict)}`}`;
+function by(evaluation: Evaluation): string {
+  return `${evaluation.mutant.script}: ${evaluation.result}${evaluation.seeds === null ? "" : `; ${seedsText(evaluation)}`}`;
 }
 
-export function row(verdict: Verdict): string {
-  return `${isKilled(verdict) ? "killed " : "ALIVE  "} ${verdict.mutant.name.padEnd(48)} ${by(verdict)}`;
+export function formatRow(evaluation: Evaluation): string {
+  return `${isKilled(evaluation) ? "killed " : "ALIVE  "} ${evaluation.mutant.name.padEnd(48)} ${by(evaluation)}`;
 }
 
 /** The JSON of `mutantsShape` in test/sim/json_shapes.ts. */
-export function toJson(verdicts: readonly Verdict[]) {
+export function toJson(evaluations: readonly Evaluation[]) {
   return {
     schema: "quorate.mutants/1",
-    mutants: verdicts.map((v) => ({ name: v.mutant.name, killed: isKilled(v), by: by(v) })),
+    mutants: evaluations.map((v) => ({ name: v.mutant.name, killed: isKilled(v), by: by(v) })),
   };
 }
 
 /** Turns a citation such as `docs/development/protocol.md#h5` into a link for the report in test/sim/reports. */
-function linked(text: string): string {
+function linkCitations(text: string): string {
   return text.replace(/(?<!\/)docs\/([\w-]+\.md)#([\w-]+)/g, "[$2](../../../docs/$1#$2)");
 }
 
 /** Formats the report as Markdown. */
-export function tableOf(verdicts: readonly Verdict[]): string {
-  const lines = verdicts.map((verdict) => {
-    const { mutant, result } = verdict;
-    const cells = [mutant.name, linked(mutant.why).replaceAll("|", "/"), mutant.script, result, seedsText(verdict)];
+export function formatReport(evaluations: readonly Evaluation[]): string {
+  const lines = evaluations.map((evaluation) => {
+    const { mutant, result } = evaluation;
+    const cells = [
+      mutant.name,
+      linkCitations(mutant.why).replaceAll("|", "/"),
+      mutant.script,
+      result,
+      seedsText(evaluation),
+    ];
     return `| ${cells.join(" | ")} |`;
   });
   return `# Mutants
@@ -45,7 +51,7 @@ other events than expected (\`trace\`), or if a random run of the simulator brea
 
 - command: \`npm run -s sim:mutants -- ${process.argv.slice(2).join(" ")}\`
 - commit ${commit()}, Node ${process.version}
-- ${verdicts.length} of ${MUTANTS.length} mutants ran, ${verdicts.filter(isKilled).length} were killed
+- ${evaluations.length} of ${MUTANTS.length} mutants ran, ${evaluations.filter(isKilled).length} were killed
 
 | mutant | guard | script | result | random runs that fail |
 |---|---|---|---|---|

@@ -2,7 +2,7 @@ import { contains, type History } from "../../../src/core/log/history.js";
 import { formatPosition, type Position, type Term } from "../../../src/core/log/position.js";
 import type { Effect } from "../../../src/core/messages/effects.js";
 import type { Event } from "../../../src/core/messages/events.js";
-import type { RecruitAnswer } from "../../../src/core/messages/nodes.js";
+import type { RecruitReply } from "../../../src/core/messages/nodes.js";
 import type { State } from "../../../src/core/state/state.js";
 
 interface Established {
@@ -13,7 +13,7 @@ interface Established {
   decided: Position;
 }
 
-interface AnswerHeard {
+interface ReceivedResponse {
   readonly by: string;
   readonly from: string;
   readonly key: string;
@@ -28,11 +28,11 @@ export class Facts {
   private readonly began = new Map<Term, Set<string>>();
   private readonly established = new Map<Term, Established[]>();
   private readonly systems = new Map<string, string>();
-  private readonly given = new Set<string>();
-  private readonly heard: AnswerHeard[] = [];
+  private readonly sent = new Set<string>();
+  private readonly received: ReceivedResponse[] = [];
   private readonly promised = new Map<string, Term>();
 
-  see(before: State, after: State, event: Event, effects: readonly Effect[]): void {
+  observe(before: State, after: State, event: Event, effects: readonly Effect[]): void {
     const { node, incarnation, systemIdentifier } = after.durable;
     const who = `${node}/${incarnation}`;
     if (systemIdentifier !== null) this.systems.set(who, systemIdentifier);
@@ -42,12 +42,12 @@ export class Facts {
       this.began.set(term, (this.began.get(term) ?? new Set()).add(who));
     }
     if (leading?.stage === "established" && leading.history !== null)
-      this.seeLeader(who, leading.history, leading.quorumLsn);
+      this.observeLeader(who, leading.history, leading.quorumLsn);
     this.promised.set(who, after.durable.promise.term);
-    this.seeAnswers(who, after, event, effects);
+    this.observeResponses(who, after, event, effects);
   }
 
-  private seeLeader(node: string, history: History, quorumLsn: bigint): void {
+  private observeLeader(node: string, history: History, quorumLsn: bigint): void {
     const term = history.timeline;
     const known = this.established.get(term) ?? [];
     const own = known.find((e) => e.node === node);
@@ -61,16 +61,16 @@ export class Facts {
   }
 
   /** Every response that a coordinator received must appear in the sender's recording. */
-  private seeAnswers(who: string, after: State, event: Event, effects: readonly Effect[]): void {
+  private observeResponses(who: string, after: State, event: Event, effects: readonly Effect[]): void {
     const { pending } = after.volatile;
     for (const effect of effects) {
       if (effect.kind !== "answer_recruit" || !effect.result.ok || pending === null) continue;
-      this.given.add(answerKey(pending.term, pending.attempt.nonce, effect.result.answer));
+      this.sent.add(responseKey(pending.term, pending.attempt.nonce, effect.result.answer));
     }
     if (event.kind !== "recruit_result" || event.result.ok !== true) return;
     const { answer } = event.result;
-    const key = answerKey(event.request.term, event.request.attempt.nonce, answer);
-    this.heard.push({ by: who, from: `${event.peer}/${answer.incarnation}`, key });
+    const key = responseKey(event.request.term, event.request.attempt.nonce, answer);
+    this.received.push({ by: who, from: `${event.peer}/${answer.incarnation}`, key });
   }
 
   /**
@@ -78,7 +78,7 @@ export class Facts {
    * from them did not happen.
    */
   problems(complete: ReadonlySet<string>): string[] {
-    return [...this.leaders(), ...this.histories(), ...this.strangers(), ...this.answers(complete)];
+    return [...this.leaders(), ...this.histories(), ...this.systemMismatches(), ...this.unsentResponses(complete)];
   }
 
   get summary(): string {
@@ -114,7 +114,7 @@ export class Facts {
     );
   }
 
-  private strangers(): string[] {
+  private systemMismatches(): string[] {
     const found = new Set(this.systems.values());
     if (found.size <= 1) return [];
     return [
@@ -123,14 +123,14 @@ export class Facts {
     ];
   }
 
-  private answers(complete: ReadonlySet<string>): string[] {
-    return this.heard
-      .filter(({ from, key }) => complete.has(from) && !this.given.has(key))
+  private unsentResponses(complete: ReadonlySet<string>): string[] {
+    return this.received
+      .filter(({ from, key }) => complete.has(from) && !this.sent.has(key))
       .map(({ by, from, key }) => `I5: ${by} received a response that ${from} never sent: ${key}`);
   }
 }
 
-function answerKey(term: Term, nonce: string, answer: RecruitAnswer): string {
+function responseKey(term: Term, nonce: string, answer: RecruitReply): string {
   const { incarnation, position, voter } = answer;
   return `term ${term} to ${nonce}: ${incarnation} at ${formatPosition(position)}${voter ? "" : ", no voter"}`;
 }

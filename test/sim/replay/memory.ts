@@ -7,7 +7,7 @@ import { Script } from "../../datadriven/script.js";
 import { World } from "../../datadriven/world.js";
 
 /** A recorder that keeps its lines in memory. */
-class MemoryRecord implements Recorder {
+class MemoryRecorder implements Recorder {
   private readonly encoder: RecordEncoder;
   text: string;
 
@@ -40,11 +40,11 @@ class MemoryRecord implements Recorder {
 
 /** Runs a script and returns each node's recording. */
 export function recordScript(script: string): ReadonlyMap<string, string> {
-  const records = new Map<string, MemoryRecord>();
+  const records = new Map<string, MemoryRecorder>();
   const world = new World();
   world.recorderOf = (initial) => {
     const id = initial.config.self;
-    const record = new MemoryRecord(initial, records.get(id)?.ended() ?? "");
+    const record = new MemoryRecorder(initial, records.get(id)?.ended() ?? "");
     records.set(id, record);
     return record;
   };

@@ -27,7 +27,7 @@ export interface Session {
   ended: boolean;
 }
 
-export interface RecordRead {
+export interface Recording {
   readonly file: string;
   readonly sessions: readonly Session[];
   /** Number of lines truncated by a kill. Each is the last line of its run. */
@@ -36,11 +36,11 @@ export interface RecordRead {
 }
 
 /** Reads a recording. A truncated line is a problem unless it is the last of its run. */
-export async function readRecord(file: string): Promise<RecordRead> {
+export async function readRecord(file: string): Promise<Recording> {
   return parseRecord(file, await readFile(file, "utf8"));
 }
 
-export function parseRecord(file: string, text: string): RecordRead {
+export function parseRecord(file: string, text: string): Recording {
   const sessions: Session[] = [];
   const problems: string[] = [];
   const lines = text.split("\n");
@@ -56,7 +56,7 @@ export function parseRecord(file: string, text: string): RecordRead {
       else problems.push(`${file}:${i + 1}: invalid line in the middle of a run`);
       continue;
     }
-    const problem = take(parsed, sessions, last);
+    const problem = addLine(parsed, sessions, last);
     if (problem !== null) problems.push(`${file}:${i + 1}: ${problem}`);
   }
   if (sessions.length === 0) problems.push(`${file}: holds no record`);
@@ -73,12 +73,12 @@ function parse(text: string): RecordLine | null {
 }
 
 /** Adds a line to its run. Returns a problem, or null. */
-function take(line: RecordLine, sessions: Session[], last: Map<string, Event>): string | null {
+function addLine(line: RecordLine, sessions: Session[], last: Map<string, Event>): string | null {
   const session = sessions.at(-1);
   if (line.line === "begin") return begin(line, sessions, last);
   if (session === undefined) return "line before the start of the first run";
   if (session.ended || session.broke !== null) return "line after the end of its run";
-  return goOn(line, session, last);
+  return continueSession(line, session, last);
 }
 
 type Begin = Extract<RecordLine, { line: "begin" }>;
@@ -91,7 +91,7 @@ function begin(line: Begin, sessions: Session[], last: Map<string, Event>): stri
   return null;
 }
 
-function goOn(line: Exclude<RecordLine, Begin>, session: Session, last: Map<string, Event>): string | null {
+function continueSession(line: Exclude<RecordLine, Begin>, session: Session, last: Map<string, Event>): string | null {
   if (line.line === "end") {
     session.ended = true;
     return null;

@@ -7,8 +7,8 @@ import { parseRecord } from "./record.js";
 import { replayRecords } from "./replay.js";
 
 const SCRIPTS = new URL("../../datadriven/scripts/", import.meta.url);
-const FOUNDED = "cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000\nwrite n1 x\n";
-const FAILED_OVER = `${FOUNDED}crash n1\nadvance 6000\nwrite n2 y\nstart n1\nadvance 6000\n`;
+const BOOTSTRAPPED = "cluster n1 n2 n3\nstart n1 n2 n3\nadvance 3000\nwrite n1 x\n";
+const FAILED_OVER = `${BOOTSTRAPPED}crash n1\nadvance 6000\nwrite n2 y\nstart n1\nadvance 6000\n`;
 
 /** The commands of a script, without the expected traces. */
 function commandsOf(text: string): string {
@@ -21,7 +21,7 @@ function problemsOf(records: ReadonlyMap<string, string>): readonly string[] {
 }
 
 /** Modifies the lines of n1's recording and returns the problems found. */
-function changed(change: (lines: string[]) => string[], script = FAILED_OVER): readonly string[] {
+function problemsAfter(change: (lines: string[]) => string[], script = FAILED_OVER): readonly string[] {
   const records = new Map(recordScript(script));
   const lines = (records.get("n1") ?? "").trimEnd().split("\n");
   records.set("n1", `${renumber(change(lines)).join("\n")}\n`);
@@ -38,17 +38,17 @@ function renumber(lines: string[]): string[] {
   });
 }
 
-const FROM_THE_PAST = /^n\d: run \d: I5: it began with .* having left /;
+const RESTORED = /^n\d: run \d: I5: it began with .* having left /;
 
 /** WAL that only force-removed nodes had is lost. */
-const GIVEN_UP = /^I1: n[45]\/\S+ .* term [34] /;
+const FORCE_REMOVED = /^I1: n[45]\/\S+ .* term [34] /;
 
 /** These scripts contain a fault. Their recordings must be rejected, with only the given problem. */
 const REFUSED: Readonly<Record<string, RegExp>> = {
   "foreign_cluster_is_not_heard.txt": /^system_mismatch: /,
   "pause_of_another_cluster.txt": /^system_mismatch: /,
-  "give_up_with_the_leader.txt": GIVEN_UP,
-  "given_up_nodes_come_back.txt": GIVEN_UP,
+  "give_up_with_the_leader.txt": FORCE_REMOVED,
+  "given_up_nodes_come_back.txt": FORCE_REMOVED,
   // n4 leads a separate cluster.
   "what_strangers_tell_changes_nothing.txt": /^I1: n4\/n4-a .* term 10 /,
   "restored_directory_is_quarantined.txt": /^n3: run 2: I5: it began with .* having left /,
@@ -73,7 +73,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
       "spoiled_promises_are_dropped",
       "switchover_best_placed",
       "switchover_without_a_vote",
-    ].map((name) => [`${name}.txt`, FROM_THE_PAST]),
+    ].map((name) => [`${name}.txt`, RESTORED]),
   ),
 };
 
@@ -103,37 +103,37 @@ describe("replaying a script's recordings reproduces every step", () => {
 
 describe("a modified recording is rejected", () => {
   it("when a promise differs", () => {
-    const found = changed((lines) => {
+    const problems = problemsAfter((lines) => {
       const at = lines.findIndex((line) => line.includes('"persist":{'));
       return lines.map((line, i) =>
         i === at ? line.replace(/("persist":.*?"promise":\{"term":\{"\$bigint":")\d+/, "$17") : line,
       );
     });
-    expect(found.join()).toMatch(/it persisted .*"7".*and now would persist/);
+    expect(problems.join()).toMatch(/it persisted .*"7".*and now would persist/);
   });
 
   it("when a promise is lost across a restart", () => {
-    const found = changed((lines) => {
+    const problems = problemsAfter((lines) => {
       const at = lines.findLastIndex((line) => line.includes('"line":"begin"'));
       return lines.map((line, i) => (i === at ? (lines[0] ?? "") : line));
     });
-    expect(found.join()).toMatch(/run \d: I5: /);
+    expect(problems.join()).toMatch(/run \d: I5: /);
   });
 
   it("when any event that had an effect is missing", () => {
-    const lines = (recordScript(FOUNDED).get("n1") ?? "").split("\n");
+    const lines = (recordScript(BOOTSTRAPPED).get("n1") ?? "").split("\n");
     const acted = lines.flatMap((line, i) => (/"line":"step".*"effects":\["/.test(line) ? [i] : []));
     expect(acted.length).toBeGreaterThan(10);
     for (const at of acted) {
       expect(
-        changed((all) => all.filter((_, i) => i !== at), FOUNDED),
+        problemsAfter((all) => all.filter((_, i) => i !== at), BOOTSTRAPPED),
         `without line ${at + 1}`,
       ).not.toEqual([]);
     }
   });
 
   it("when the step numbers show a missing line", () => {
-    const lines = (recordScript(FOUNDED).get("n1") ?? "").split("\n");
+    const lines = (recordScript(BOOTSTRAPPED).get("n1") ?? "").split("\n");
     const steps = lines.flatMap((line, i) => (line.includes('"line":"step"') ? [i] : []));
     for (const at of steps.slice(0, -1)) {
       const text = lines.filter((_, i) => i !== at).join("\n");
@@ -142,32 +142,32 @@ describe("a modified recording is rejected", () => {
   });
 
   it("when two events are swapped", () => {
-    const found = changed((lines) => {
+    const problems = problemsAfter((lines) => {
       const at = lines.findIndex((line, i) => line.includes('"effects":["') && lines[i + 1]?.includes('"effects":["'));
       return lines.map((line, i) => (i === at ? lines[at + 1] : i === at + 1 ? lines[at] : line) ?? "");
     });
-    expect(found).not.toEqual([]);
+    expect(problems).not.toEqual([]);
   });
 
   it("when an event is handled before the previous step's state file is persisted", () => {
-    const found = changed((lines) => {
+    const problems = problemsAfter((lines) => {
       const at = lines.findIndex((line) => line.includes('"line":"persisted"'));
       return lines.filter((_, i) => i !== at);
     });
-    expect(found.join()).toMatch(/before the previous step's state was persisted/);
+    expect(problems.join()).toMatch(/before the previous step's state was persisted/);
   });
 
   it("when the core detected an invariant violation, even if the replay does not reproduce it", () => {
-    const [begin = ""] = (recordScript(FOUNDED).get("n1") ?? "").split("\n");
+    const [begin = ""] = (recordScript(BOOTSTRAPPED).get("n1") ?? "").split("\n");
     const stamp = { nowMs: 0, jitter: 0 };
     const broke = encodeLine({ line: "broke", n: 1, stamp, event: { kind: "tick" }, reason: "I4: for this test" });
-    const found = problemsOf(new Map([["n1", `${begin}\n${broke}`]]));
-    expect(found.join()).toMatch(/exited at tick.* not again: I4: for this test/);
+    const problems = problemsOf(new Map([["n1", `${begin}\n${broke}`]]));
+    expect(problems.join()).toMatch(/exited at tick.* not again: I4: for this test/);
   });
 
   it("when an effect differs", () => {
-    const found = changed((lines) => lines.map((line) => line.replace("note:promised#", "note:promised#0")));
-    expect(found.join()).toMatch(/effect \d+ was note:promised#0/);
+    const problems = problemsAfter((lines) => lines.map((line) => line.replace("note:promised#", "note:promised#0")));
+    expect(problems.join()).toMatch(/effect \d+ was note:promised#0/);
   });
 });
 
@@ -175,21 +175,21 @@ describe("recordings that cannot come from one cluster are rejected", () => {
   it("with two leaders in one term and responses that no node sent", () => {
     // In the first run n2 leads term 3. In the second it is down during a write, so n3 does.
     const first = recordScript(FAILED_OVER);
-    const second = recordScript(`${FOUNDED}crash n2\nwrite n1 z\ncrash n1\nstart n2\nadvance 9000\n`);
+    const second = recordScript(`${BOOTSTRAPPED}crash n2\nwrite n1 z\ncrash n1\nstart n2\nadvance 9000\n`);
     const mixed = new Map([
       ["n2", first.get("n2") ?? ""],
       ["n3", second.get("n3") ?? ""],
     ]);
     for (const [id, text] of mixed) expect(problemsOf(new Map([[id, text]]))).toEqual([]);
-    const found = problemsOf(mixed).join("\n");
-    expect(found).toMatch(/I3: .* established .* term 3/);
-    expect(found).toMatch(/I5: n2\S* received a response that n3\S* never sent/);
+    const problems = problemsOf(mixed).join("\n");
+    expect(problems).toMatch(/I3: .* established .* term 3/);
+    expect(problems).toMatch(/I5: n2\S* received a response that n3\S* never sent/);
   });
 
   it("with a later leader that is missing decided WAL", () => {
     const whole = recordScript(FAILED_OVER);
     // This run decides more WAL in term 2 than the other run's leader of term 3 has.
-    const longer = recordScript(`${FOUNDED}write n1 a\nwrite n1 b\nwrite n1 c\n`);
+    const longer = recordScript(`${BOOTSTRAPPED}write n1 a\nwrite n1 b\nwrite n1 c\n`);
     const leader = /term 3: (n\d)/.exec(
       replayRecords([...whole].map(([id, text]) => parseRecord(id, text))).summary,
     )?.[1];

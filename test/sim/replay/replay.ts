@@ -4,8 +4,8 @@
  * per term, promises that never decrease, and no later leader that is missing decided WAL.
  */
 import { Facts } from "./facts.js";
-import { type RecordRead, readRecord, type Session } from "./record.js";
-import { goesOn, type Stepped, stepThrough } from "./steps.js";
+import { type Recording, readRecord, type Session } from "./record.js";
+import { checkContinuity, replaySession, type SessionResult } from "./steps.js";
 
 export interface ReplayReport {
   readonly files: number;
@@ -24,40 +24,40 @@ export interface ReplayReport {
 
 /** Replays the recordings of some or all nodes of one cluster. Pass FILE.1 before FILE. */
 export async function replayFiles(files: readonly string[]): Promise<ReplayReport> {
-  const records: RecordRead[] = [];
+  const records: Recording[] = [];
   for (const file of files) records.push(await readRecord(file));
   return replayRecords(records);
 }
 
-export function replayRecords(records: readonly RecordRead[]): ReplayReport {
+export function replayRecords(records: readonly Recording[]): ReplayReport {
   const facts = new Facts();
   const complete = new Set<string>();
   const incomplete = new Set<string>();
   const problems = records.flatMap((record) => [...record.problems]);
   let [runs, steps, cut] = [0, 0, 0];
-  const before = new Map<string, { readonly stepped: Stepped; readonly wasCut: boolean }>();
+  const before = new Map<string, { readonly stepped: SessionResult; readonly wasCut: boolean }>();
   const all = records.flatMap(({ file, sessions }) =>
     sessions.map((session, i) => ({ name: `${file}: run ${i + 1}`, session })),
   );
   for (const [i, { name, session }] of all.entries()) {
     const { durable } = session.initial;
-    const who = nameOf(session);
-    const past = before.get(who);
-    const gap = past === undefined ? null : goesOn(past.stepped, past.wasCut, durable);
+    const nodeKey = nameOf(session);
+    const past = before.get(nodeKey);
+    const gap = past === undefined ? null : checkContinuity(past.stepped, past.wasCut, durable);
     if (gap !== null) problems.push(`${name}: I5: ${gap}`);
-    const stepped = stepThrough(session, facts);
+    const stepped = replaySession(session, facts);
     if (stepped.problem !== null) problems.push(`${name}: ${stepped.problem}`);
     const next = all[i + 1]?.session;
-    const goesOnElsewhere = next?.continued === true && nameOf(next) === who;
-    const wasCut = !session.ended && !goesOnElsewhere;
-    before.set(who, { stepped, wasCut });
-    if (wasCut || (session.continued && past === undefined)) incomplete.add(who);
-    else complete.add(who);
+    const continuesInNextFile = next?.continued === true && nameOf(next) === nodeKey;
+    const wasCut = !session.ended && !continuesInNextFile;
+    before.set(nodeKey, { stepped, wasCut });
+    if (wasCut || (session.continued && past === undefined)) incomplete.add(nodeKey);
+    else complete.add(nodeKey);
     runs += 1;
     steps += stepped.steps;
     if (wasCut) cut += 1;
   }
-  for (const who of incomplete) complete.delete(who);
+  for (const nodeKey of incomplete) complete.delete(nodeKey);
   const torn = records.reduce((sum, record) => sum + record.torn, 0);
   // Compare the recordings with each other only if each is valid by itself.
   if (problems.length === 0) problems.push(...facts.problems(complete));

@@ -5,11 +5,11 @@ import type { Event } from "../../../src/core/messages/events.js";
 import type { Durable } from "../../../src/core/state/durable.js";
 import type { State } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
-import { effectWord } from "../../../src/runtime/record.js";
+import { effectDigest } from "../../../src/runtime/record.js";
 import type { Facts } from "./facts.js";
 import type { RecordedStep, Session } from "./record.js";
 
-export interface Stepped {
+export interface SessionResult {
   /** Number of steps that matched the recording. */
   readonly steps: number;
   /** The first difference. Later ones would be its consequences. */
@@ -20,11 +20,11 @@ export interface Stepped {
 }
 
 /** Replays one recorded run. The core must behave identically, and asserts its invariants again. */
-export function stepThrough(session: Session, facts: Facts): Stepped {
+export function replaySession(session: Session, facts: Facts): SessionResult {
   let state = session.initial;
   let onDisk = state.durable;
   let inFlight: Durable | null = null;
-  const stop = (n: number, problem: string): Stepped => ({
+  const stop = (n: number, problem: string): SessionResult => ({
     steps: n - 1,
     problem: `step ${n}: ${problem}`,
     onDisk,
@@ -34,17 +34,17 @@ export function stepThrough(session: Session, facts: Facts): Stepped {
     const { n, event, stamp } = recorded;
     if (inFlight !== null) return stop(n, "an event was handled before the previous step's state was persisted");
     if (recorded.dropped !== null)
-      return stop(n, failsAgain(state, recorded, `the sidecar dropped ${what(event)}`, recorded.dropped));
+      return stop(n, describeFailure(state, recorded, `the sidecar dropped ${describeEvent(event)}`, recorded.dropped));
     let result: ReturnType<typeof step>;
     try {
       result = step(state, event, stamp);
     } catch (error) {
-      return stop(n, `${what(event)}: ${error instanceof Error ? error.message : String(error)}`);
+      return stop(n, `${describeEvent(event)}: ${error instanceof Error ? error.message : String(error)}`);
     }
     const { persist, after } = result.output;
-    const difference = differs(recorded, persist, after);
-    if (difference !== null) return stop(n, `${what(event)}: ${difference}`);
-    facts.see(state, result.state, event, after);
+    const difference = describeDifference(recorded, persist, after);
+    if (difference !== null) return stop(n, `${describeEvent(event)}: ${difference}`);
+    facts.observe(state, result.state, event, after);
     state = result.state;
     if (persist === null) continue;
     if (recorded.persisted) onDisk = persist;
@@ -52,14 +52,16 @@ export function stepThrough(session: Session, facts: Facts): Stepped {
   }
   const { broke } = session;
   const problem =
-    broke === null ? null : failsAgain(state, broke, `the sidecar exited at ${what(broke.event)}`, broke.reason);
+    broke === null
+      ? null
+      : describeFailure(state, broke, `the sidecar exited at ${describeEvent(broke.event)}`, broke.reason);
   return { steps: session.steps.length, problem, onDisk, inFlight };
 }
 
-function differs(recorded: RecordedStep, persist: Durable | null, after: readonly Effect[]): string | null {
+function describeDifference(recorded: RecordedStep, persist: Durable | null, after: readonly Effect[]): string | null {
   const [was, is] = [encodeBigintJson(recorded.persist), encodeBigintJson(persist)];
   if (was !== is) return `it persisted ${was}, and now would persist ${is}`;
-  const words = after.map(effectWord);
+  const words = after.map(effectDigest);
   const at = words.findIndex((word, i) => word !== recorded.effects[i]);
   if (at >= 0) return `effect ${at + 1} was ${recorded.effects[at] ?? "none"}, and now is ${words[at]}`;
   const more = recorded.effects[words.length];
@@ -67,7 +69,7 @@ function differs(recorded: RecordedStep, persist: Durable | null, after: readonl
 }
 
 /** Describes a failed step, and whether the replay reproduces the failure. */
-function failsAgain(
+function describeFailure(
   state: State,
   { event, stamp }: Pick<RecordedStep, "event" | "stamp">,
   happened: string,
@@ -81,27 +83,27 @@ function failsAgain(
   return `${happened}, and would not again: ${reason}`;
 }
 
-function what(event: Event): string {
+function describeEvent(event: Event): string {
   return event.kind === "postgres" ? `postgres ${event.report.kind}` : event.kind;
 }
 
 /** Drops undefined fields. Compare the result by value, because reading a state file reorders its keys. */
-function written(durable: Durable): unknown {
+function normalize(durable: Durable): unknown {
   return decodeBigintJson(encodeBigintJson(durable));
 }
 
 /** Returns why this state file cannot follow from the previous run, or null if it can. */
-export function goesOn(before: Stepped, wasCut: boolean, next: Durable): string | null {
-  const same = (durable: Durable | null) => durable !== null && isDeepStrictEqual(written(durable), written(next));
+export function checkContinuity(before: SessionResult, wasCut: boolean, next: Durable): string | null {
+  const same = (durable: Durable | null) => durable !== null && isDeepStrictEqual(normalize(durable), normalize(next));
   if (same(before.onDisk) || same(before.inFlight)) return null;
   const { onDisk } = before;
   if (onDisk.incarnation !== next.incarnation) return null;
   // A truncated recording may be missing the last state file write, which never lowers the promise.
-  const back =
+  const regressed =
     next.promise.term < onDisk.promise.term ||
     next.promotionStarted < onDisk.promotionStarted ||
     (onDisk.hadData && !next.hadData) ||
     (next.promise.term === onDisk.promise.term && next.promise.attempt?.nonce !== onDisk.promise.attempt?.nonce);
-  if (wasCut && !back) return null;
+  if (wasCut && !regressed) return null;
   return `it began with ${encodeBigintJson(next)}, having left ${encodeBigintJson(onDisk)}`;
 }

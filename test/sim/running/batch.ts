@@ -8,7 +8,7 @@ export interface Batch {
   readonly count: number;
 }
 
-export interface Broken {
+export interface FailedSeed {
   readonly seed: number;
   /** The invariant, or `determinism` if two runs of the seed differed, or `error` for any other exception. */
   readonly invariant: string;
@@ -23,12 +23,12 @@ export interface BatchOutcome {
   readonly twice: number;
   /** A hash of the trace hashes, in seed order. */
   readonly hash: string;
-  readonly violations: readonly Broken[];
+  readonly violations: readonly FailedSeed[];
   readonly marks: Readonly<Record<string, number>>;
 }
 
 /** A worker's result, with its CPU time in ms, including compilation and garbage collection. */
-export interface Work extends BatchOutcome {
+export interface WorkerResult extends BatchOutcome {
   readonly cpuMs: number;
 }
 
@@ -36,7 +36,7 @@ export interface Work extends BatchOutcome {
 const TWICE_EVERY = 50;
 
 export function runBatch({ from, count }: Batch): BatchOutcome {
-  const violations: Broken[] = [];
+  const violations: FailedSeed[] = [];
   const marks: Record<string, number> = {};
   const hash = createHash("sha256");
   let events = 0;
@@ -63,7 +63,7 @@ export function runBatch({ from, count }: Batch): BatchOutcome {
 }
 
 /** Runs one seed. An exception is returned as a failure, so that the other seeds still run. */
-function run(seed: number): SeedOutcome | Broken {
+function run(seed: number): SeedOutcome | FailedSeed {
   try {
     return runSeed(seed);
   } catch (error) {

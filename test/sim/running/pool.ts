@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bundle } from "../mutants/substitute.js";
-import type { Batch, Broken, Work } from "./batch.js";
+import type { Batch, FailedSeed, WorkerResult } from "./batch.js";
 import { V8_FLAGS } from "./v8_flags.js";
 
 const BATCH_SEEDS = 50;
@@ -28,7 +28,7 @@ export interface Totals {
   virtualUs: number;
   /** Seeds that ran a second time. */
   twice: number;
-  readonly violations: Broken[];
+  readonly violations: FailedSeed[];
   readonly marks: Record<string, number>;
   elapsedMs: number;
   /** CPU time of all batches. Elapsed time is unreliable on a busy machine. */
@@ -40,17 +40,17 @@ export interface Totals {
 /** Runs seeds in several processes. The result does not depend on their number. */
 export async function runPool(options: PoolOptions): Promise<Totals> {
   // A bundle starts and runs faster, because the loader wraps each function to preserve its name.
-  const folder = await mkdtemp(join(tmpdir(), "quorate-sim-"));
+  const dir = await mkdtemp(join(tmpdir(), "quorate-sim-"));
   try {
-    const program = join(folder, "worker.mjs");
-    await bundle("test/sim/running/worker.ts", null, program);
-    return await spread(options, program);
+    const workerPath = join(dir, "worker.mjs");
+    await bundle("test/sim/running/worker.ts", null, workerPath);
+    return await distribute(options, workerPath);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }
 }
 
-async function spread(options: PoolOptions, program: string): Promise<Totals> {
+async function distribute(options: PoolOptions, workerPath: string): Promise<Totals> {
   const startMs = performance.now();
   const { from, count, untilMs, signal } = options;
   const total: Totals = {
@@ -68,7 +68,7 @@ async function spread(options: PoolOptions, program: string): Promise<Totals> {
   const hashes = new Map<number, string>();
   let next = from;
   const end = from + count;
-  const take = () => {
+  const nextBatch = () => {
     if (signal.aborted || next >= end || (untilMs !== null && performance.now() - startMs >= untilMs)) return null;
     const batch = { from: next, count: Math.min(BATCH_SEEDS, end - next) };
     next += batch.count;
@@ -76,7 +76,7 @@ async function spread(options: PoolOptions, program: string): Promise<Totals> {
   };
   await Promise.all(
     Array.from({ length: options.workers }, () =>
-      work(program, take, (outcome) => {
+      runWorker(workerPath, nextBatch, (outcome) => {
         add(total, outcome);
         hashes.set(outcome.from, outcome.hash);
         total.elapsedMs = performance.now() - startMs;
@@ -90,30 +90,34 @@ async function spread(options: PoolOptions, program: string): Promise<Totals> {
   return total;
 }
 
-function work(program: string, take: () => Batch | null, done: (outcome: Work) => void): Promise<void> {
+function runWorker(
+  workerPath: string,
+  nextBatch: () => Batch | null,
+  done: (outcome: WorkerResult) => void,
+): Promise<void> {
   return new Promise((resolve, reject) => {
-    const worker: ChildProcess = fork(program, { execArgv: V8_FLAGS });
+    const worker: ChildProcess = fork(workerPath, { execArgv: V8_FLAGS });
     let idle = false;
-    const give = () => {
-      const batch = take();
+    const sendNextBatch = () => {
+      const batch = nextBatch();
       idle = batch === null;
       if (batch === null) worker.disconnect();
       else worker.send(batch);
     };
-    worker.on("message", (outcome: Work) => {
+    worker.on("message", (outcome: WorkerResult) => {
       done(outcome);
-      give();
+      sendNextBatch();
     });
     worker.on("error", reject);
     worker.on("exit", (code, signal) => {
       if (idle) resolve();
       else reject(new Error(`a worker exited during a batch: ${signal ?? code}`));
     });
-    give();
+    sendNextBatch();
   });
 }
 
-function add(total: Totals, outcome: Work): void {
+function add(total: Totals, outcome: WorkerResult): void {
   total.seeds += outcome.seeds;
   total.events += outcome.events;
   total.cpuMs += outcome.cpuMs;

@@ -1,8 +1,8 @@
 import { availableParallelism } from "node:os";
 import { basename } from "node:path";
-import { LISTED } from "../checks/sometimes.js";
+import { REQUIRED_STATES } from "../checks/sometimes.js";
 import { commit } from "../commit.js";
-import type { Broken } from "./batch.js";
+import type { FailedSeed } from "./batch.js";
 import type { Totals } from "./pool.js";
 
 const WIDTH = 44;
@@ -10,20 +10,20 @@ const SHOWN_MAX = 20;
 const WHAT_MAX = 300;
 
 /** Formats the throughput, reached states and invariant violations as text. */
-export function tableText(total: Totals, missed: readonly string[]): string {
+export function formatTable(total: Totals, missed: readonly string[]): string {
   const lines = [
     ...speedLines(total),
     "",
-    `states reached: ${LISTED.length - missed.length} of ${LISTED.length} listed`,
+    `states reached: ${REQUIRED_STATES.length - missed.length} of ${REQUIRED_STATES.length} listed`,
   ];
-  for (const mark of LISTED)
+  for (const mark of REQUIRED_STATES)
     lines.push(`  ${mark.padEnd(WIDTH)} ${total.marks[mark] ?? 0}${missed.includes(mark) ? "  NEVER" : ""}`);
   lines.push("", ...violationLines(total));
   return lines.join("\n");
 }
 
 /** Formats the result as JSON. */
-export function jsonOf(total: Totals, missed: readonly string[]): string {
+export function formatJson(total: Totals, missed: readonly string[]): string {
   const { from, seeds, violations, hash } = total;
   return JSON.stringify({
     schema: "quorate.sim/1",
@@ -31,8 +31,8 @@ export function jsonOf(total: Totals, missed: readonly string[]): string {
     seeds,
     violations: violations.length,
     ...rates(total),
-    marks_listed: LISTED.length,
-    marks_hit: LISTED.length - missed.length,
+    marks_listed: REQUIRED_STATES.length,
+    marks_hit: REQUIRED_STATES.length - missed.length,
     hash,
     failed_seeds: violations,
     marks_missed: missed,
@@ -62,7 +62,7 @@ function differing(total: Totals): number {
   return total.violations.filter((v) => v.invariant === "determinism").length;
 }
 
-export function brokenText({ seed, invariant, what }: Broken): string {
+export function formatFailure({ seed, invariant, what }: FailedSeed): string {
   return `seed ${seed}: ${invariant}: ${what.slice(0, WHAT_MAX)}`;
 }
 
@@ -70,13 +70,13 @@ function violationLines({ violations }: Totals): string[] {
   if (violations.length === 0) return ["no invariant violations"];
   return [
     `${violations.length} runs violated an invariant:`,
-    ...violations.slice(0, SHOWN_MAX).map((broken) => `  ${brokenText(broken)}`),
+    ...violations.slice(0, SHOWN_MAX).map((broken) => `  ${formatFailure(broken)}`),
     ...(violations.length > SHOWN_MAX ? ["  ..."] : []),
     "replay one with: npm run -s sim -- --seed N",
   ];
 }
 
-export interface Soaked {
+export interface SoakResult {
   readonly total: Totals;
   readonly missed: readonly string[];
   /** Files of the shrunk runs. */
@@ -85,11 +85,11 @@ export interface Soaked {
 }
 
 /** Formats a soak report as Markdown. */
-export function reportText({ total, missed, kept, interrupted }: Soaked): string {
+export function formatSoakReport({ total, missed, kept, interrupted }: SoakResult): string {
   const isFault = (mark: string) => mark.startsWith("action ") || mark.startsWith("damage ");
-  const rows = (wanted: (mark: string) => boolean) =>
+  const rows = (include: (mark: string) => boolean) =>
     Object.entries(total.marks)
-      .filter(([mark]) => wanted(mark))
+      .filter(([mark]) => include(mark))
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([mark, times]) => `| ${mark} | ${times} |`);
   return [
@@ -102,7 +102,7 @@ export function reportText({ total, missed, kept, interrupted }: Soaked): string
     `- to reproduce: \`npm run -s sim -- --from ${total.from} --seeds ${total.seeds}\``,
     `- commit ${commit()}, Node ${process.version}, ${availableParallelism()} CPUs`,
     ...speedLines(total).map((line) => `- ${line}`),
-    `- states reached: ${LISTED.length - missed.length} of ${LISTED.length} listed${missed.length === 0 ? "" : `; never: ${missed.join(", ")}`}`,
+    `- states reached: ${REQUIRED_STATES.length - missed.length} of ${REQUIRED_STATES.length} listed${missed.length === 0 ? "" : `; never: ${missed.join(", ")}`}`,
     "- mutation test results: [mutants.md](mutants.md)",
     "",
     ...violationLines(total),

@@ -1,5 +1,5 @@
 import { chooseCore, chooseTooFew } from "../checks/core.js";
-import { demandProgress, demandSilence } from "../checks/ending.js";
+import { assertNoCommits, assertProgress } from "../checks/ending.js";
 import { isSettled } from "../checks/rest.js";
 import { Violation } from "../checks/violation.js";
 import type { Action } from "../schedule/action.js";
@@ -7,7 +7,7 @@ import type { SimConfig } from "../schedule/config.js";
 import { drawConfig } from "../schedule/config.js";
 import { plan } from "../schedule/faults.js";
 import { drawSchedule } from "../schedule/schedule.js";
-import { beginWithData } from "../world/before.js";
+import { startUnmanagedCluster } from "../world/before.js";
 import { withoutAmbientClocks } from "../world/forbidden.js";
 import { World } from "../world/world.js";
 
@@ -51,35 +51,35 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedOutcome {
 }
 
 /** Time limit for a bootstrap without faults. */
-const FOUNDING_US = 20_000_000;
+const BOOTSTRAP_US = 20_000_000;
 
 function play(world: World, schedule: readonly Action[]): void {
   let chaos = true;
   const { founded, adopted, detectMs, chaosUs, ending } = world.config;
-  if (adopted) beginWithData(world);
+  if (adopted) startUnmanagedCluster(world);
   for (const machine of world.machines)
     world.after(founded ? 0 : machine.rng.below(detectMs * 500), () => machine.startSidecar());
   if (founded) {
-    world.network.calm = true;
-    world.hurried = true;
-    world.run(FOUNDING_US, () => isSettled(world.machines));
-    world.network.calm = false;
-    world.hurried = false;
+    world.network.faultsDisabled = true;
+    world.isAccelerated = true;
+    world.run(BOOTSTRAP_US, () => isSettled(world.machines));
+    world.network.faultsDisabled = false;
+    world.isAccelerated = false;
   }
-  world.say("--- the faults begin");
+  world.log("--- the faults begin");
   world.chaosFromUs = world.nowUs;
   const before = world.checker.established.size;
   plan(world, schedule, () => chaos);
   world.run(world.nowUs + chaosUs);
   chaos = false;
-  world.orders.resume();
+  world.adminRequests.resume();
   if (before === 0 && world.checker.established.size > 0) world.mark("founded_under_fire");
   if (ending === "too_few") {
     const few = chooseTooFew(world);
-    if (few !== null) demandSilence(world, few);
+    if (few !== null) assertNoCommits(world, few);
     return;
   }
   const core = chooseCore(world);
   if (core === null) world.mark("no_core_left");
-  else demandProgress(world, core);
+  else assertProgress(world, core);
 }

@@ -1,4 +1,4 @@
-import type { Batch, Work } from "./batch.js";
+import type { Batch, WorkerResult } from "./batch.js";
 import { runBatch } from "./batch.js";
 
 /** A pool worker: receives batches, sends results, and exits with its parent. */
@@ -6,7 +6,7 @@ process.on("message", (batch: Batch) => {
   const before = process.cpuUsage();
   const outcome = runBatch(batch);
   const { user, system } = process.cpuUsage(before);
-  process.send?.({ ...outcome, cpuMs: (user + system) / 1000 } satisfies Work);
+  process.send?.({ ...outcome, cpuMs: (user + system) / 1000 } satisfies WorkerResult);
 });
 process.on("disconnect", () => process.exit(0));
 // Ctrl-C signals the whole process group. A worker finishes its batch and exits when the parent disconnects.

@@ -2,7 +2,7 @@ import { subsetsOfSize } from "../../../src/core/quorum/alike.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { perLeader } from "../../core/policy_oracle.js";
 import { Rng } from "../world/prng.js";
-import { withAnyRules } from "./rules.js";
+import { withArbitraryRulesets } from "./rules.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
 export const CONFIG_VERSION = 8;
@@ -131,33 +131,33 @@ const SWARM_KINDS = [
 const LEASE_KINDS = ["suspend", "pause_postgres", "clock_jump"] as const;
 
 /** A sidecar restart that leaves PostgreSQL running. Selected independently, and more often than the other kinds. */
-const ON_PURPOSE = ["sidecar_leaves"] as const;
+const RESTART_KINDS = ["sidecar_leaves"] as const;
 
 /** Messages from an unknown node. Selected independently. */
-const STRANGERS = ["stranger"] as const;
+const UNKNOWN_NODE_KINDS = ["stranger"] as const;
 
 /** Full disks. Selected independently. */
-const ROOM = ["disk_full"] as const;
+const DISK_SPACE_KINDS = ["disk_full"] as const;
 
 /** DNS outages. Selected independently. */
-const NAMES = ["names_lost"] as const;
+const DNS_KINDS = ["names_lost"] as const;
 
 /** Faults that health probes detect. Selected independently. */
-const UNHEALTHY = ["storage_hangs", "refuses_connections"] as const;
+const UNHEALTHY_KINDS = ["storage_hangs", "refuses_connections"] as const;
 
 /** Leader faults that the other nodes detect. The rest of `LEADER_FAULTS` need a leader that monitors its progress. */
 const CRASHES = ["postmaster_killed", "host_crashes", "partitioned"] as const;
-export const LEADER_FAULTS = [...CRASHES, ...UNHEALTHY, "postgres_frozen", "replication_cut"] as const;
+export const LEADER_FAULTS = [...CRASHES, ...UNHEALTHY_KINDS, "postgres_frozen", "replication_cut"] as const;
 export type LeaderFault = (typeof LEADER_FAULTS)[number];
 
 export const FAULT_KINDS = [
   ...SWARM_KINDS,
   ...LEASE_KINDS,
-  ...ON_PURPOSE,
-  ...STRANGERS,
-  ...ROOM,
-  ...NAMES,
-  ...UNHEALTHY,
+  ...RESTART_KINDS,
+  ...UNKNOWN_NODE_KINDS,
+  ...DISK_SPACE_KINDS,
+  ...DNS_KINDS,
+  ...UNHEALTHY_KINDS,
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -185,7 +185,7 @@ const MACHINES_MAX = 7;
 const CLOCK_PPM_MAX = 499;
 
 /** Maximum number of actions of each kind in a run. */
-const MOST: Readonly<Record<FaultKind, number>> = {
+const MAX_ACTIONS: Readonly<Record<FaultKind, number>> = {
   machine_dies: 6,
   sidecar_dies: 6,
   postgres_dies: 6,
@@ -225,7 +225,7 @@ const MOST: Readonly<Record<FaultKind, number>> = {
 /**
  * Faults that remove a vote permanently. They are rarer, since most runs would otherwise end without a possible leader.
  */
-const LASTING: ReadonlySet<FaultKind> = new Set(["data_lost", "wiped", "state_torn", "restored"]);
+const PERMANENT_KINDS: ReadonlySet<FaultKind> = new Set(["data_lost", "wiped", "state_torn", "restored"]);
 
 function policyFor(rng: Rng, nodes: number): Policy {
   if (rng.below(3) === 0) return "majority";
@@ -251,23 +251,23 @@ function faultsFor(rng: Rng): Record<FaultKind, number> {
   const faults = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, 0])) as Record<FaultKind, number>;
   for (let i = rng.between(2, 7); i > 0; i--) {
     const kind = rng.pick(SWARM_KINDS);
-    if (LASTING.has(kind) && rng.below(3) !== 0) continue;
-    faults[kind] = rng.between(1, MOST[kind]);
+    if (PERMANENT_KINDS.has(kind) && rng.below(3) !== 0) continue;
+    faults[kind] = rng.between(1, MAX_ACTIONS[kind]);
   }
   return faults;
 }
 
 /** A rate that is zero in most seeds. */
-function rare(rng: Rng, odds: number, most: number): number {
-  return rng.below(odds) === 0 ? rng.between(1, most) : 0;
+function rare(rng: Rng, odds: number, max: number): number {
+  return rng.below(odds) === 0 ? rng.between(1, max) : 0;
 }
 
 /** Each feature has its own generator, so that adding one does not change the runs of existing seeds. */
 export function drawConfig(seed: number): SimConfig {
-  const older = withStrangers(
-    withData(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
+  const older = withUnknownNodes(
+    withRewinds(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
   );
-  const slow = withSlowMachines(withoutNames(withFullDisks(withDataBefore(withAnyRules(older)))));
+  const slow = withSlowMachines(withDnsOutages(withFullDisks(withAdoption(withArbitraryRulesets(older)))));
   return withLeaderFault(withUnhealthyServers(slow));
 }
 
@@ -276,7 +276,7 @@ function withUnhealthyServers(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "unhealthy servers");
   if (!config.progress || rng.below(3) !== 0) return config;
   const faults = { ...config.faults };
-  for (const kind of UNHEALTHY) faults[kind] = rng.between(0, MOST[kind]);
+  for (const kind of UNHEALTHY_KINDS) faults[kind] = rng.between(0, MAX_ACTIONS[kind]);
   return { ...config, faults };
 }
 
@@ -295,10 +295,10 @@ function withSlowReplay(config: SimConfig): SimConfig {
 }
 
 /** A quarter of the seeds have a DNS outage, and most of those also restart a sidecar. */
-function withoutNames(config: SimConfig): SimConfig {
+function withDnsOutages(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "names");
   if (rng.below(4) !== 0) return config;
-  const faults = { ...config.faults, names_lost: rng.between(1, MOST.names_lost) };
+  const faults = { ...config.faults, names_lost: rng.between(1, MAX_ACTIONS.names_lost) };
   if (rng.below(4) !== 0) faults.sidecar_dies = Math.max(faults.sidecar_dies, 2);
   return { ...config, faults };
 }
@@ -314,18 +314,18 @@ function withSlowMachines(config: SimConfig): SimConfig {
 function withFullDisks(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "full disks");
   if (rng.below(4) !== 0) return config;
-  return { ...config, faults: { ...config.faults, disk_full: rng.between(1, MOST.disk_full) } };
+  return { ...config, faults: { ...config.faults, disk_full: rng.between(1, MAX_ACTIONS.disk_full) } };
 }
 
 /**
  * Half of the seeds that bootstrap under faults adopt an existing PostgreSQL. They exclude permanent damage, because
  * only one node has the newest WAL until a quorum has replicated it.
  */
-function withDataBefore(config: SimConfig): SimConfig {
+function withAdoption(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "before");
   if (config.founded || rng.below(2) === 0) return config;
   const faults = { ...config.faults };
-  for (const kind of LASTING) faults[kind] = 0;
+  for (const kind of PERMANENT_KINDS) faults[kind] = 0;
   const { witnesses, neverLead, policy } = config;
   return {
     ...config,
@@ -341,23 +341,23 @@ function withDataBefore(config: SimConfig): SimConfig {
  * In a quarter of the bootstrapped seeds, an unknown node sends arbitrary messages. Before bootstrap, an empty node
  * would trust any report of an existing cluster and never bootstrap.
  */
-function withStrangers(config: SimConfig): SimConfig {
+function withUnknownNodes(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "strangers");
   if (!config.founded || rng.below(4) !== 0) return config;
-  return { ...config, faults: { ...config.faults, stranger: rng.between(1, MOST.stranger) } };
+  return { ...config, faults: { ...config.faults, stranger: rng.between(1, MAX_ACTIONS.stranger) } };
 }
 
 /** In a third of the seeds, operators restart sidecars while PostgreSQL keeps running. */
 function withRestarts(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "restarts");
   if (rng.below(3) !== 0) return config;
-  const faults = { ...config.faults, sidecar_leaves: rng.between(1, MOST.sidecar_leaves) };
-  if (rng.below(2) === 0) faults.sidecar_dies = Math.max(faults.sidecar_dies, rng.between(1, MOST.sidecar_dies));
+  const faults = { ...config.faults, sidecar_leaves: rng.between(1, MAX_ACTIONS.sidecar_leaves) };
+  if (rng.below(2) === 0) faults.sidecar_dies = Math.max(faults.sidecar_dies, rng.between(1, MAX_ACTIONS.sidecar_dies));
   return { ...config, faults };
 }
 
 /** Defaults for a seed without leases, witnesses or scenes. */
-export const NOTHING_MORE = {
+export const FEATURE_DEFAULTS = {
   leases: false,
   progress: false,
   clocks: "within",
@@ -386,7 +386,7 @@ function withLeases(config: SimConfig): SimConfig {
   const faults = { ...config.faults };
   for (const kind of LEASE_KINDS) {
     if (kind === "clock_jump" && clocks === "within") continue;
-    if (rng.below(3) === 0) faults[kind] = rng.between(1, MOST[kind]);
+    if (rng.below(3) === 0) faults[kind] = rng.between(1, MAX_ACTIONS[kind]);
   }
   const scenes = Array.from({ length: rng.between(0, 3) }, () => rng.pick(LEASE_SCENES));
   const lowered = detectMs === 3000 && rng.below(2) === 0;
@@ -415,8 +415,8 @@ function withWitnesses(config: SimConfig): SimConfig {
   if (kind === "none" || (typeof config.policy === "object" && "leaders" in config.policy)) return config;
   const { founders } = config;
   let witnesses = 0;
-  const most = Math.max(1, founders - 2);
-  if (kind === "witnesses") for (let i = rng.between(1, most); i > 0; i--) witnesses |= 1 << rng.below(founders);
+  const max = Math.max(1, founders - 2);
+  if (kind === "witnesses") for (let i = rng.between(1, max); i > 0; i--) witnesses |= 1 << rng.below(founders);
   const policy: Policy = rng.below(2) === 0 ? { at_least: 2 } : config.policy;
   const scene = kind === "witnesses" ? "newest_on_a_witness" : "newest_on_an_ineligible";
   const scenes = [...config.scenes, ...Array.from({ length: rng.between(1, 2) }, () => scene as SceneKind)];
@@ -424,7 +424,7 @@ function withWitnesses(config: SimConfig): SimConfig {
 }
 
 /** Half of the seeds have pg_rewind, and in most of those the database is large enough that a rewind beats a clone. */
-function withData(config: SimConfig): SimConfig {
+function withRewinds(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "data");
   if (rng.below(2) === 0) return config;
   const dataBytes = rng.pick([2 ** 24, 2 ** 34, 2 ** 34, 2 ** 34]);
@@ -486,7 +486,7 @@ function drawBase(seed: number): SimConfig {
     faults: faultsFor(rng),
     writes: rng.between(20, 80),
     reads: rng.between(0, 20),
-    ...NOTHING_MORE,
+    ...FEATURE_DEFAULTS,
     observers: Array.from({ length: nodes - founders }, (_, i) => `n${founders + i + 1}`).filter(
       (_, i) => (seed + i) % 3 === 0,
     ),

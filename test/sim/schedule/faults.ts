@@ -1,16 +1,16 @@
 import type { RestartRecord } from "../../../src/core/messages/postgres_facts.js";
-import { leaveStageOf } from "../../../src/core/sidecar_restart/leave.js";
+import { detachStageOf } from "../../../src/core/sidecar_restart/leave.js";
 import { restartRecordOf } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
 import { mustFenceWithinMs } from "../../../src/core/term/lease_limits.js";
 import type { Machine } from "../world/machine.js";
-import { strangerSpeaks } from "../world/stranger.js";
+import { sendFromUnknownNode } from "../world/stranger.js";
 import type { World } from "../world/world.js";
 import type { Action } from "./action.js";
 import { LEADER } from "./action.js";
 
 /** How often a restarting sidecar checks whether the core allows it to exit. */
-const LEAVE_LOOK_US = 5_000;
+const EXIT_POLL_US = 5_000;
 
 /** Schedules every action. */
 export function plan(world: World, schedule: readonly Action[], active: () => boolean): void {
@@ -18,7 +18,7 @@ export function plan(world: World, schedule: readonly Action[], active: () => bo
     if (action.kind === "restored") planSnapshot(world, action.node, action.at / 2);
     world.after(action.at, () => {
       if (!active()) return;
-      if (ENDS_A_SIDECAR.has(action.kind) && isRemembering(world)) {
+      if (ENDS_A_SIDECAR.has(action.kind) && hasUndetectedRestore(world)) {
         world.mark("left_out_while_remembering");
         return;
       }
@@ -49,24 +49,26 @@ const ENDS_A_SIDECAR: ReadonlySet<string> = new Set([
   ...["data_lost", "wiped", "state_torn"],
 ]);
 
-function isRemembering(world: World): boolean {
-  return world.machines.some((m) => !knowsItsPast(m));
+function hasUndetectedRestore(world: World): boolean {
+  return world.machines.some((m) => !hasRecoveredPromise(m));
 }
 
 /** Whether a restored node has recovered the promise that it lost. */
-function knowsItsPast({ past, disk }: Machine): boolean {
-  if (past === null) return true;
-  return disk?.promises.some((p) => p.term === past.term && p.sidecarStart === past.sidecarStart) === true;
+function hasRecoveredPromise({ lostPromise, disk }: Machine): boolean {
+  if (lostPromise === null) return true;
+  return (
+    disk?.promises.some((p) => p.term === lostPromise.term && p.sidecarStart === lostPromise.sidecarStart) === true
+  );
 }
 
 /** Whether a restored machine has regained its vote. */
 export function hasCaughtUp(machine: Machine): boolean {
-  return machine.past === null || (knowsItsPast(machine) && machine.disk?.nonVoter === false);
+  return machine.lostPromise === null || (hasRecoveredPromise(machine) && machine.disk?.nonVoter === false);
 }
 
 function planSnapshot(world: World, node: number, at: number): void {
   world.after(at, () => {
-    const machine = world.machine(node === LEADER ? leaderNow(world) : node);
+    const machine = world.machine(node === LEADER ? currentLeader(world) : node);
     machine.takeSnapshot();
   });
 }
@@ -77,7 +79,7 @@ function restore(world: World, machine: Machine, forUs: number): void {
   if (snapshot === null || disk === null || persistFails > 0 || world.machines.some((m) => m.damaged)) return;
   const last = disk.promises.at(-1);
   // All other nodes must be running and must have observed the promise that will be lost.
-  const remembered = world.machines.every((m) => {
+  const isDetectable = world.machines.every((m) => {
     if (m === machine) return true;
     const known = m.loop?.state.volatile.peers[machine.id];
     return (
@@ -87,16 +89,16 @@ function restore(world: World, machine: Machine, forUs: number): void {
       known.seen.sidecarStart === last.sidecarStart
     );
   });
-  if (!remembered || last === undefined || snapshot.disk.promise.term >= disk.promise.term) return;
+  if (!isDetectable || last === undefined || snapshot.disk.promise.term >= disk.promise.term) return;
   world.mark("damage restored");
   machine.damaged = true;
-  machine.past = last;
-  machine.dieMachine(forUs);
+  machine.lostPromise = last;
+  machine.crashMachine(forUs);
   if (machine.postgres.flushed !== null)
-    machine.formerCopies.push({ incarnation: disk.incarnation, tip: machine.postgres.flushed });
+    machine.destroyedWal.push({ incarnation: disk.incarnation, tip: machine.postgres.flushed });
   machine.disk = snapshot.disk;
   machine.postgres.restore(snapshot.flushed);
-  world.promises.forgetWord(machine);
+  world.promises.resetAfterRestore(machine);
 }
 
 function apply(world: World, action: Action): void {
@@ -111,46 +113,49 @@ function apply(world: World, action: Action): void {
       world.clients.cancel();
       return;
     case "change":
-      world.operators.ask(world.machine(action.node === LEADER ? leaderNow(world) : action.node), action);
+      world.operators.requestChange(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
       return;
     case "order":
-      world.orders.give(world.machine(action.node === LEADER ? leaderNow(world) : action.node), action);
+      world.adminRequests.send(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
       return;
     case "stranger":
-      return strangerSpeaks(world.machine(action.node === LEADER ? leaderNow(world) : action.node), action.draw);
+      return sendFromUnknownNode(
+        world.machine(action.node === LEADER ? currentLeader(world) : action.node),
+        action.draw,
+      );
     case "cut": {
       const { what, forUs } = action;
-      const from = maskNow(world, action.from);
-      const to = maskNow(world, action.to);
-      world.say(`cut ${what} ${names(world, from)} -> ${names(world, to)} for ${ms(forUs)}`);
+      const from = resolveMask(world, action.from);
+      const to = resolveMask(world, action.to);
+      world.log(`cut ${what} ${formatMask(world, from)} -> ${formatMask(world, to)} for ${ms(forUs)}`);
       world.network.cut(what, from, to, 1);
       world.after(forUs, () => {
-        if (!world.network.calm) world.network.cut(what, from, to, -1);
+        if (!world.network.faultsDisabled) world.network.cut(what, from, to, -1);
       });
       return;
     }
     case "clog": {
-      const from = maskNow(world, action.from);
-      world.say(`clog ${names(world, from)} -> ${names(world, action.to)} for ${ms(action.forUs)}`);
+      const from = resolveMask(world, action.from);
+      world.log(`clog ${formatMask(world, from)} -> ${formatMask(world, action.to)} for ${ms(action.forUs)}`);
       world.network.clog(from, action.to, action.forUs);
       return;
     }
     case "names_lost":
-      world.say(`names do not resolve for ${ms(action.forUs)}`);
-      return world.network.loseNames(action.forUs);
+      world.log(`names do not resolve for ${ms(action.forUs)}`);
+      return world.network.failDns(action.forUs);
     case "all_die":
       for (const machine of world.machines) {
         const us = machine.rng.below(action.spreadUs + 1);
-        machine.dieMachine(action.forUs + us);
+        machine.crashMachine(action.forUs + us);
       }
       return;
     default:
-      applyTo(world, world.machine(action.node === LEADER ? leaderNow(world) : action.node), action);
+      applyTo(world, world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
   }
 }
 
 /** The most recently established leader, or the first machine if there has been none. */
-function leaderNow(world: World): number {
+function currentLeader(world: World): number {
   let newest = 0n;
   let leader = 0;
   for (const [term, { machine }] of world.checker.established) {
@@ -161,12 +166,12 @@ function leaderNow(world: World): number {
   return leader;
 }
 
-function maskNow(world: World, mask: number): number {
-  return mask === LEADER ? 1 << leaderNow(world) : mask;
+function resolveMask(world: World, mask: number): number {
+  return mask === LEADER ? 1 << currentLeader(world) : mask;
 }
 
 type OnNode = Exclude<Extract<Action, { readonly node: number }>, { readonly kind: "change" | "order" | "stranger" }>;
-type Lasting = Exclude<OnNode, { readonly kind: "dies_at_effect" | "slot_lost" | "clock_jump" }>;
+type TimedAction = Exclude<OnNode, { readonly kind: "dies_at_effect" | "slot_lost" | "clock_jump" }>;
 
 function applyTo(world: World, machine: Machine, action: OnNode): void {
   if (action.kind === "slot_lost") {
@@ -177,22 +182,22 @@ function applyTo(world: World, machine: Machine, action: OnNode): void {
     if (machine.loop === null) return;
     machine.effectsLeft = action.effects;
     machine.dieAtEffect = () => {
-      if (action.what === "sidecar") machine.dieSidecar(action.forUs);
-      else machine.dieMachine(action.forUs);
+      if (action.what === "sidecar") machine.crashSidecar(action.forUs);
+      else machine.crashMachine(action.forUs);
     };
-  } else applyLasting(world, machine, action);
+  } else applyTimed(world, machine, action);
 }
 
-function applyLasting(world: World, machine: Machine, action: Lasting): void {
+function applyTimed(world: World, machine: Machine, action: TimedAction): void {
   const { forUs } = action;
-  world.say(`${action.kind} ${machine.id} for ${ms(forUs)}`);
+  world.log(`${action.kind} ${machine.id} for ${ms(forUs)}`);
   switch (action.kind) {
     case "machine_dies":
-      return machine.dieMachine(forUs);
+      return machine.crashMachine(forUs);
     case "sidecar_dies":
-      return machine.dieSidecar(forUs);
+      return machine.crashSidecar(forUs);
     case "sidecar_leaves":
-      return leave(world, machine, forUs);
+      return restartSidecar(world, machine, forUs);
     case "postgres_dies":
       return machine.postgres.killPostmaster();
     case "shutdown":
@@ -207,7 +212,7 @@ function applyLasting(world: World, machine: Machine, action: Lasting): void {
       return machine.pauseSidecar(forUs);
     case "disk_hangs":
       machine.diskHangsUntilUs = world.nowUs + forUs;
-      return machine.postgres.probes.disturbed();
+      return machine.postgres.probes.faultStarted();
     case "storage_hangs":
       return machine.hangStorage(forUs);
     case "refuses_connections":
@@ -235,44 +240,44 @@ function applyLasting(world: World, machine: Machine, action: Lasting): void {
 
 /** Only reports the lack of disk space. Operation failures are injected independently. */
 function fillDisk(world: World, machine: Machine, forUs: number): void {
-  for (const each of world.machines) tellRoom(each, each === machine ? 2 ** 20 : 2 ** 40);
-  world.after(forUs, () => tellRoom(machine, 2 ** 40));
+  for (const each of world.machines) reportDiskSpace(each, each === machine ? 2 ** 20 : 2 ** 40);
+  world.after(forUs, () => reportDiskSpace(machine, 2 ** 40));
 }
 
-function tellRoom(machine: Machine, freeBytes: number): void {
+function reportDiskSpace(machine: Machine, freeBytes: number): void {
   const room = { freeBytes, lacking: freeBytes < 2 ** 25 };
   if (machine.loop !== null)
-    machine.whenAwake(() => machine.deliver({ kind: "postgres", report: { kind: "room_seen", room } }));
+    machine.whenAwake(() => machine.deliver({ kind: "postgres", report: { kind: "room_seen", diskSpace: room } }));
 }
 
 /** Restarts the sidecar, which announces its downtime to the others and leaves PostgreSQL running. */
-function leave(world: World, machine: Machine, forUs: number): void {
+function restartSidecar(world: World, machine: Machine, forUs: number): void {
   const { loop, boot } = machine;
   if (loop === null) return;
   machine.whenAwake(() => {
     machine.deliver({ kind: "leave", backWithinMs: loop.state.config.timings.backWithinMs });
-    const look = () => {
+    const poll = () => {
       if (machine.boot !== boot) return;
-      const departure = leaveStageOf(loop.state);
+      const departure = detachStageOf(loop.state);
       if (!loop.settled || departure === "waits") {
-        world.after(LEAVE_LOOK_US, () => machine.whenAwake(look));
+        world.after(EXIT_POLL_US, () => machine.whenAwake(poll));
         return;
       }
       if (departure === "fences") {
         machine.postgres.operations.watched = false;
         machine.postgres.kill("the sidecar may not leave it");
       }
-      machine.left = departure === "leaves";
-      if (machine.left) machine.fuse.leave(leftBehindBy(loop.state, machine.nowMs()));
+      machine.isPlannedRestart = departure === "leaves";
+      if (machine.isPlannedRestart) machine.watchdog.leave(buildRestartRecord(loop.state, machine.nowMs()));
       machine.endSidecar();
       machine.restartSidecarAfter(forUs);
     };
-    world.after(machine.rng.between(1_000, 50_000), () => machine.whenAwake(look));
+    world.after(machine.rng.between(1_000, 50_000), () => machine.whenAwake(poll));
   });
 }
 
 /** Builds the restart record in the same way as the real sidecar. */
-function leftBehindBy(state: State, nowMs: number): RestartRecord | null {
+function buildRestartRecord(state: State, nowMs: number): RestartRecord | null {
   return restartRecordOf(state, nowMs + Math.min(state.config.timings.backWithinMs, mustFenceWithinMs(state, nowMs)));
 }
 
@@ -305,17 +310,17 @@ function damage(
   }
   machine.damaged = true;
   world.mark(`damage ${kind}`);
-  machine.dieMachine(forUs);
+  machine.crashMachine(forUs);
   const { postgres } = machine;
   const copy = postgres.flushed;
   if (kind !== "state_torn" && copy !== null && machine.disk !== null)
-    machine.formerCopies.push({ incarnation: machine.disk.incarnation, tip: copy });
+    machine.destroyedWal.push({ incarnation: machine.disk.incarnation, tip: copy });
   if (kind === "state_torn") machine.stateTorn = true;
-  else postgres.forget();
+  else postgres.wipe();
   if (kind === "wiped") machine.disk = null;
 }
 
-function names(world: World, mask: number): string {
+function formatMask(world: World, mask: number): string {
   return world.machines
     .filter((m) => (mask & (1 << m.index)) !== 0)
     .map((m) => m.id)

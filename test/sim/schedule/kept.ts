@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { replay } from "../../datadriven/replay.js";
 import type { Action } from "./action.js";
 import type { SimConfig } from "./config.js";
-import { NOTHING_MORE } from "./config.js";
+import { FEATURE_DEFAULTS } from "./config.js";
 import { parseScenario, scenarioLines } from "./scenario_text.js";
 
 export interface Scenario {
@@ -16,7 +16,7 @@ export interface Scenario {
  * A run that once violated an invariant. Its schedule is saved, so changes to the generator do not affect it. Only new
  * random draws within the simulation, such as an additional latency, can change it.
  */
-export interface Kept extends Scenario {
+export interface SavedRun extends Scenario {
   readonly seed: number;
   readonly invariant: string;
   readonly what: string;
@@ -32,42 +32,42 @@ export const OPEN = fileURLToPath(new URL("../seeds/open/", import.meta.url));
 const DRAWS = 10;
 
 /** The runs in `seeds/` or `seeds/open`. */
-export function keptRuns(which: "." | "open" = "."): { readonly name: string; readonly kept: Kept }[] {
-  const folder = fileURLToPath(new URL(`../seeds/${which}/`, import.meta.url));
-  return (existsSync(folder) ? readdirSync(folder) : [])
+export function savedRuns(which: "." | "open" = "."): { readonly name: string; readonly kept: SavedRun }[] {
+  const dir = fileURLToPath(new URL(`../seeds/${which}/`, import.meta.url));
+  return (existsSync(dir) ? readdirSync(dir) : [])
     .filter((name) => /\.(json|txt)$/.test(name))
     .sort()
-    .map((name) => ({ name, kept: keptIn(join(folder, name)) }));
+    .map((name) => ({ name, kept: readSavedRun(join(dir, name)) }));
 }
 
 /** @throws Error if the file cannot be read. */
-export function keptIn(path: string): Kept {
+export function readSavedRun(path: string): SavedRun {
   const text = readFileSync(path, "utf8");
   if (!path.endsWith(".json")) return parseScript(text);
-  const kept = JSON.parse(text) as Kept;
-  return { ...kept, config: { ...NOTHING_MORE, ...kept.config } };
+  const kept = JSON.parse(text) as SavedRun;
+  return { ...kept, config: { ...FEATURE_DEFAULTS, ...kept.config } };
 }
 
 /**
  * Writes a run and its current trace as a data-driven script.
  * @returns the path written.
  */
-export function keepScript(kept: Kept, folder: string = SCRIPTS): string {
-  const path = join(folder, `sim_${kept.invariant.toLowerCase()}_${kept.seed}.txt`);
-  mkdirSync(folder, { recursive: true });
+export function saveScript(kept: SavedRun, dir: string = SCRIPTS): string {
+  const path = join(dir, `sim_${kept.invariant.toLowerCase()}_${kept.seed}.txt`);
+  mkdirSync(dir, { recursive: true });
   writeFileSync(path, replay(scriptText(kept)));
   return path;
 }
 
-export function scriptText({ seed, invariant, what, note, config, schedule }: Kept): string {
+export function scriptText({ seed, invariant, what, note, config, schedule }: SavedRun): string {
   const head = [`# ${note}`, `# Seed ${seed} of the simulator broke ${invariant}: ${what.split("\n", 1)[0] ?? ""}`];
   return [...head, "", `simulate ${DRAWS}`, ...scenarioLines({ config, schedule }), ""].join("\n");
 }
 
-function parseScript(text: string): Kept {
-  const found = /^# (.*)\n# Seed (\d+) of the simulator broke (\w+): (.*)\n\nsimulate.*\n([\s\S]*)/.exec(text);
-  if (found === null) throw new Error("could not parse the script of a shrunk run");
-  const [, note = "", seed = "", invariant = "", what = "", rest = ""] = found;
+function parseScript(text: string): SavedRun {
+  const match = /^# (.*)\n# Seed (\d+) of the simulator broke (\w+): (.*)\n\nsimulate.*\n([\s\S]*)/.exec(text);
+  if (match === null) throw new Error("could not parse the script of a shrunk run");
+  const [, note = "", seed = "", invariant = "", what = "", rest = ""] = match;
   const lines =
     rest
       .split(/^----$/m)[0]

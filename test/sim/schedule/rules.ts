@@ -1,5 +1,5 @@
 import type { Member } from "../../../src/core/ruleset/ruleset.js";
-import { drawLivablePolicy } from "../../core/draw_policy.js";
+import { drawEnforceablePolicy } from "../../core/draw_policy.js";
 import { Rng } from "../world/prng.js";
 import type { Action } from "./action.js";
 import { LEADER, RULE_KINDS } from "./action.js";
@@ -9,7 +9,7 @@ import type { SimConfig } from "./config.js";
 export const NO_ZONE = "-";
 
 /** A third of the seeds use an arbitrary policy, ineligible nodes and priorities, all of which operators change. */
-export function withAnyRules(config: SimConfig): SimConfig {
+export function withArbitraryRulesets(config: SimConfig): SimConfig {
   const rng = new Rng(config.seed, "any rules");
   if (rng.below(3) !== 0) return config;
   const zones = config.zones.map((zone) => (rng.below(2) === 0 ? zone : rng.pick(["a", "b", "c", "c", NO_ZONE])));
@@ -31,7 +31,7 @@ export function withAnyRules(config: SimConfig): SimConfig {
     preferred,
     anyRules: true,
     progress: true,
-    policy: drawLivablePolicy(rng, cohort),
+    policy: drawEnforceablePolicy(rng, cohort),
   };
 }
 
@@ -40,7 +40,7 @@ export function labelsIn(zone: string): Readonly<Record<string, string>> {
 }
 
 /** Additional changes of policy, labels and priorities. */
-export function drawRuleChanges({ seed, anyRules, chaosUs, detectMs }: SimConfig): Action[] {
+export function drawRulesetChanges({ seed, anyRules, chaosUs, detectMs }: SimConfig): Action[] {
   const rng = new Rng(seed, "changes of any rules");
   if (!anyRules || rng.below(3) === 0) return [];
   return Array.from({ length: rng.between(1, 6) }, () => ({

@@ -7,23 +7,23 @@
  *   latencyUs 170..2170
  *   385.943 pause node=leader for=491.508ms
  *
- * Fields are omitted if they are 0, false, equal to `NOTHING_MORE`, or read only by `drawSchedule`. Actions refer to
+ * Fields are omitted if they are 0, false, equal to `FEATURE_DEFAULTS`, or read only by `drawSchedule`. Actions refer to
  * nodes by name and give times in ms.
  */
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import { type Action, LEADER } from "./action.js";
-import { CONFIG_VERSION, drawConfig, NOTHING_MORE, type SimConfig } from "./config.js";
+import { CONFIG_VERSION, drawConfig, FEATURE_DEFAULTS, type SimConfig } from "./config.js";
 import type { Scenario } from "./kept.js";
 
 type Value = SimConfig[keyof SimConfig];
 
 /** Only `drawSchedule` reads these. */
-const OF_THE_DRAW: ReadonlySet<string> = new Set(["version", "faults", "writes", "reads", "changes"]);
+const GENERATOR_FIELDS: ReadonlySet<string> = new Set(["version", "faults", "writes", "reads", "changes"]);
 const LEADER_NAME = "leader";
 
 export function scenarioLines({ config, schedule }: Scenario): string[] {
   const fields = Object.entries(config).filter(
-    ([name, value]) => !OF_THE_DRAW.has(name) && !isOff(name, value as Value),
+    ([name, value]) => !GENERATOR_FIELDS.has(name) && !isDefault(name, value as Value),
   );
   return [...fields.map(([name, value]) => `${name} ${valueText(value as Value)}`), ...schedule.map(actionText)];
 }
@@ -32,7 +32,7 @@ export function scenarioLines({ config, schedule }: Scenario): string[] {
 export function parseScenario(lines: readonly string[]): Scenario {
   const config: Record<string, unknown> = {};
   const template = drawConfig(1);
-  for (const [name, value] of Object.entries(template) as [string, Value][]) config[name] = whenLeftOut(name, value);
+  for (const [name, value] of Object.entries(template) as [string, Value][]) config[name] = defaultValue(name, value);
   const schedule: Action[] = [];
   for (const line of lines) {
     const [head = "", ...words] = line.trim().split(/\s+/);
@@ -40,24 +40,24 @@ export function parseScenario(lines: readonly string[]): Scenario {
     else if (head in template) config[head] = parseValue(words);
     else throw new Error(`unknown field '${head}': ${line}`);
   }
-  const missing = Object.keys(template).find((name) => config[name] === undefined && !OF_THE_DRAW.has(name));
+  const missing = Object.keys(template).find((name) => config[name] === undefined && !GENERATOR_FIELDS.has(name));
   if (missing !== undefined) throw new Error(`missing field ${missing}`);
-  const drawn = { version: CONFIG_VERSION, faults: none(template.faults), writes: 0, reads: 0, changes: 0 };
+  const drawn = { version: CONFIG_VERSION, faults: zeroCounts(template.faults), writes: 0, reads: 0, changes: 0 };
   return { config: { ...(config as unknown as SimConfig), ...drawn }, schedule };
 }
 
-function none<K extends string>(faults: Readonly<Record<K, number>>): Record<K, number> {
+function zeroCounts<K extends string>(faults: Readonly<Record<K, number>>): Record<K, number> {
   return Object.fromEntries(Object.keys(faults).map((kind) => [kind, 0])) as Record<K, number>;
 }
 
-const USUAL: Readonly<Partial<Record<string, Value>>> = NOTHING_MORE;
+const DEFAULTS: Readonly<Partial<Record<string, Value>>> = FEATURE_DEFAULTS;
 
-function isOff(name: string, value: Value): boolean {
-  return value === 0 || value === false || JSON.stringify(value) === JSON.stringify(USUAL[name]);
+function isDefault(name: string, value: Value): boolean {
+  return value === 0 || value === false || JSON.stringify(value) === JSON.stringify(DEFAULTS[name]);
 }
 
-function whenLeftOut(name: string, value: Value): Value | undefined {
-  const usual = USUAL[name];
+function defaultValue(name: string, value: Value): Value | undefined {
+  const usual = DEFAULTS[name];
   if (usual !== undefined) return usual;
   return typeof value === "number" ? 0 : typeof value === "boolean" ? false : undefined;
 }

@@ -100,10 +100,10 @@ function divergedComesBack(rng: Rng, { nodes, detectMs, chaosUs }: SimConfig): A
   ];
 }
 
-/** Only `keepers` receive the leader's WAL for a while. Then the leader crashes and the links are restored. */
-function newestOn(keepers: number, at: number, rng: Rng, { nodes, detectMs }: SimConfig): Action[] {
+/** Only `receivers` receive the leader's WAL for a while. Then the leader crashes and the links are restored. */
+function newestOn(receivers: number, at: number, rng: Rng, { nodes, detectMs }: SimConfig): Action[] {
   const detectUs = detectMs * 1000;
-  const others = (2 ** nodes - 1) & ~keepers;
+  const others = (2 ** nodes - 1) & ~receivers;
   const cutUs = rng.between(detectUs / 4, detectUs / 2);
   const write = (): Action => ({ at: at + rng.below(cutUs), kind: "write", client: 0 });
   return [

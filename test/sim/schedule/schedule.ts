@@ -1,10 +1,10 @@
-import { drawOrders, drawRestarts } from "../world/orders.js";
+import { drawAdminRequests, drawRestarts } from "../world/orders.js";
 import { Rng } from "../world/prng.js";
 import type { Action } from "./action.js";
 import { CHANGE_KINDS, LEADER } from "./action.js";
 import type { FaultKind, SimConfig } from "./config.js";
 import { FAULT_KINDS } from "./config.js";
-import { drawRuleChanges } from "./rules.js";
+import { drawRulesetChanges } from "./rules.js";
 import { drawScenes } from "./scenes.js";
 
 const UNHEALTHY_MAX_US = 10_000_000;
@@ -21,8 +21,8 @@ export function drawSchedule(config: SimConfig): Action[] {
     actions.push({ at: clients.below(config.chaosUs), kind: "write", client: clients.below(4) });
   for (let i = 0; i < config.reads; i++)
     actions.push({ at: clients.below(config.chaosUs), kind: "read", client: clients.below(4) });
-  actions.push(...drawChanges(config), ...drawScenes(config), ...drawOrders(config), ...drawRestarts(config));
-  actions.push(...drawRuleChanges(config));
+  actions.push(...drawChanges(config), ...drawScenes(config), ...drawAdminRequests(config), ...drawRestarts(config));
+  actions.push(...drawRulesetChanges(config));
   return actions.sort((a, b) => a.at - b.at);
 }
 

@@ -3,40 +3,40 @@ import type { Slots } from "./slots.js";
 import { holds, lsnOf } from "./wal.js";
 
 /** Suffix of a candidate's application_name during catch-up, which keeps it from counting as a follower. */
-export const CATCHES_UP = "c";
+export const CATCH_UP_SUFFIX = "c";
 
 /** Whether a server accepts a replication connection under this name, ignoring divergence. */
-export function mayDial(self: Postgres, slots: Slots, down: Postgres, name: string): boolean {
+export function acceptsConnection(self: Postgres, slots: Slots, down: Postgres, name: string): boolean {
   const { machine } = self;
   const { world } = machine;
   if (!self.running || self.flushed === null) return false;
   if (!world.network.bothWays(machine.index, down.machine.index, "wal")) return false;
-  const mayCascade = name.endsWith(CATCHES_UP) || machine.rng.chance(world.config.cascades);
+  const mayCascade = name.endsWith(CATCH_UP_SUFFIX) || machine.rng.chance(world.config.cascades);
   if (self.primary === null && !mayCascade) return false;
   if (self.system !== down.system) return false;
   const { id } = down.machine;
-  const seated = slots.has(id, down.machine.disk?.incarnation ?? "");
-  if (self.primary !== null && !seated && !world.config.slotless) {
+  const hasSlot = slots.has(id, down.machine.disk?.incarnation ?? "");
+  if (self.primary !== null && !hasSlot && !world.config.slotless) {
     world.mark("slot_missing");
     return false;
   }
   const from = lsnOf(down.flushed ?? self.flushed);
-  return slots.keepsWalFrom(id, from) && self.witnessLog.covers(from);
+  return slots.retainsWalFrom(id, from) && self.witnessWal.covers(from);
 }
 
 /** Whether the source has removed WAL that this follower needs. A walsender reports this on connection. */
 export function hasRemovedWal(
-  { machine, running, replication, witnessLog }: Postgres,
+  { machine, running, replication, witnessWal }: Postgres,
   { machine: down, flushed }: Postgres,
 ): boolean {
   if (!running || !machine.world.network.bothWays(machine.index, down.index, "wal")) return false;
   if (flushed === null) return false;
   const from = lsnOf(flushed);
-  return !replication.slots.keepsWalFrom(down.id, from) || !witnessLog.covers(from);
+  return !replication.slots.retainsWalFrom(down.id, from) || !witnessWal.covers(from);
 }
 
 /** Whether PostgreSQL accepts a diverged follower, as it sometimes does (docs/development/postgres.md#trap-1). */
-export function isLetInDiverged({ machine, flushed }: Postgres, down: Postgres): boolean {
+export function admitsDiverged({ machine, flushed }: Postgres, down: Postgres): boolean {
   const { world } = machine;
   if (holds(down.flushed, flushed)) return false;
   world.mark("diverged_dial_refused");
@@ -45,7 +45,7 @@ export function isLetInDiverged({ machine, flushed }: Postgres, down: Postgres):
   return true;
 }
 
-export function noteObserver({ machine }: Postgres, id: string, incarnation: string): void {
+export function markObserver({ machine }: Postgres, id: string, incarnation: string): void {
   const ruleset = machine.loop?.state.volatile.leading?.ruleset;
   if (ruleset === undefined || ruleset.cohort.some((m) => m.id === id && m.incarnation === incarnation)) return;
   machine.world.mark("observer_streams");

@@ -7,7 +7,7 @@ const PAGE_BYTES = 16;
 const SEGMENT_BYTES = 128;
 
 /** A partial record after the last complete one. */
-interface Part {
+interface PartialRecord {
   /** The last complete record. The partial record exists only while the WAL ends here. */
   readonly behind: Tip;
   readonly of: Tip;
@@ -16,7 +16,7 @@ interface Part {
 }
 
 /** A timeline that PostgreSQL has switched to without receiving any of its records. */
-interface Empty {
+interface EmptyTimeline {
   readonly behind: Tip;
   readonly branch: Branch;
 }
@@ -27,9 +27,9 @@ interface Empty {
  * complete record. An empty timeline prevents any receiver from streaming from another timeline's leader until
  * PostgreSQL restarts.
  */
-export class Astray {
-  private part: Part | null = null;
-  private empty: Empty | null = null;
+export class WalTail {
+  private part: PartialRecord | null = null;
+  private empty: EmptyTimeline | null = null;
 
   constructor(private readonly postgres: Postgres) {}
 
@@ -42,7 +42,7 @@ export class Astray {
     this.part = { behind, of, end };
     const { world } = this.postgres.machine;
     if (of.branch !== behind.branch) world.mark("part_begins_a_timeline");
-    if (!isLong(this.part)) return world.mark("part_ends_with_a_page");
+    if (!fillsSegment(this.part)) return world.mark("part_ends_with_a_page");
     world.mark(end % SEGMENT_BYTES === 0 ? "part_ends_with_a_segment" : "part_in_two_segments");
   }
 
@@ -52,7 +52,7 @@ export class Astray {
     if (pending === null) return;
     const branch = source.primary === null ? undefined : source.pending?.branch;
     if (branch !== undefined && !isOn(pending, branch)) this.empty = { behind: pending, branch };
-    const { part } = source.astray;
+    const { part } = source.walTail;
     if (source.primary === null && part !== null && sameTip(pending, part.behind)) this.part = part;
   }
 
@@ -66,7 +66,7 @@ export class Astray {
   }
 
   /** The fields reported when replication stops. */
-  get told(): { readonly partialRecord?: true; readonly emptyTimelines?: readonly bigint[] } {
+  get reportFields(): { readonly partialRecord?: true; readonly emptyTimelines?: readonly bigint[] } {
     const empty = this.emptyNow();
     return {
       ...(this.partNow() === null ? {} : { partialRecord: true as const }),
@@ -79,12 +79,12 @@ export class Astray {
     return this.part !== null && sameTip(this.postgres.flushed, this.part.behind) ? { receivedMore: true } : {};
   }
 
-  get isHere(): boolean {
+  get isPresent(): boolean {
     return this.partNow() !== null || this.emptyNow() !== null;
   }
 
   /** Whether the receiver would request WAL that this source will never have. */
-  keepsFrom(source: Postgres): boolean {
+  blocksStreamingFrom(source: Postgres): boolean {
     const [part, empty] = [this.postgres.replication.isInterim ? null : this.partNow(), this.emptyNow()];
     return (
       (part !== null && !holds(source.flushed, part.of)) || (empty !== null && !isOn(source.pending, empty.branch))
@@ -92,18 +92,18 @@ export class Astray {
   }
 
   /** The partial record, if it fills its segment. A shorter one is harmless. */
-  private partNow(): Part | null {
+  private partNow(): PartialRecord | null {
     const { part, postgres } = this;
-    return part !== null && sameTip(postgres.flushed, part.behind) && isLong(part) ? part : null;
+    return part !== null && sameTip(postgres.flushed, part.behind) && fillsSegment(part) ? part : null;
   }
 
-  private emptyNow(): Empty | null {
+  private emptyNow(): EmptyTimeline | null {
     const { empty, postgres } = this;
     return empty !== null && sameTip(postgres.flushed, empty.behind) ? empty : null;
   }
 }
 
-function isLong({ behind, end }: Part): boolean {
+function fillsSegment({ behind, end }: PartialRecord): boolean {
   return Math.floor(end / SEGMENT_BYTES) > Math.floor(lsnOf(behind) / SEGMENT_BYTES);
 }
 

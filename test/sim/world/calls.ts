@@ -64,7 +64,7 @@ export class Calls {
     }
   }
 
-  answer(from: Machine, id: string, result: CallResult): void {
+  respond(from: Machine, id: string, result: CallResult): void {
     const call = this.pending.get(id);
     if (call === undefined) return;
     const { world } = this;
@@ -97,7 +97,7 @@ export class Calls {
         return;
       }
       to.whenAwake(() => {
-        world.say(`${from.id} -> ${to.id} ${call.kind} ${call.request.term}`);
+        world.log(`${from.id} -> ${to.id} ${call.kind} ${call.request.term}`);
         to.deliver({ kind: call.kind, call: call.id, from: call.sender, request: call.request } as Event);
       });
     });
@@ -114,13 +114,13 @@ export class Calls {
     if (from.boot !== call.boot) return;
     from.whenAwake(() => {
       if (result.ok !== "unreachable")
-        this.world.say(`${to.id} -> ${from.id} ${kind} ${request.term}: ${sayResult(result)}`);
+        this.world.log(`${to.id} -> ${from.id} ${kind} ${request.term}: ${formatResult(result)}`);
       from.deliver({ kind: `${kind}_result`, peer: to.id, request, result } as unknown as Event);
     });
   }
 }
 
-function sayResult(result: CallResult): string {
+function formatResult(result: CallResult): string {
   if (!result.ok) return `refused: ${result.refusal.code}`;
   return "answer" in result ? `${result.answer.position.timeline}:${result.answer.position.lsn}` : "yes";
 }

@@ -8,7 +8,7 @@ type Outcome = "waiting" | "acknowledged" | "unknown" | "refused";
 
 interface Session {
   readonly postgres: Postgres;
-  ended: boolean;
+  sessionsTerminated: boolean;
 }
 
 const SESSIONS_MAX = 8;
@@ -40,12 +40,12 @@ export class Clients {
     this.ledger.push("waiting");
     this.sent.set(id, postgres);
     postgres.later(0, () => {
-      if (postgres.primary === null || postgres.door === "shut") {
+      if (postgres.primary === null || postgres.clientAccess === "shut") {
         this.settle(id, "unknown");
         return;
       }
       this.admitted(postgres);
-      if (world.trace !== null) world.say(`${postgres.machine.id} takes write ${id} under ${postgres.primary}`);
+      if (world.trace !== null) world.log(`${postgres.machine.id} takes write ${id} under ${postgres.primary}`);
       postgres.commits.begin(id + 1);
     });
     return id;
@@ -61,7 +61,7 @@ export class Clients {
       world.mark("read_in_an_old_session");
     } else if (open.length > 0) {
       const postgres = this.rng.pick(open);
-      session = { postgres, ended: false };
+      session = { postgres, sessionsTerminated: false };
       this.sessions.push(session);
     } else {
       world.mark("read_refused");
@@ -70,20 +70,20 @@ export class Clients {
     const { postgres } = session;
     // A frozen server responds after it resumes, unless the session was terminated meanwhile.
     postgres.later(0, () => {
-      if (!session.ended) this.look(postgres);
+      if (!session.sessionsTerminated) this.serveRead(postgres);
     });
   }
 
-  private look(postgres: Postgres): void {
+  private serveRead(postgres: Postgres): void {
     const { world } = this;
     if (postgres.primary === null) {
       world.mark("read_from_standby");
-      world.checker.shownByStandby(postgres);
+      world.checker.readFromStandby(postgres);
       return;
     }
     world.mark("read_from_leader");
     this.admitted(postgres);
-    if (postgres.visible !== null) world.checker.shown(postgres, postgres.visible);
+    if (postgres.visible !== null) world.checker.readFromLeader(postgres, postgres.visible);
   }
 
   private admitted(postgres: Postgres): void {
@@ -92,7 +92,7 @@ export class Clients {
 
   /** A client cancels its wait, and COMMIT returns with a warning. */
   cancel(): void {
-    const waiting = this.world.machines.filter((m) => m.postgres.commits.wait);
+    const waiting = this.world.machines.filter((m) => m.postgres.commits.hasWaiters);
     if (waiting.length === 0) return;
     const write = this.rng.pick(waiting).postgres.commits.cancel();
     if (write === undefined) return;
@@ -105,15 +105,15 @@ export class Clients {
   }
 
   /** Called when the server dies, which leaves the outcome of its pending writes unknown. */
-  gone(postgres: Postgres): void {
+  serverDied(postgres: Postgres): void {
     for (const [id, to] of this.sent) if (to === postgres) this.settle(id, "unknown");
-    this.ended(postgres);
+    this.sessionsTerminated(postgres);
   }
 
   /** Called when all sessions of this server are terminated. */
-  ended(postgres: Postgres): void {
-    for (const session of this.sessions) if (session.postgres === postgres) session.ended = true;
-    this.sessions = this.sessions.filter((s) => !s.ended);
+  sessionsTerminated(postgres: Postgres): void {
+    for (const session of this.sessions) if (session.postgres === postgres) session.sessionsTerminated = true;
+    this.sessions = this.sessions.filter((s) => !s.sessionsTerminated);
   }
 
   private settle(id: number, outcome: Outcome): void {
@@ -124,5 +124,5 @@ export class Clients {
 }
 
 function admits(postgres: Postgres): boolean {
-  return postgres.running && postgres.machine.powered && postgres.door === "open" && !postgres.probes.refuses;
+  return postgres.running && postgres.machine.powered && postgres.clientAccess === "open" && !postgres.probes.refuses;
 }

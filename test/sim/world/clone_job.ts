@@ -29,7 +29,7 @@ export class CloneJob {
     const { world } = machine;
     const clone: Clone = { op, boot, term: action.term, ready: null };
     this.current = clone;
-    const leader = world.named(action.source ?? action.leader);
+    const leader = world.machineById(action.source ?? action.leader);
     const mayBeStandby = action.source !== undefined || world.config.cascades > 0;
     const done = (report: Report) => {
       if (this.current === clone) postgres.report(report, boot);
@@ -43,22 +43,22 @@ export class CloneJob {
     const reachable = () =>
       machine.resolves && leader.postgres.running && world.network.bothWays(machine.index, leader.index, "wal");
     const { epoch } = leader.postgres;
-    const us = machine.slow(machine.rng.between(CLONE_US[0], CLONE_US[1]) / (world.hurried ? 10 : 1));
-    const look = (leftUs: number) => {
+    const us = machine.slow(machine.rng.between(CLONE_US[0], CLONE_US[1]) / (world.isAccelerated ? 10 : 1));
+    const poll = (leftUs: number) => {
       world.after(Math.min(leftUs, 200_000), () => {
         if (this.current !== clone || machine.boot !== boot) return;
         const from = leader.postgres;
         // A standby also serves base backups, up to its replay position.
         const served = from.primary !== null ? from.flushed : mayBeStandby ? from.replayed : null;
         if (!reachable() || from.epoch !== epoch || served === null) return failed("the leader is gone");
-        if (leftUs > 200_000) return look(leftUs - 200_000);
-        if (!world.network.calm && machine.rng.chance(world.config.operationFails))
+        if (leftUs > 200_000) return poll(leftUs - 200_000);
+        if (!world.network.faultsDisabled && machine.rng.chance(world.config.operationFails))
           return failed("no space left, or corrupt pages", op % 2 === 0);
         clone.ready = { tip: served, system: from.system ?? "" };
         const position = positionOf(served);
         done({ kind: "cloned", op, position, systemIdentifier: clone.ready.system });
       });
     };
-    look(us);
+    poll(us);
   }
 }

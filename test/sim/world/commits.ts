@@ -15,18 +15,18 @@ interface Waiter {
 /** Commits of one Postgres that wait for the quorum. */
 export class Commits {
   private waiters: Waiter[] = [];
-  private askingReplies = false;
+  private isUpdateScheduled = false;
 
   constructor(private readonly postgres: Postgres) {}
 
-  get wait(): boolean {
+  get hasWaiters(): boolean {
     return this.waiters.length > 0;
   }
 
   begin(write: number): void {
     this.postgres.insert(write, null, (tip) => {
       this.waiters.push({ tip, end: lsnOf(tip), write });
-      this.askReplies();
+      this.requestStatusUpdates();
     });
   }
 
@@ -34,14 +34,14 @@ export class Commits {
    * Followers send a status update every second even without new WAL, which releases commits that an earlier update
    * missed (docs/development/postgres.md#trap-13).
    */
-  private askReplies(): void {
-    if (this.askingReplies) return;
-    this.askingReplies = true;
+  private requestStatusUpdates(): void {
+    if (this.isUpdateScheduled) return;
+    this.isUpdateScheduled = true;
     this.postgres.wait(STATUS_INTERVAL_US, () => {
-      this.askingReplies = false;
+      this.isUpdateScheduled = false;
       if (this.waiters.length === 0) return;
-      this.postgres.replication.askReplies();
-      this.askReplies();
+      this.postgres.replication.requestStatusUpdates();
+      this.requestStatusUpdates();
     });
   }
 
@@ -66,8 +66,8 @@ export class Commits {
   }
 
   /** Discards all waiting commits when the server dies. */
-  forget(): void {
+  reset(): void {
     this.waiters = [];
-    this.askingReplies = false;
+    this.isUpdateScheduled = false;
   }
 }

@@ -1,4 +1,4 @@
-import type { Names, Postgres } from "./postgres.js";
+import type { Postgres, SyncStandbyNames } from "./postgres.js";
 import type { Tip } from "./wal.js";
 
 /** A replication connection, from the walsender to the walreceiver. */
@@ -16,7 +16,7 @@ export interface Connection {
    * The synchronous_standby_names that this walsender has loaded. Each process reloads at a different time
    * (docs/development/postgres.md#trap-15).
    */
-  names: Names;
+  syncStandbyNames: SyncStandbyNames;
   /** Callbacks waiting for the current reload, or null if none is in progress. */
   loading: (() => void)[] | null;
   upOpen: boolean;

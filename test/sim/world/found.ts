@@ -1,4 +1,4 @@
-import type { FoundPostgres } from "../../../src/core/messages/postgres.js";
+import type { RunningPostgres } from "../../../src/core/messages/postgres.js";
 import type { Machine } from "./machine.js";
 import { historyOf, lsnOf, rulesetsOf } from "./wal.js";
 
@@ -7,15 +7,20 @@ import { historyOf, lsnOf, rulesetsOf } from "./wal.js";
  * that is not streaming. Any insert by the previous sidecar has finished, because the adapter locks the table to read
  * it.
  */
-export function foundOn(machine: Machine): FoundPostgres | null {
-  const { postgres, fuse, world } = machine;
-  const { flushed, system, door, epoch: postmasterPid } = postgres;
+export function inspectRunningPostgres(machine: Machine): RunningPostgres | null {
+  const { postgres, watchdog, world } = machine;
+  const { flushed, system, clientAccess, epoch: postmasterPid } = postgres;
   if (!postgres.running || flushed === null || system === null || postgres.pausedUntilUs > world.nowUs) return null;
-  const common = { postmasterPid, systemIdentifier: system, door };
+  const common = { postmasterPid, systemIdentifier: system, clientAccess };
   if (postgres.primary !== null) {
     const tip = postgres.pending ?? flushed;
-    const senders = postgres.replication.seen();
-    const as = { kind: "primary", syncStandbyNames: postgres.names.text, senders, left: fuse.take() } as const;
+    const senders = postgres.replication.observedSenders();
+    const as = {
+      kind: "primary",
+      syncStandbyNames: postgres.syncStandbyNames.text,
+      senders,
+      restartRecord: watchdog.takeRestartRecord(),
+    } as const;
     return { ...common, history: historyOf(flushed), flushLsn: BigInt(lsnOf(tip)), rulesets: rulesetsOf(tip), as };
   }
   const streams = postgres.replication.followed();

@@ -1,5 +1,5 @@
 import type { RestartRecord } from "../../../src/core/messages/postgres_facts.js";
-import { fuseWord } from "../../../src/core/sidecar_restart/restart_record.js";
+import { buildWatchdogUpdate } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
 import type { Machine } from "./machine.js";
 import type { Rng } from "./prng.js";
@@ -15,8 +15,8 @@ const RECORD_LOST_ODDS = 8;
  * After a term ends, it stays armed until PostgreSQL has certainly exited. It freezes with the machine, but not with
  * the sidecar.
  */
-export class Fuse {
-  private atUs = Number.POSITIVE_INFINITY;
+export class FencingWatchdog {
+  private deadlineUs = Number.POSITIVE_INFINITY;
   /** When the watchdog next checks its deadline. */
   private plannedUs = Number.POSITIVE_INFINITY;
   private left: RestartRecord | null = null;
@@ -30,39 +30,39 @@ export class Fuse {
   update(state: State): void {
     const { world } = this.machine;
     const { leading } = state.volatile;
-    const { allowanceMs, left } = fuseWord(state, this.machine.nowMs());
+    const { allowanceMs, left } = buildWatchdogUpdate(state, this.machine.nowMs());
     this.left = left;
     if (!world.config.leases) return;
     if (allowanceMs === null) return;
-    const counts = leading?.stage === "established";
-    this.atUs = counts ? world.nowUs + this.machine.realUs(allowanceMs) : Number.POSITIVE_INFINITY;
+    const isArmed = leading?.stage === "established";
+    this.deadlineUs = isArmed ? world.nowUs + this.machine.realUs(allowanceMs) : Number.POSITIVE_INFINITY;
     this.plan();
   }
 
   /** Schedules a deadline check, in case the sidecar is dead or hangs and no longer renews it. */
   plan(): void {
     const { world, frozenUntilUs } = this.machine;
-    const lookUs = Math.max(this.atUs, frozenUntilUs, world.nowUs);
+    const checkUs = Math.max(this.deadlineUs, frozenUntilUs, world.nowUs);
     // A restarted leader returns to the normal lease, so the new deadline may precede the scheduled check.
-    if (this.plannedUs <= lookUs || !Number.isFinite(this.atUs)) return;
-    this.plannedUs = lookUs;
-    world.after(lookUs - world.nowUs, () => {
-      if (this.plannedUs === lookUs) this.plannedUs = Number.POSITIVE_INFINITY;
+    if (this.plannedUs <= checkUs || !Number.isFinite(this.deadlineUs)) return;
+    this.plannedUs = checkUs;
+    world.after(checkUs - world.nowUs, () => {
+      if (this.plannedUs === checkUs) this.plannedUs = Number.POSITIVE_INFINITY;
       this.check();
     });
   }
 
   check(): void {
-    const { world, frozenUntilUs, loop, sleeps } = this.machine;
-    if (!Number.isFinite(this.atUs)) return;
-    if (world.nowUs < this.atUs || world.nowUs < frozenUntilUs) return this.plan();
-    if (loop === null || sleeps) this.burn();
+    const { world, frozenUntilUs, loop, isSidecarPaused } = this.machine;
+    if (!Number.isFinite(this.deadlineUs)) return;
+    if (world.nowUs < this.deadlineUs || world.nowUs < frozenUntilUs) return this.plan();
+    if (loop === null || isSidecarPaused) this.expire();
   }
 
-  private burn(): void {
+  private expire(): void {
     const { machine } = this;
     const { world, postgres } = machine;
-    this.atUs = Number.POSITIVE_INFINITY;
+    this.deadlineUs = Number.POSITIVE_INFINITY;
     const { epoch } = postgres;
     world.after(machine.rng.between(KILL_US[0], KILL_US[1]), () => {
       if (postgres.epoch !== epoch || (!postgres.running && postgres.orphansOf === null)) return;
@@ -73,31 +73,31 @@ export class Fuse {
 
   /** Postpones the deadline by the time that the clock missed. */
   lag(us: number): void {
-    this.atUs += us;
+    this.deadlineUs += us;
   }
 
   /** Called on a planned restart, where the sidecar writes the record itself. */
   leave(left: RestartRecord | null): void {
     this.left = left;
     if (left === null || !this.machine.world.config.leases) return;
-    this.atUs = this.machine.world.nowUs + this.machine.realUs(Math.max(0, left.untilMs - this.machine.nowMs()));
+    this.deadlineUs = this.machine.world.nowUs + this.machine.realUs(Math.max(0, left.untilMs - this.machine.nowMs()));
     this.plan();
   }
 
   /** Time until the watchdog expires, or 0 if it is not armed. */
-  get leftUs(): number {
-    return Number.isFinite(this.atUs) ? Math.max(0, this.atUs - this.machine.world.nowUs) : 0;
+  get remainingUs(): number {
+    return Number.isFinite(this.deadlineUs) ? Math.max(0, this.deadlineUs - this.machine.world.nowUs) : 0;
   }
 
   /** Returns and deletes the restart record, which is valid only once. */
-  take(): RestartRecord | null {
+  takeRestartRecord(): RestartRecord | null {
     const { left } = this;
     this.left = null;
     return left === null || this.rng.below(RECORD_LOST_ODDS) === 0 ? null : left;
   }
 
   /** Disarms the watchdog after a new sidecar has killed the old PostgreSQL. */
-  renew(): void {
-    this.atUs = Number.POSITIVE_INFINITY;
+  disarm(): void {
+    this.deadlineUs = Number.POSITIVE_INFINITY;
   }
 }

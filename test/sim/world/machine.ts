@@ -1,16 +1,16 @@
 import { CLOCK_LAG_MAX_MS } from "../../../src/core/lease_bounds.js";
 import type { Event } from "../../../src/core/messages/events.js";
-import type { PromiseMade } from "../../../src/core/messages/nodes.js";
+import type { PromiseRecord } from "../../../src/core/messages/nodes.js";
 import type { Durable } from "../../../src/core/state/durable.js";
-import { freshDurable } from "../../../src/core/state/durable.js";
+import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import { Loop } from "../../../src/runtime/loop.js";
 import { markLeasesHeld } from "../checks/lease_marks.js";
 import { markSettings } from "../checks/setting_marks.js";
-import { unadoptedOn } from "./before.js";
-import { foundOn } from "./found.js";
-import { Fuse } from "./fuse.js";
+import { unmanagedOn } from "./before.js";
+import { inspectRunningPostgres } from "./found.js";
+import { FencingWatchdog } from "./fuse.js";
 import { portsOf } from "./ports.js";
 import { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
@@ -24,7 +24,7 @@ export class Machine {
   readonly rng: Rng;
   readonly clockOffsetUs: number;
   readonly clockPpm: number;
-  readonly fuse: Fuse;
+  readonly watchdog: FencingWatchdog;
   /** A witness stores WAL and promises, and runs no PostgreSQL. */
   readonly witness: boolean;
   loop: Loop | null = null;
@@ -43,11 +43,11 @@ export class Machine {
   damaged = false;
   snapshot: { readonly disk: Durable; readonly flushed: Tip } | null = null;
   /** The promise that was lost, if the machine was restored from a snapshot. */
-  past: PromiseMade | null = null;
+  lostPromise: PromiseRecord | null = null;
   /** WAL destroyed by a fault that the policy does not tolerate. */
-  readonly formerCopies: { readonly incarnation: string; readonly tip: Tip }[] = [];
+  readonly destroyedWal: { readonly incarnation: string; readonly tip: Tip }[] = [];
   /** Whether the sidecar exited for a planned restart and left PostgreSQL running. */
-  left = false;
+  isPlannedRestart = false;
   publishedUs = 0;
   /** When the sidecar last started. */
   startedUs = 0;
@@ -82,7 +82,7 @@ export class Machine {
     this.clockOffsetUs = this.rng.between(1_000_000, 1_000_000_000);
     this.witness = (world.config.witnesses & (1 << index)) !== 0;
     this.postgres = new Postgres(this);
-    this.fuse = new Fuse(this);
+    this.watchdog = new FencingWatchdog(this);
   }
 
   durable(): Durable {
@@ -109,7 +109,7 @@ export class Machine {
     const before = this.laggedUs;
     if (world.config.clocks === "beyond") this.laggedUs += forUs;
     else this.laggedUs = Math.max(before - forUs, this.rng.below(Math.min(forUs, CLOCK_LAG_MAX_MS * 1000)));
-    this.fuse.lag(this.laggedUs - before);
+    this.watchdog.lag(this.laggedUs - before);
     this.freeze(forUs);
   }
 
@@ -121,7 +121,7 @@ export class Machine {
   /** Resumes all processes when the machine is repaired. */
   thaw(): void {
     this.frozenUntilUs = 0;
-    this.fuse.check();
+    this.watchdog.check();
     this.postgres.thaw();
     this.wakeNow();
   }
@@ -146,10 +146,10 @@ export class Machine {
   hangStorage(forUs: number): void {
     this.storageHangsUntilUs = Math.max(this.storageHangsUntilUs, this.world.nowUs + forUs);
     this.diskHangsUntilUs = Math.max(this.diskHangsUntilUs, this.storageHangsUntilUs);
-    this.postgres.probes.disturbed();
+    this.postgres.probes.faultStarted();
   }
 
-  get sleeps(): boolean {
+  get isSidecarPaused(): boolean {
     return this.world.nowUs < this.asleepUntilUs;
   }
 
@@ -168,7 +168,7 @@ export class Machine {
   afterEvent(): void {
     markLeasesHeld(this);
     markSettings(this);
-    this.world.checker.look(this);
+    this.world.checker.check(this);
   }
 
   /** Runs now, or when the frozen sidecar resumes and handles its whole backlog at once. */
@@ -180,7 +180,7 @@ export class Machine {
   pauseSidecar(forUs: number): void {
     const { world } = this;
     this.asleepUntilUs = Math.max(this.asleepUntilUs, world.nowUs + forUs);
-    this.fuse.plan();
+    this.watchdog.plan();
     world.after(forUs, () => this.wake());
   }
 
@@ -209,17 +209,17 @@ export class Machine {
     }
     if (this.disk === null) {
       this.incarnations++;
-      this.disk = freshDurable("shop", this.id, `${this.id}${"abcdefgh"[this.incarnations - 1] ?? "z"}`);
+      this.disk = initialDurable("shop", this.id, `${this.id}${"abcdefgh"[this.incarnations - 1] ?? "z"}`);
     }
-    const found = foundOn(this);
-    if (found === null) {
+    const runningPostgres = inspectRunningPostgres(this);
+    if (runningPostgres === null) {
       postgres.kill("the sidecar starts");
-      this.fuse.renew();
+      this.watchdog.disarm();
       postgres.finishSwap();
     }
     const { hadData: held, founding, joining, adopting } = this.disk;
     const isKnown = held || founding !== 0n || joining !== 0n || adopting != null;
-    if (postgres.hasData && postgres.before === null && !isKnown) {
+    if (postgres.hasData && postgres.unmanagedRole === null && !isKnown) {
       this.refused = "the state file does not account for the data directory";
       world.mark("start_refused_foreign_data");
       return;
@@ -230,7 +230,7 @@ export class Machine {
     const config = {
       self: this.id,
       sidecarStart: `${this.id}.${this.boot}`,
-      initial: world.fileNow,
+      initial: world.configuredRuleset,
       witness: this.witness,
       timings: timingsFrom(world.detectMs, world.config),
       host: this.id,
@@ -243,23 +243,27 @@ export class Machine {
       admitObservers: world.config.admitObservers,
       observers: world.config.observers,
     };
-    const { torn } = postgres.rewind;
-    if (torn) world.mark("rewind_interrupted");
-    const data = { present: postgres.hasData, previousDataKept: postgres.previousDataKept, rewindIncomplete: torn };
-    const state = initialState(config, this.disk, { ...data, ...unadoptedOn(this) }, this.nowMs());
-    world.say(`${this.id} sidecar starts (promise ${this.disk.promise.term})`);
+    const { isIncomplete } = postgres.rewind;
+    if (isIncomplete) world.mark("rewind_interrupted");
+    const data = {
+      present: postgres.hasData,
+      previousDataKept: postgres.previousDataKept,
+      rewindIncomplete: isIncomplete,
+    };
+    const state = initialState(config, this.disk, { ...data, ...unmanagedOn(this) }, this.nowMs());
+    world.log(`${this.id} sidecar starts (promise ${this.disk.promise.term})`);
     world.checker.started(this);
     world.promises.started(this);
     this.loop = new Loop(state, portsOf(world, this, this.boot), world.recorderOf(state));
     world.streams.started(this);
-    this.loop.start(found);
+    this.loop.start(runningPostgres);
     const { leading, following } = this.loop.state.volatile;
     // This must happen before the previous sidecar's watchdog is stopped.
-    if (found !== null && leading === null && following === null) postgres.kill("it is not gone on with");
+    if (runningPostgres !== null && leading === null && following === null) postgres.kill("it is not gone on with");
     if (leading !== null && world.config.leases)
-      world.mark(this.left ? "leader_adopted_under_a_lease" : "killed_leader_adopted_under_its_lease");
+      world.mark(this.isPlannedRestart ? "leader_adopted_under_a_lease" : "killed_leader_adopted_under_its_lease");
     if (leading !== null && leading.number.subterm > 0) world.mark("leader_adopted_after_a_change");
-    this.left = false;
+    this.isPlannedRestart = false;
     this.afterEvent();
   }
 
@@ -278,7 +282,7 @@ export class Machine {
       this.writing = null;
     }
     this.postgres.sidecarGone();
-    this.fuse.plan();
+    this.watchdog.plan();
     this.world.streams.ended(this);
   }
 
@@ -296,16 +300,16 @@ export class Machine {
     });
   }
 
-  dieSidecar(forUs: number): void {
-    this.world.say(`${this.id} sidecar dies`);
+  crashSidecar(forUs: number): void {
+    this.world.log(`${this.id} sidecar dies`);
     this.endSidecar();
     this.restartSidecarAfter(forUs);
   }
 
   /** A power failure kills the sidecar and PostgreSQL without notifying the others. */
-  dieMachine(forUs: number): void {
+  crashMachine(forUs: number): void {
     const { world } = this;
-    world.say(`${this.id} machine dies`);
+    world.log(`${this.id} machine dies`);
     this.powered = false;
     this.endSidecar();
     this.postgres.kill("power");

@@ -15,9 +15,9 @@ export class Network {
   private readonly waiting: Record<Traffic, (() => void)[][]>;
   private readonly nodes: number;
   /** True in the last phase of a run, when no message is lost. */
-  calm = false;
-  private namesLostFromUs = Number.POSITIVE_INFINITY;
-  private namesLostUntilUs = 0;
+  faultsDisabled = false;
+  private dnsDownFromUs = Number.POSITIVE_INFINITY;
+  private dnsDownUntilUs = 0;
 
   constructor(private readonly world: World) {
     this.nodes = world.config.nodes;
@@ -39,33 +39,33 @@ export class Network {
     return this.passes(a, b, traffic) && this.passes(b, a, traffic);
   }
 
-  loseNames(forUs: number): void {
+  failDns(forUs: number): void {
     const { nowUs } = this.world;
-    if (nowUs >= this.namesLostUntilUs) this.namesLostFromUs = nowUs;
-    this.namesLostUntilUs = Math.max(this.namesLostUntilUs, nowUs + forUs);
+    if (nowUs >= this.dnsDownUntilUs) this.dnsDownFromUs = nowUs;
+    this.dnsDownUntilUs = Math.max(this.dnsDownUntilUs, nowUs + forUs);
   }
 
   /** Whether a sidecar can resolve the others. One that started before the DNS outage has cached their addresses. */
   resolves(sidecarStartedUs: number): boolean {
     const { nowUs } = this.world;
-    return this.calm || nowUs >= this.namesLostUntilUs || sidecarStartedUs < this.namesLostFromUs;
+    return this.faultsDisabled || nowUs >= this.dnsDownUntilUs || sidecarStartedUs < this.dnsDownFromUs;
   }
 
   /** The latency of a message sent now. A clogged link delays it until the link clears. */
   latencyUs(from: number, to: number): number {
     const { latencyUs, spikes, spikeUs } = this.world.config;
     let us = this.rng.between(latencyUs[0], latencyUs[1]);
-    if (!this.calm && this.rng.chance(spikes)) us += this.rng.below(spikeUs);
+    if (!this.faultsDisabled && this.rng.chance(spikes)) us += this.rng.below(spikeUs);
     const clogged = (this.cloggedUntil[from * this.nodes + to] ?? 0) - this.world.nowUs;
     return clogged > 0 ? clogged + us : us;
   }
 
   loses(): boolean {
-    return !this.calm && this.rng.chance(this.world.config.loss);
+    return !this.faultsDisabled && this.rng.chance(this.world.config.loss);
   }
 
   duplicates(): boolean {
-    return !this.calm && this.rng.chance(this.world.config.duplicates);
+    return !this.faultsDisabled && this.rng.chance(this.world.config.duplicates);
   }
 
   duplicateDelayUs(): number {
@@ -107,8 +107,8 @@ export class Network {
   }
 
   /** Restores all links among the nodes in `mask`, and cuts all other links. */
-  separate(mask: number): void {
-    this.calm = true;
+  partition(mask: number): void {
+    this.faultsDisabled = true;
     for (let i = 0; i < this.nodes; i++) {
       for (let j = 0; j < this.nodes; j++) {
         const link = i * this.nodes + j;

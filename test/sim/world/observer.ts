@@ -3,22 +3,22 @@ import type { Postgres } from "./postgres.js";
 import { lsnOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_log.js";
 
-const IDLE_LOOK_US = 1_000_000;
+const IDLE_POLL_US = 1_000_000;
 const UNANSWERED_US = 250_000;
 
 /**
  * Simulates the adapter's polling of PostgreSQL. Polls with an unchanged result are skipped, except at a long interval.
  */
-export class Observer {
+export class Poller {
   private atUs = 0;
   private planned = false;
-  private everyUs = IDLE_LOOK_US;
+  private everyUs = IDLE_POLL_US;
   private as: "leader" | "follower" | "idle" = "idle";
-  private lookedUs = 0;
+  private polledUs = 0;
 
   constructor(private readonly postgres: Postgres) {}
 
-  pace(everyMs: number, as: "leader" | "follower" | "idle"): void {
+  setPollInterval(everyMs: number, as: "leader" | "follower" | "idle"): void {
     this.everyUs = everyMs * 1000;
     this.as = as;
     this.changed();
@@ -28,7 +28,7 @@ export class Observer {
     this.as = "idle";
   }
 
-  forget(): void {
+  reset(): void {
     this.planned = false;
   }
 
@@ -37,8 +37,8 @@ export class Observer {
     const { machine, epoch } = this.postgres;
     // Only leaders that monitor their progress use this report.
     if (!machine.world.config.progress) return;
-    const askedUs = Math.max(machine.world.nowUs, this.lookedUs + IDLE_LOOK_US);
-    machine.world.after(askedUs + UNANSWERED_US - machine.world.nowUs, () => {
+    const queriedUs = Math.max(machine.world.nowUs, this.polledUs + IDLE_POLL_US);
+    machine.world.after(queriedUs + UNANSWERED_US - machine.world.nowUs, () => {
       const { boot } = machine;
       const hangs = this.postgres.pausedUntilUs > machine.world.nowUs && this.postgres.epoch === epoch;
       if (!hangs || this.as === "idle" || !this.postgres.running || !this.postgres.operations.watched) return;
@@ -52,7 +52,7 @@ export class Observer {
   /** Called when a poll would return a different result. */
   changed(): void {
     if (this.as === "idle" || !this.postgres.running) return;
-    this.plan(Math.max(this.postgres.machine.world.nowUs + 200, this.lookedUs + this.everyUs));
+    this.plan(Math.max(this.postgres.machine.world.nowUs + 200, this.polledUs + this.everyUs));
   }
 
   private plan(atUs: number): void {
@@ -63,16 +63,16 @@ export class Observer {
     this.postgres.wait(atUs - world.nowUs, () => {
       if (this.atUs !== atUs) return;
       this.planned = false;
-      this.look();
+      this.poll();
     });
   }
 
-  private look(): void {
+  private poll(): void {
     const { postgres } = this;
     const { machine } = postgres;
     if (this.as === "idle" || machine.loop === null || !postgres.operations.watched) return;
-    this.lookedUs = machine.world.nowUs;
-    this.plan(this.lookedUs + Math.max(IDLE_LOOK_US, this.everyUs));
+    this.polledUs = machine.world.nowUs;
+    this.plan(this.polledUs + Math.max(IDLE_POLL_US, this.everyUs));
     // The leader's query fails on a standby, and vice versa.
     if ((this.as === "leader") !== (postgres.primary !== null)) return;
     const { boot } = machine;
@@ -92,8 +92,8 @@ export class Observer {
       streaming: !primary && postgres.replication.streams,
       // Only a slow disk keeps a walreceiver busy long enough to be observed.
       receiverBusy: !primary && postgres.machine.slow(1) > 1 && !sameTip(postgres.pending, postgres.flushed),
-      syncStandbyNames: primary ? postgres.names.text : null,
-      senders: primary ? postgres.replication.seen() : [],
+      syncStandbyNames: primary ? postgres.syncStandbyNames.text : null,
+      senders: primary ? postgres.replication.observedSenders() : [],
       rulesets: primary ? null : postgres.rulesets(),
       ...walFromOf(postgres),
     };

@@ -44,7 +44,7 @@ export abstract class OperationQueue {
     }
     const { operationFails, operationSlow, detectMs } = this.world.config;
     const { rng } = this.postgres.machine;
-    const calm = this.world.network.calm;
+    const calm = this.world.network.faultsDisabled;
     if (!calm && rng.chance(operationFails) && rng.below(2) === 0) {
       this.world.mark(`operation_failed_before ${next.action.kind}`);
       this.step(1_000, () => this.fail("failed before it began"));
@@ -58,7 +58,7 @@ export abstract class OperationQueue {
   protected step(us: number, run: () => void): void {
     const { machine } = this.postgres;
     const stuckUs = Math.max(0, machine.storageHangsUntilUs - this.world.nowUs);
-    this.deadline(stuckUs + machine.slow(this.world.hurried ? us / 10 : us), run);
+    this.deadline(stuckUs + machine.slow(this.world.isAccelerated ? us / 10 : us), run);
   }
 
   /** Like `step`, but for a timer, which is not longer on a slow machine. */
@@ -97,18 +97,18 @@ export abstract class OperationQueue {
     if (operation === null) return;
     const { rng } = this.postgres.machine;
     const { world } = this;
-    if (!world.network.calm && rng.chance(world.config.operationFails) && rng.below(2) === 0) {
+    if (!world.network.faultsDisabled && rng.chance(world.config.operationFails) && rng.below(2) === 0) {
       world.mark(`operation_failed_after ${operation.action.kind}`);
       return this.fail("its outcome was lost");
     }
-    world.say(`${this.postgres.machine.id} postgres ${describe(operation.action)}${outcome(report)}`);
+    world.log(`${this.postgres.machine.id} postgres ${describe(operation.action)}${outcome(report)}`);
     this.end(operation, { ...report, op: operation.op } as Report);
   }
 
   protected fail(reason: string): void {
     const operation = this.current;
     if (operation === null) return;
-    this.world.say(`${this.postgres.machine.id} postgres ${describe(operation.action)} FAILED: ${reason}`);
+    this.world.log(`${this.postgres.machine.id} postgres ${describe(operation.action)} FAILED: ${reason}`);
     const data = this.postgres.hasData ? "present" : "absent";
     this.end(operation, { kind: "failed", op: operation.op, reason, data });
   }

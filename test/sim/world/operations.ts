@@ -3,29 +3,29 @@ import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.j
 import { CloneJob } from "./clone_job.js";
 import type { Queued, Range } from "./operation_queue.js";
 import { FOLLOW } from "./operation_queue.js";
-import { type Names, parseNames } from "./postgres.js";
-import { FENCE, START, Standstill } from "./standstill.js";
+import { parseSyncStandbyNames, type SyncStandbyNames } from "./postgres.js";
+import { FENCE, RevocationOperations, START } from "./standstill.js";
 import type { Tip } from "./wal.js";
 import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf } from "./wal.js";
 
 /** Ranges of operation durations in microseconds, measured on real PostgreSQL. */
-const NAMES: Range = [2_000, 25_000];
+const SYNC_STANDBY_NAMES: Range = [2_000, 25_000];
 /** A synchronous_standby_names that matches no follower. */
-const GATE = parseNames('ANY 1 ("gate")');
+const BARRIER = parseSyncStandbyNames('ANY 1 ("gate")');
 const RECOVERY: Range = [8_000, 40_000];
 const SWALLOWED: Range = [100_000, 2_000_000];
 const INITDB: Range = [200_000, 600_000];
-const DOOR: Range = [3_000, 50_000];
+const CLIENT_ACCESS: Range = [3_000, 50_000];
 const DRAIN: Range = [2_000, 5_000];
 const SWAP: Range = [20_000, 100_000];
 const FLUSH: Range = [2_000, 200_000];
-const NUDGE: Range = [500, 3_000];
+const WAL_HEARTBEAT: Range = [500, 3_000];
 
 /**
  * The PostgreSQL adapter from the core's perspective: one operation queue and a concurrent clone. Each operation takes
  * time, may fail before or after taking effect, and is interrupted if the sidecar or PostgreSQL dies.
  */
-export class Operations extends Standstill {
+export class Operations extends RevocationOperations {
   private readonly clone = new CloneJob(this.postgres);
   /** A swap renames two directories. After a crash between the renames, the next start completes it. */
   private halfSwapped = false;
@@ -35,7 +35,7 @@ export class Operations extends Standstill {
   perform(op: OpId, action: PostgresAction, boot: number): void {
     const { postgres } = this;
     // An unmanaged server is not modified, except by the revocation that takes it over.
-    if (postgres.before !== null && action.kind !== "revoke" && action.kind !== "observe") return;
+    if (postgres.unmanagedRole !== null && action.kind !== "revoke" && action.kind !== "observe") return;
     switch (action.kind) {
       case "clone":
         this.clone.start(op, action, boot);
@@ -44,7 +44,7 @@ export class Operations extends Standstill {
         this.clone.current = null;
         return;
       case "observe":
-        postgres.observer.pace(action.everyMs, action.as);
+        postgres.poller.setPollInterval(action.everyMs, action.as);
         return;
       case "cancel_catch_up":
         this.cancelCatchUp();
@@ -54,7 +54,7 @@ export class Operations extends Standstill {
         if (this.current !== null) this.world.mark("fenced_behind_an_operation");
         return this.emergencyFence(boot);
       case "write_wal_heartbeat":
-        this.take(NUDGE, () => {
+        this.take(WAL_HEARTBEAT, () => {
           if (postgres.primary !== null) postgres.insert(0, null, () => {});
         });
         return;
@@ -83,7 +83,7 @@ export class Operations extends Standstill {
     this.clone.current = null;
   }
 
-  forget(): void {
+  reset(): void {
     this.clone.current = null;
     this.halfSwapped = false;
   }
@@ -104,8 +104,8 @@ export class Operations extends Standstill {
   private drained(untilUs: number): void {
     const { postgres, world } = this;
     if (!postgres.running || world.nowUs >= untilUs) return this.fail("a session did not end");
-    if (postgres.commits.wait) return this.running(DRAIN, () => this.drained(untilUs));
-    world.clients.ended(postgres);
+    if (postgres.commits.hasWaiters) return this.running(DRAIN, () => this.drained(untilUs));
+    world.clients.sessionsTerminated(postgres);
     this.finish({ kind: "door_set", open: false });
   }
 
@@ -120,19 +120,19 @@ export class Operations extends Standstill {
       case "write_record":
         return this.write(action);
       case "set_door":
-        return this.running(DOOR, () => {
-          this.postgres.door = action.open ? "open" : "shut";
-          if (!action.open) this.world.clients.ended(this.postgres);
-          this.world.checker.door(this.postgres);
+        return this.running(CLIENT_ACCESS, () => {
+          this.postgres.clientAccess = action.open ? "open" : "shut";
+          if (!action.open) this.world.clients.sessionsTerminated(this.postgres);
+          this.world.checker.clientAccessChanged(this.postgres);
           this.finish({ kind: "door_set", open: action.open });
         });
       case "drain":
-        return this.running(DOOR, () => {
-          this.postgres.door = "shut";
+        return this.running(CLIENT_ACCESS, () => {
+          this.postgres.clientAccess = "shut";
           this.drained(this.world.nowUs + action.deadlineMs * 1000);
         });
       case "set_names":
-        return this.setNames(action.syncStandbyNames);
+        return this.setSyncStandbyNames(action.syncStandbyNames);
       case "set_followers":
         return this.takeStep(FENCE, () => {
           this.postgres.replication.serve(action.followers);
@@ -159,10 +159,10 @@ export class Operations extends Standstill {
 
   private follow({ leader, term, interimFrom }: Extract<PostgresAction, { kind: "follow" }>): void {
     this.running(FOLLOW, () => {
-      const target = this.world.named(leader);
+      const target = this.world.machineById(leader);
       if (target === undefined) return this.fail(`no address is known for ${leader}`);
       this.stopAwaitingReplay();
-      this.postgres.replication.dial(target, `${this.postgres.machine.id}@${term}`, interimFrom !== undefined);
+      this.postgres.replication.connect(target, `${this.postgres.machine.id}@${term}`, interimFrom !== undefined);
       this.finish({ kind: "following" });
     });
   }
@@ -172,7 +172,7 @@ export class Operations extends Standstill {
     if (action.founding && isEmptyPosition(action.position)) {
       this.takeStep(INITDB, () => {
         this.killed("founding");
-        postgres.forget();
+        postgres.wipe();
         postgres.hasData = true;
         postgres.system = `system-${postgres.machine.id}-${postgres.machine.boot}-${action.term}`;
         const first = new Branch(1n, null, postgres.machine.index, postgres.system).append(16, 0, null);
@@ -181,19 +181,19 @@ export class Operations extends Standstill {
         this.takeStep(START, () => {
           postgres.start();
           this.watched = true;
-          this.askToPromote(action);
+          this.requestPromotion(action);
         });
       });
       return;
     }
-    this.running(NAMES, () => {
+    this.running(SYNC_STANDBY_NAMES, () => {
       if (postgres.primary !== null) return this.fail("Postgres is out of recovery already");
       if (postgres.replication.streams) return this.fail("a walreceiver runs");
       if (comparePositions(positionOf(postgres.replayed), action.position) !== 0 || !postgres.replayedAll) {
         world.mark("promote_position_moved");
         return this.fail(`stands at ${formatPosition(postgres.position())}, not at ${formatPosition(action.position)}`);
       }
-      this.askToPromote(action);
+      this.requestPromotion(action);
     });
   }
 
@@ -216,15 +216,15 @@ export class Operations extends Standstill {
    * Sets synchronous_standby_names, closes client access, terminates sessions, creates slots, and requests the
    * promotion.
    */
-  private askToPromote(action: Extract<PostgresAction, { kind: "promote" }>): void {
+  private requestPromotion(action: Extract<PostgresAction, { kind: "promote" }>): void {
     const { postgres, world } = this;
     this.maybePrimary = true;
     // Existing walsenders would use different synchronous_standby_names than new ones.
-    if (postgres.names.text !== action.syncStandbyNames) postgres.replication.endSenders();
-    postgres.names = parseNames(action.syncStandbyNames);
-    postgres.door = "shut";
-    world.clients.ended(postgres);
-    postgres.replication.slots.make(action.followers);
+    if (postgres.syncStandbyNames.text !== action.syncStandbyNames) postgres.replication.endSenders();
+    postgres.syncStandbyNames = parseSyncStandbyNames(action.syncStandbyNames);
+    postgres.clientAccess = "shut";
+    world.clients.sessionsTerminated(postgres);
+    postgres.replication.slots.recreate(action.followers);
     this.whenPermitted(() => this.leaveRecovery(action));
   }
 
@@ -232,7 +232,7 @@ export class Operations extends Standstill {
     const { postgres, world } = this;
     const { rng } = postgres.machine;
     let us = rng.between(RECOVERY[0], RECOVERY[1]);
-    if (!world.network.calm && rng.chance(world.config.promoteSwallowed)) {
+    if (!world.network.faultsDisabled && rng.chance(world.config.promoteSwallowed)) {
       world.mark("promotion_swallowed");
       us += rng.between(SWALLOWED[0], SWALLOWED[1]);
     }
@@ -250,7 +250,7 @@ export class Operations extends Standstill {
       // Standby sessions would become writable here (docs/development/postgres.md#trap-22), so they were terminated
       // earlier.
       postgres.insert(0, null, () => {});
-      postgres.observer.changed();
+      postgres.poller.changed();
     });
     const poll = () => {
       if (this.current !== operation) return;
@@ -287,22 +287,22 @@ export class Operations extends Standstill {
     });
   }
 
-  private setNames(text: string): void {
+  private setSyncStandbyNames(text: string): void {
     const { postgres, world } = this;
-    this.running(NAMES, () => {
-      const before = postgres.names;
+    this.running(SYNC_STANDBY_NAMES, () => {
+      const before = postgres.syncStandbyNames;
       const operation = this.current;
-      const put = (names: Names, loaded: () => void) => {
-        postgres.names = names;
+      const put = (names: SyncStandbyNames, loaded: () => void) => {
+        postgres.syncStandbyNames = names;
         postgres.replication.reload(world.config.namesLateUs, () => {
           if (this.current === operation) loaded();
         });
       };
       // No commit may be released by a mix of the old and new setting
       // (docs/development/postgres.md#changing-synchronous_standby_names).
-      put(GATE, () => {
+      put(BARRIER, () => {
         // The sidecar writes a small record, which every follower acknowledges.
-        put(parseNames(text), () => postgres.replication.askReplies());
+        put(parseSyncStandbyNames(text), () => postgres.replication.requestStatusUpdates());
         this.takeStep([1_000, 5_000], () => this.finish({ kind: "names_set" }));
       });
       this.deadline(5_000_000, () => {
@@ -317,7 +317,7 @@ export class Operations extends Standstill {
     const { postgres, world } = this;
     this.takeStep(FENCE, () => {
       this.killed("rewind");
-      const source = world.named(leader)?.postgres;
+      const source = world.machineById(leader)?.postgres;
       if (source === undefined) return this.fail(`no address is known for ${leader}`);
       postgres.rewind.run(
         source,
@@ -343,7 +343,7 @@ export class Operations extends Standstill {
       postgres.flushed = tip;
       postgres.pending = tip;
       postgres.replayed = tip;
-      postgres.witnessLog.begun(rulesetsOf(tip));
+      postgres.witnessWal.initialize(rulesetsOf(tip));
       this.clone.current = null;
       this.halfSwapped = true;
       world.mark("swapped");

@@ -1,21 +1,21 @@
-import type { ChangeResult, RulesOrder } from "../../../src/core/messages/operators.js";
-import { copiesAlone, type Policy, policyText } from "../../../src/core/ruleset/policy.js";
+import type { ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/operators.js";
+import { type Policy, plainCopyCount, policyText } from "../../../src/core/ruleset/policy.js";
 import {
   compareNumbers,
   type Ruleset,
   type RulesetNumber,
   type RulesetRecord,
 } from "../../../src/core/ruleset/ruleset.js";
-import { orderFor, rulesShown, type Wish, type WishedMember } from "../../core/rules_order.js";
+import { buildChangeRequest, type RulesetTarget, reportedRuleset, type TargetMember } from "../../core/rules_order.js";
 import type { Action, ChangeKind } from "../schedule/action.js";
 import { labelsIn, NO_ZONE } from "../schedule/rules.js";
 import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
-import { drawRules } from "./rule_changes.js";
+import { drawRulesetChange } from "./rule_changes.js";
 import type { World } from "./world.js";
 
 /** An operator's request, with its reported outcome and the records written for it. */
-interface Asked {
+interface LedgerEntry {
   outcome: "waiting" | ChangeResult["kind"];
   readonly written: RulesetRecord["state"][];
   /** The number of the first ruleset written for the request. */
@@ -31,55 +31,55 @@ interface Asked {
  * - *unknown*: the change may become decided or void.
  */
 export class Operators {
-  private readonly ledger = new Map<string, Asked>();
+  private readonly ledger = new Map<string, LedgerEntry>();
 
   constructor(private readonly world: World) {}
 
-  ask(machine: Machine, action: Extract<Action, { readonly kind: "change" }>): void {
+  requestChange(machine: Machine, action: Extract<Action, { readonly kind: "change" }>): void {
     const { world } = this;
-    const asked = machine.loop === null ? undefined : rulesShown(machine.loop.state);
-    if (asked === undefined) {
+    const current = machine.loop === null ? undefined : reportedRuleset(machine.loop.state);
+    if (current === undefined) {
       world.mark("change_not_asked");
       return;
     }
     const call = `operator ${this.ledger.size + 1}`;
-    const wanted = drawWanted(world, machine, asked, action);
-    const order = { ...orderFor(asked, wanted), waitMs: action.waitMs, cause: call };
+    const desired = drawChange(world, machine, current, action);
+    const order = { ...buildChangeRequest(current, desired), waitMs: action.waitMs, cause: call };
     const request = { ...order, dryRun: new Rng(action.draw, "dry").below(8) === 0 };
     this.ledger.set(call, { outcome: "waiting", written: [], number: null, proposed: null });
     world.mark(`change_of ${action.what}`);
     const { boot } = machine;
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
-      world.say(`${machine.id} is asked for ${action.what} (${call}): ${sayWanted(wanted, request)}`);
+      world.log(`${machine.id} is asked for ${action.what} (${call}): ${formatChange(desired, request)}`);
       machine.deliver({ kind: "change_rules", call, request });
     });
   }
 
   answered(machine: Machine, call: string, result: ChangeResult): void {
     const { world } = this;
-    const asked = this.ledger.get(call);
-    if (asked === undefined) return;
+    const entry = this.ledger.get(call);
+    if (entry === undefined) return;
     world.mark(`change ${result.kind}`);
-    world.say(`${machine.id} answers ${call}: ${result.kind}`);
-    if (asked.outcome !== "waiting") world.violate("ledger", `${call} received two responses`);
-    asked.outcome = result.kind;
+    world.log(`${machine.id} answers ${call}: ${result.kind}`);
+    if (entry.outcome !== "waiting") world.violate("ledger", `${call} received two responses`);
+    entry.outcome = result.kind;
     switch (result.kind) {
       case "done":
         return world.checker.changeDone(machine, result.number);
       case "refused":
         world.mark(`change_refused ${result.refusal.code}`);
-        if (asked.written.length > 0)
-          world.violate("ledger", `${call} was refused after ${asked.written.join(", ")} was written for it`);
+        if (entry.written.length > 0)
+          world.violate("ledger", `${call} was refused after ${entry.written.join(", ")} was written for it`);
         return;
       case "voided":
-        if (asked.written.includes("decided"))
+        if (entry.written.includes("decided"))
           world.violate("ledger", `${call} was voided after it was marked decided`);
-        if (asked.number === null)
+        if (entry.number === null)
           return world.violate("ledger", `${call} was voided, but no record was written for it`);
-        return world.checker.changeVoided(machine, asked.number);
+        return world.checker.changeVoided(machine, entry.number);
       case "planned":
-        if (asked.written.length > 0) world.violate("ledger", `${call} was a dry run, but a record was written for it`);
+        if (entry.written.length > 0) world.violate("ledger", `${call} was a dry run, but a record was written for it`);
         return;
       case "unknown":
         return;
@@ -91,46 +91,46 @@ export class Operators {
    * completes.
    */
   decided(number: RulesetNumber, finished: Ruleset | undefined): void {
-    for (const [call, asked] of this.ledger) {
-      if (asked.outcome !== "voided" || asked.number === null) continue;
-      const same = compareNumbers(asked.number, number) === 0;
-      if (same || (asked.proposed !== null && asked.proposed === finished))
+    for (const [call, entry] of this.ledger) {
+      if (entry.outcome !== "voided" || entry.number === null) continue;
+      const same = compareNumbers(entry.number, number) === 0;
+      if (same || (entry.proposed !== null && entry.proposed === finished))
         this.world.violate("ledger", `${call} was voided, but ruleset (${number.term}, ${number.subterm}) decided it`);
     }
   }
 
   /** Called when a leader writes a ruleset record. `cause` identifies the operator's call, if any. */
   writes(cause: string, record: RulesetRecord): void {
-    const asked = this.ledger.get(cause);
-    if (asked === undefined) return;
-    if (asked.outcome === "refused" || asked.outcome === "planned")
-      this.world.violate("ledger", `${cause} was ${asked.outcome}, but a record was written for it`);
-    asked.written.push(record.state);
-    asked.number ??= record.number;
-    if (record.ruleset !== null) asked.proposed = record.ruleset;
+    const entry = this.ledger.get(cause);
+    if (entry === undefined) return;
+    if (entry.outcome === "refused" || entry.outcome === "planned")
+      this.world.violate("ledger", `${cause} was ${entry.outcome}, but a record was written for it`);
+    entry.written.push(record.state);
+    entry.number ??= record.number;
+    if (record.ruleset !== null) entry.proposed = record.ruleset;
   }
 }
 
-interface Asking {
+interface ChangeSpec {
   readonly what: ChangeKind;
   readonly draw: number;
 }
 
-function drawWanted(world: World, leader: Machine, now: Ruleset, { what, draw }: Asking): Wish {
+function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }: ChangeSpec): RulesetTarget {
   const rng = new Rng(draw, "wanted");
   const ids = now.cohort.map((m) => m.id);
   const others = world.machines.map((m) => m.id).filter((id) => !ids.includes(id));
   const without = (id: string) => ids.filter((i) => i !== id);
-  const cohort = (wanted: readonly string[]): Wish => ({
-    policy: policyFor(rng, now.policy, wanted.length),
-    cohort: wanted.map((id) => memberOf(world, id, rng)),
+  const cohort = (desired: readonly string[]): RulesetTarget => ({
+    policy: policyFor(rng, now.policy, desired.length),
+    cohort: desired.map((id) => memberOf(world, id, rng)),
   });
   const someOther = others.length === 0 ? [] : [rng.pick(others)];
   switch (what) {
     case "any_policy":
     case "labels":
     case "priorities":
-      return drawRules(rng, now, what);
+      return drawRulesetChange(rng, now, what);
     case "policy":
       return { policy: anyPolicy(rng, ids.length), cohort: null };
     case "grow":
@@ -142,25 +142,25 @@ function drawWanted(world: World, leader: Machine, now: Ruleset, { what, draw }:
     case "remove_leader":
       return cohort([...without(leader.id), ...(rng.below(2) === 0 ? someOther : [])]);
     case "eligibility": {
-      const turned = rng.pick(ids);
-      const eligible = now.cohort.find((m) => m.id === turned)?.eligible !== true;
+      const toggled = rng.pick(ids);
+      const eligible = now.cohort.find((m) => m.id === toggled)?.eligible !== true;
       return {
         policy: null,
         cohort: ids.map((id) => ({
           ...memberOf(world, id, rng),
-          eligible: id === turned && world.named(id)?.witness !== true ? eligible : null,
+          eligible: id === toggled && world.machineById(id)?.witness !== true ? eligible : null,
         })),
       };
     }
     case "demote": {
-      const turned = `n${draw + 1}`;
+      const toggled = `n${draw + 1}`;
       return {
         policy: null,
         cohort: ids.map((id) => ({
           id,
           again: false,
           labels: null,
-          eligible: id === turned && id !== leader.id ? false : null,
+          eligible: id === toggled && id !== leader.id ? false : null,
           priority: null,
         })),
       };
@@ -170,22 +170,22 @@ function drawWanted(world: World, leader: Machine, now: Ruleset, { what, draw }:
     case "anything": {
       const some = world.machines.filter(() => rng.below(2) === 0).map((m) => m.id);
       const eligible = () => (rng.below(4) === 0 ? false : null);
-      const wanted = cohort(some.length > 0 ? some : ids);
-      return { ...wanted, cohort: wanted.cohort?.map((m) => ({ ...m, eligible: m.eligible ?? eligible() })) ?? null };
+      const desired = cohort(some.length > 0 ? some : ids);
+      return { ...desired, cohort: desired.cohort?.map((m) => ({ ...m, eligible: m.eligible ?? eligible() })) ?? null };
     }
   }
 }
 
 /** Sometimes the operator re-adds a member, which may have been wiped. */
-function memberOf(world: World, id: string, rng: Rng): WishedMember {
+function memberOf(world: World, id: string, rng: Rng): TargetMember {
   const again = rng.below(2) === 0;
   // The operator knows which machines are witnesses.
-  const eligible = world.named(id)?.witness === true ? false : null;
+  const eligible = world.machineById(id)?.witness === true ? false : null;
   const { anyRules, zones } = world.config;
   return {
     id,
     again,
-    labels: anyRules ? labelsIn(zones[world.named(id)?.index ?? 0] ?? NO_ZONE) : null,
+    labels: anyRules ? labelsIn(zones[world.machineById(id)?.index ?? 0] ?? NO_ZONE) : null,
     eligible,
     priority: null,
   };
@@ -198,11 +198,11 @@ function anyPolicy(rng: Rng, nodes: number): Policy {
 
 /** May keep the policy if it fits the new members, and occasionally even if it does not. */
 function policyFor(rng: Rng, now: Policy, nodes: number): Policy | null {
-  const fits = (copiesAlone(now) ?? 0) <= nodes || rng.below(8) === 0;
+  const fits = (plainCopyCount(now) ?? 0) <= nodes || rng.below(8) === 0;
   return fits && rng.below(2) === 0 ? null : anyPolicy(rng, nodes);
 }
 
-function sayWanted({ policy, cohort }: Wish, { waitMs, dryRun }: RulesOrder): string {
+function formatChange({ policy, cohort }: RulesetTarget, { waitMs, dryRun }: RulesetChangeRequest): string {
   const rule = policy === null ? "the policy there is" : policyText(policy);
   const members = cohort?.map((m) => `${m.id}${m.eligible === false ? "!" : ""}`).join("+") ?? "the same nodes";
   return `${rule} of ${members}, ${dryRun ? "as a dry run" : `waiting ${waitMs} ms`}`;

@@ -6,15 +6,21 @@ import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
 import type { World } from "./world.js";
 
-const ORDERS = ["switchover", "switchover", "failover", "pause", "resume"] as const satisfies readonly Order["what"][];
-const ORDERS_MAX = 6;
-type Order = Extract<Action, { readonly kind: "order" }>;
+const REQUEST_KINDS = [
+  "switchover",
+  "switchover",
+  "failover",
+  "pause",
+  "resume",
+] as const satisfies readonly AdminRequest["what"][];
+const REQUESTS_MAX = 6;
+type AdminRequest = Extract<Action, { readonly kind: "order" }>;
 
 /** Generates PostgreSQL restarts for a quarter of the seeds, from a separate generator. */
-export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): Order[] {
+export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): AdminRequest[] {
   const rng = new Rng(seed, "restarts");
   if (rng.below(4) !== 0) return [];
-  return Array.from({ length: rng.between(1, ORDERS_MAX) }, () => ({
+  return Array.from({ length: rng.between(1, REQUESTS_MAX) }, () => ({
     at: rng.below(chaosUs),
     kind: "order" as const,
     what: "restart" as const,
@@ -28,11 +34,11 @@ export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): Ord
  * Generates administrative requests for a third of the seeds. A separate generator keeps the other seeds' runs
  * unchanged.
  */
-export function drawOrders({ seed, chaosUs, nodes, detectMs }: SimConfig): Order[] {
+export function drawAdminRequests({ seed, chaosUs, nodes, detectMs }: SimConfig): AdminRequest[] {
   const rng = new Rng(seed, "orders");
   if (rng.below(3) !== 0) return [];
-  return Array.from({ length: rng.between(1, ORDERS_MAX) }, () => {
-    const what = rng.pick(ORDERS);
+  return Array.from({ length: rng.between(1, REQUESTS_MAX) }, () => {
+    const what = rng.pick(REQUEST_KINDS);
     const anyone = what !== "switchover" || rng.below(8) === 0;
     return {
       at: rng.below(chaosUs),
@@ -46,26 +52,26 @@ export function drawOrders({ seed, chaosUs, nodes, detectMs }: SimConfig): Order
 }
 
 /** Operators who request a leader change, pause or restart. Each request gets one response, and *done* is verified. */
-export class Orders {
-  private readonly asked = new Map<string, Order>();
+export class AdminRequests {
+  private readonly pending = new Map<string, AdminRequest>();
   /** The PostgreSQL process that each restart must replace. */
-  private readonly ends = new Map<string, number>();
-  private given = 0;
+  private readonly epochsAtRequest = new Map<string, number>();
+  private sentCount = 0;
   private paused = false;
 
   constructor(private readonly world: World) {}
 
-  give(machine: Machine, order: Order): void {
+  send(machine: Machine, adminRequest: AdminRequest): void {
     const { world } = this;
-    this.given++;
-    const call = `order ${this.given}`;
-    this.asked.set(call, order);
-    if (order.what === "pause") this.paused = true;
-    world.mark(`order_of ${order.what}`);
-    const to = order.target === undefined ? null : world.machine(order.target).id;
-    const request = { to, deadlineMs: order.deadlineMs, cause: call };
-    const { what } = order;
-    const { deadlineMs, force = false } = order;
+    this.sentCount++;
+    const call = `order ${this.sentCount}`;
+    this.pending.set(call, adminRequest);
+    if (adminRequest.what === "pause") this.paused = true;
+    world.mark(`order_of ${adminRequest.what}`);
+    const to = adminRequest.target === undefined ? null : world.machine(adminRequest.target).id;
+    const request = { to, deadlineMs: adminRequest.deadlineMs, cause: call };
+    const { what } = adminRequest;
+    const { deadlineMs, force = false } = adminRequest;
     const event: Event =
       what === "restart"
         ? { kind: "restart", call, request: { force, pendingOnly: false, deadlineMs, cause: call } }
@@ -75,23 +81,23 @@ export class Orders {
     const { boot } = machine;
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
-      world.say(`${machine.id} is ordered a ${what}${to === null ? "" : ` to ${to}`} (${call})`);
-      this.ends.set(call, machine.postgres.epoch);
+      world.log(`${machine.id} is ordered a ${what}${to === null ? "" : ` to ${to}`} (${call})`);
+      this.epochsAtRequest.set(call, machine.postgres.epoch);
       machine.deliver(event);
     });
   }
 
   /** Requests the adoption of this machine's PostgreSQL and its standbys. */
   adopt(machine: Machine): void {
-    this.given++;
-    const call = `order ${this.given}`;
+    this.sentCount++;
+    const call = `order ${this.sentCount}`;
     const { detectMs } = this.world.config;
-    this.asked.set(call, { at: 0, kind: "order", what: "failover", node: machine.index, deadlineMs: detectMs });
+    this.pending.set(call, { at: 0, kind: "order", what: "failover", node: machine.index, deadlineMs: detectMs });
     const accepted = { dryRun: false, emptyUnlogged: true, waitForClones: true };
     const { boot } = machine;
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
-      this.world.say(`${machine.id} is to adopt its Postgres (${call})`);
+      this.world.log(`${machine.id} is to adopt its Postgres (${call})`);
       machine.deliver({ kind: "adopt", call, request: { ...accepted, deadlineMs: 4 * detectMs, cause: call } });
     });
   }
@@ -99,28 +105,29 @@ export class Orders {
   restarted(machine: Machine, call: string, result: RestartResult): void {
     const { world } = this;
     world.mark(`restart ${result.kind}`);
-    world.say(`${machine.id} answers ${call}: ${result.kind}`);
-    if (!this.asked.delete(call)) return world.violate("ledger", `${call} received two responses, or was never sent`);
+    world.log(`${machine.id} answers ${call}: ${result.kind}`);
+    if (!this.pending.delete(call)) return world.violate("ledger", `${call} received two responses, or was never sent`);
     if (result.kind === "refused") world.mark(`restart_refused ${result.refusal.code}`);
     if (result.kind !== "done") return;
     if (result.handedOver) world.mark("restarted_a_leader");
-    if (this.ends.get(call) === machine.postgres.epoch)
+    if (this.epochsAtRequest.get(call) === machine.postgres.epoch)
       world.violate("ledger", `${call}: PostgreSQL on ${machine.id} was not restarted`);
   }
 
   answered(machine: Machine, call: string, result: AdoptResult): void {
     const { world } = this;
-    const order = this.asked.get(call);
+    const adminRequest = this.pending.get(call);
     world.mark(`order ${result.kind}`);
-    const why = result.kind === "refused" ? `: ${result.refusal.code}` : "";
-    world.say(`${machine.id} answers ${call}: ${result.kind}${why}`);
-    if (order === undefined) return world.violate("ledger", `${call} received two responses, or was never sent`);
-    this.asked.delete(call);
+    const refusalCode = result.kind === "refused" ? `: ${result.refusal.code}` : "";
+    world.log(`${machine.id} answers ${call}: ${result.kind}${refusalCode}`);
+    if (adminRequest === undefined) return world.violate("ledger", `${call} received two responses, or was never sent`);
+    this.pending.delete(call);
     if (result.kind === "refused") world.mark(`order_refused ${result.refusal.code}`);
     if (result.kind !== "done" && result.kind !== "failed") return;
     const { kind, leader, term } = result;
-    const wanted = order.target === undefined || world.machine(order.target).id === leader;
-    if (kind === "done" && !wanted) world.violate("ledger", `${call}: ${leader} is not the requested leader`);
+    const isRequestedLeader = adminRequest.target === undefined || world.machine(adminRequest.target).id === leader;
+    if (kind === "done" && !isRequestedLeader)
+      world.violate("ledger", `${call}: ${leader} is not the requested leader`);
     const { boot } = machine;
     // Check after this event. The checker would miss a leader that crashes between two of the event's effects.
     world.after(0, () => {

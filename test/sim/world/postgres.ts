@@ -1,27 +1,27 @@
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
-import { Astray } from "./astray.js";
+import { WalTail } from "./astray.js";
 import { Commits } from "./commits.js";
 import type { Machine } from "./machine.js";
-import { Observer } from "./observer.js";
+import { Poller } from "./observer.js";
 import { Operations } from "./operations.js";
 import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
 import { RewindJob } from "./rewind_job.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
-import { WitnessLog } from "./witness_log.js";
+import { WitnessWal } from "./witness_log.js";
 
 /** `synchronous_standby_names` as a process has loaded it. */
-export interface Names {
+export interface SyncStandbyNames {
   readonly text: string;
   readonly need: number;
   readonly listed: ReadonlySet<string>;
 }
 
-const NO_NAMES: Names = { text: "", need: 0, listed: new Set() };
+const NO_SYNC_STANDBYS: SyncStandbyNames = { text: "", need: 0, listed: new Set() };
 
-export function parseNames(text: string): Names {
-  if (text === "") return NO_NAMES;
+export function parseSyncStandbyNames(text: string): SyncStandbyNames {
+  if (text === "") return NO_SYNC_STANDBYS;
   const listed = new Set([...text.matchAll(/"([^"]+)"/g)].map((m) => m[1] ?? ""));
   return { text, need: Number(/^ANY (\d+)/.exec(text)?.[1] ?? 0), listed };
 }
@@ -36,15 +36,15 @@ export function parseNames(text: string): Names {
 export class Postgres {
   readonly operations: Operations;
   readonly replication: Replication;
-  readonly observer: Observer;
+  readonly poller: Poller;
   readonly probes: Probes;
   readonly commits: Commits;
   readonly rewind: RewindJob;
-  readonly astray: Astray;
-  readonly witnessLog: WitnessLog;
+  readonly walTail: WalTail;
+  readonly witnessWal: WitnessWal;
   system: string | null = null;
   /** The role of the unmanaged server until the sidecar takes it over, otherwise null. */
-  before: "primary" | "standby" | null = null;
+  unmanagedRole: "primary" | "standby" | null = null;
   hasData = false;
   previousDataKept = false;
   running = false;
@@ -61,8 +61,8 @@ export class Postgres {
   replayed: Tip | null = null;
   /** The timeline that the server writes, if it is a primary. */
   primary: bigint | null = null;
-  names: Names = NO_NAMES;
-  door: "shut" | "open" = "shut";
+  syncStandbyNames: SyncStandbyNames = NO_SYNC_STANDBYS;
+  clientAccess: "shut" | "open" = "shut";
   /** End of the WAL visible on a primary: everything before the promotion, and every commit released since. */
   visible: Tip | null = null;
   /**
@@ -87,12 +87,12 @@ export class Postgres {
   constructor(readonly machine: Machine) {
     this.operations = new Operations(this);
     this.replication = new Replication(this);
-    this.observer = new Observer(this);
+    this.poller = new Poller(this);
     this.probes = new Probes(this);
     this.commits = new Commits(this);
     this.rewind = new RewindJob(this);
-    this.astray = new Astray(this);
-    this.witnessLog = new WitnessLog(this);
+    this.walTail = new WalTail(this);
+    this.witnessWal = new WitnessWal(this);
   }
 
   /** Runs after a delay if this process is still alive. A frozen process runs it after resuming. */
@@ -121,7 +121,7 @@ export class Postgres {
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
       machine.deliver({ kind: "postgres", report });
-      this.observer.changed();
+      this.poller.changed();
     });
   }
 
@@ -131,7 +131,7 @@ export class Postgres {
     if (!this.running) return;
     const { machine } = this;
     const { world } = machine;
-    world.say(`${machine.id} postgres gone: ${reason}`);
+    world.log(`${machine.id} postgres gone: ${reason}`);
     this.running = false;
     this.epoch++;
     if (this.pending !== null && !sameTip(this.pending, this.flushed)) {
@@ -139,15 +139,15 @@ export class Postgres {
       const survive = machine.rng.below(lost + 1);
       if (survive < lost) world.mark("unflushed_tail_torn");
       this.flushed = this.flushed === null ? this.pending : towards(this.flushed, this.pending, survive);
-      this.astray.tear(this.flushed, this.pending);
+      this.walTail.tear(this.flushed, this.pending);
     }
-    if (this.commits.wait) world.mark("died_with_waiters");
-    world.clients.gone(this);
+    if (this.commits.hasWaiters) world.mark("died_with_waiters");
+    world.clients.serverDied(this);
     this.pending = this.flushed;
     this.replayed = this.flushed;
     this.primary = null;
     this.visible = null;
-    this.door = "shut";
+    this.clientAccess = "shut";
     this.stopWorking();
     this.streamedSinceStart = false;
     this.replication.ended(machine.powered);
@@ -160,19 +160,19 @@ export class Postgres {
 
   /** Kills only the postmaster. The backends exit later, and the sidecar reports when the last one has. */
   killPostmaster(): void {
-    const { machine, primary, door } = this;
+    const { machine, primary, clientAccess } = this;
     const { world } = machine;
     if (!this.running) return;
     this.kill("killed");
     if (!world.config.leases) return;
-    const left = primary !== null && door === "open" && machine.rng.below(2) === 0;
-    if (left) {
+    const hasOrphans = primary !== null && clientAccess === "open" && machine.rng.below(2) === 0;
+    if (hasOrphans) {
       world.mark("orphans_left");
       this.orphansOf = primary;
     }
     const { epoch } = this;
     const { boot } = machine;
-    const us = left ? machine.rng.below(world.config.detectMs * 3000) : machine.rng.between(1_000, 20_000);
+    const us = hasOrphans ? machine.rng.below(world.config.detectMs * 3000) : machine.rng.between(1_000, 20_000);
     world.after(us, () => {
       if (this.epoch !== epoch) return;
       this.orphansOf = null;
@@ -184,8 +184,8 @@ export class Postgres {
   pause(forUs: number): void {
     const { world } = this.machine;
     this.pausedUntilUs = Math.max(this.pausedUntilUs, world.nowUs + forUs);
-    this.observer.frozen();
-    this.probes.disturbed();
+    this.poller.frozen();
+    this.probes.faultStarted();
     world.after(forUs, () => {
       if (world.nowUs >= this.pausedUntilUs) this.thaw();
     });
@@ -195,19 +195,19 @@ export class Postgres {
   refuseConnections(forUs: number): void {
     const { probes, machine } = this;
     probes.refusesUntilUs = Math.max(probes.refusesUntilUs, machine.world.nowUs + forUs);
-    probes.disturbed();
+    probes.faultStarted();
   }
 
   thaw(): void {
     const { world } = this.machine;
     this.pausedUntilUs = 0;
     this.thawedUs = world.nowUs;
-    world.staleReads.look(this);
+    world.staleReads.check(this);
   }
 
   /** Starts as a standby that has no upstream and rejects clients. */
   start(): void {
-    if (this.rewind.torn)
+    if (this.rewind.isIncomplete)
       this.machine.world.violate(
         "core",
         `${this.machine.id} started PostgreSQL on an incompletely rewound data directory`,
@@ -215,11 +215,11 @@ export class Postgres {
     this.running = true;
     this.epoch++;
     this.primary = null;
-    this.door = "shut";
+    this.clientAccess = "shut";
     this.pending = this.flushed;
     this.replayed = this.flushed;
     this.stopWorking();
-    this.astray.started();
+    this.walTail.started();
     this.replication.started();
   }
 
@@ -232,10 +232,10 @@ export class Postgres {
     // A witness receives WAL in the sidecar, so no process survives it.
     if (this.machine.witness) this.kill("its sidecar is gone");
     this.operations.sidecarGone();
-    this.observer.idle();
+    this.poller.idle();
   }
 
-  forget(): void {
+  wipe(): void {
     this.kill("its data is gone");
     this.hasData = false;
     this.previousDataKept = false;
@@ -244,12 +244,12 @@ export class Postgres {
     this.pending = null;
     this.replayed = null;
     this.rewind.replaced(null);
-    this.operations.forget();
+    this.operations.reset();
   }
 
   /** Restores the data directory from a snapshot. */
   restore(flushed: Tip): void {
-    this.operations.forget();
+    this.operations.reset();
     this.rewind.replaced(flushed);
     this.flushed = flushed;
     this.pending = flushed;
@@ -296,7 +296,7 @@ export class Postgres {
         this.afterFlush = this.afterFlush.filter((f) => !holds(target, f.tip));
         for (const { tip, run } of due) run(tip);
       }
-      this.observer.changed();
+      this.poller.changed();
       if (!sameTip(this.pending, target)) this.flush();
     });
   }
@@ -311,7 +311,7 @@ export class Postgres {
     const byRecord = this.replaysSlowly && replayed !== null && flushed !== null;
     const target = byRecord ? towards(replayed, flushed, 1) : flushed;
     let us = byRecord ? this.replayUsUpTo(target) : machine.rng.between(replayUs[0], replayUs[1]);
-    if (!world.network.calm && machine.rng.chance(replayStalls)) us += machine.rng.below(detectMs * 2000);
+    if (!world.network.faultsDisabled && machine.rng.chance(replayStalls)) us += machine.rng.below(detectMs * 2000);
     us = Math.max(us, this.stalledUntilUs - world.nowUs);
     // The per-byte rate already reflects the machine's speed.
     this.wait(byRecord ? us : machine.slow(us), () => {
@@ -346,8 +346,8 @@ export class Postgres {
     this.afterFlush = [];
     this.flushing = false;
     this.replaying = false;
-    this.observer.forget();
-    this.commits.forget();
+    this.poller.reset();
+    this.commits.reset();
   }
 
   position() {
@@ -355,6 +355,6 @@ export class Postgres {
   }
 
   rulesets() {
-    return this.witnessLog.known(rulesetsOf(this.replayed));
+    return this.witnessWal.known(rulesetsOf(this.replayed));
   }
 }

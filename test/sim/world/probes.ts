@@ -32,7 +32,7 @@ export class Probes {
   }
 
   /** Called when a fault starts. The probe timer starts at a random phase. */
-  disturbed(): void {
+  faultStarted(): void {
     const { world } = this.postgres.machine;
     if (this.ticking || !world.config.progress) return;
     this.ticking = true;

@@ -1,6 +1,6 @@
-import type { SenderSeen } from "../../../src/core/messages/postgres.js";
+import type { WalSenderInfo } from "../../../src/core/messages/postgres.js";
 import type { NodeIdentity } from "../../../src/core/ruleset/members.js";
-import { isLetInDiverged, mayDial, noteObserver } from "./admission.js";
+import { acceptsConnection, admitsDiverged, markObserver } from "./admission.js";
 import type { Connection } from "./connection.js";
 import type { Machine } from "./machine.js";
 import type { Postgres } from "./postgres.js";
@@ -23,8 +23,8 @@ export class Replication {
   private senders: Connection[] = [];
   readonly slots: Slots;
   private pids = 0;
-  private dials = 0;
-  private dialling = 0;
+  private retries = 0;
+  private connectEpoch = 0;
   /**
    * Whether the sidecar's interim receiver is used instead of a walreceiver (docs/development/protocol.md#replay-lag).
    */
@@ -45,7 +45,7 @@ export class Replication {
   started(): void {
     this.target = null;
     this.isInterim = false;
-    this.dialling++;
+    this.connectEpoch++;
   }
 
   /** The upstream leader and the term in the application name. Null without a connection or during a catch-up. */
@@ -59,61 +59,62 @@ export class Replication {
   /** Called when the server dies. Peers detect this through a connection reset, or when they next send. */
   ended(powered: boolean): void {
     this.target = null;
-    this.dialling++;
+    this.connectEpoch++;
     const { up, senders } = this;
     this.up = null;
     this.senders = [];
     if (up !== null) {
       up.downOpen = false;
-      if (powered) this.tellUp(up);
+      if (powered) this.notifyUpstream(up);
       else this.machine.world.after(WAL_SENDER_TIMEOUT_US, () => up.up.replication.dropSender(up));
     }
     for (const connection of senders) {
       connection.upOpen = false;
-      if (powered) this.tellDown(connection);
+      if (powered) this.notifyDownstream(connection);
     }
   }
 
-  private tellUp(connection: Connection): void {
+  private notifyUpstream(connection: Connection): void {
     const { up } = connection;
-    this.tell(up.machine.index, () => up.replication.dropSender(connection));
+    this.notify(up.machine.index, () => up.replication.dropSender(connection));
   }
 
-  private tellDown(connection: Connection): void {
+  private notifyDownstream(connection: Connection): void {
     const { down } = connection;
-    this.tell(down.machine.index, () => down.replication.loseUp(connection));
+    this.notify(down.machine.index, () => down.replication.loseUpstream(connection));
   }
 
   /** Notifies the other machine of a closed connection as soon as the link is up. */
-  private tell(there: number, run: () => void): void {
+  private notify(peerIndex: number, run: () => void): void {
     const { world, index } = this.machine;
     const { network } = world;
-    network.whenPassing(index, there, "wal", () => world.after(network.latencyUs(index, there), run));
+    network.whenPassing(index, peerIndex, "wal", () => world.after(network.latencyUs(index, peerIndex), run));
   }
 
   private dropSender(connection: Connection): void {
     if (!connection.upOpen) return;
     connection.upOpen = false;
     this.senders = this.senders.filter((c) => c !== connection);
-    this.self.observer.changed();
+    this.self.poller.changed();
   }
 
-  private loseUp(connection: Connection): void {
+  private loseUpstream(connection: Connection): void {
     if (this.up !== connection) return;
     connection.downOpen = false;
     this.up = null;
-    this.self.astray.tear(this.self.pending, connection.ahead);
-    this.self.observer.changed();
-    this.redial(RETRY_US);
+    this.self.walTail.tear(this.self.pending, connection.ahead);
+    this.self.poller.changed();
+    this.reconnect(RETRY_US);
   }
 
   /** Times out the connections to unresponsive machines, in both directions. */
-  timeOut(silent: (other: Machine) => boolean): void {
+  timeOut(isUnresponsive: (other: Machine) => boolean): void {
     const { world } = this.machine;
     const { up } = this;
-    if (up !== null && silent(up.up.machine)) world.after(WAL_SENDER_TIMEOUT_US, () => this.loseUp(up));
+    if (up !== null && isUnresponsive(up.up.machine)) world.after(WAL_SENDER_TIMEOUT_US, () => this.loseUpstream(up));
     for (const connection of this.senders)
-      if (silent(connection.down.machine)) world.after(WAL_SENDER_TIMEOUT_US, () => this.dropSender(connection));
+      if (isUnresponsive(connection.down.machine))
+        world.after(WAL_SENDER_TIMEOUT_US, () => this.dropSender(connection));
   }
 
   /**
@@ -123,14 +124,14 @@ export class Replication {
   stopReceiving(): void {
     this.target = null;
     this.isInterim = false;
-    this.dialling++;
+    this.connectEpoch++;
     const { up } = this;
     this.up = null;
     if (up === null) return;
     up.downOpen = false;
-    this.self.astray.tear(this.self.pending, up.ahead);
-    this.tellUp(up);
-    this.self.observer.changed();
+    this.self.walTail.tear(this.self.pending, up.ahead);
+    this.notifyUpstream(up);
+    this.self.poller.changed();
   }
 
   /** Once replay has caught up on the leader's timeline, the walreceiver takes over from the interim receiver. */
@@ -139,47 +140,47 @@ export class Replication {
     if (!this.isInterim || target === null || !self.replayedAll) return;
     if (!target.name.endsWith(`@${self.position().timeline}`)) return;
     this.machine.world.mark("walreceiver_took_over");
-    this.dial(target.leader, target.name);
+    this.connect(target.leader, target.name);
   }
 
-  dial(leader: Machine, name: string, isInterim = false): void {
+  connect(leader: Machine, name: string, isInterim = false): void {
     this.stopReceiving();
     this.isInterim = isInterim;
     this.target = { leader, name };
-    this.dials = 0;
-    this.redial(1_000);
+    this.retries = 0;
+    this.reconnect(1_000);
   }
 
-  private redial(us: number): void {
-    const dialling = ++this.dialling;
+  private reconnect(us: number): void {
+    const connectEpoch = ++this.connectEpoch;
     this.self.wait(us, () => {
-      if (this.dialling === dialling) this.tryDial();
+      if (this.connectEpoch === connectEpoch) this.tryConnect();
     });
   }
 
-  private tryDial(): void {
+  private tryConnect(): void {
     const { target } = this;
     if (target === null || this.up !== null) return;
     const { world, index } = this.machine;
     const { leader, name } = target;
-    const there = leader.index;
-    const dialling = this.dialling;
+    const peerIndex = leader.index;
+    const connectEpoch = this.connectEpoch;
     const again = () => {
-      if (this.dialling === dialling) this.redial(this.dials++ < RETRIES_QUICK ? RETRY_US : RETRY_SLOW_US);
+      if (this.connectEpoch === connectEpoch) this.reconnect(this.retries++ < RETRIES_QUICK ? RETRY_US : RETRY_SLOW_US);
     };
     if (!this.machine.resolves) return again();
     // PostgreSQL starts no walreceiver before it has replayed its local WAL.
     if (this.self.replaysSlowly && !this.isInterim && !this.self.replayedAll) return again();
     // PostgreSQL retries while the link is cut. Only the successful attempt is simulated.
-    world.network.whenPassing(index, there, "wal", () =>
-      world.network.whenPassing(there, index, "wal", () =>
-        this.self.later(world.network.latencyUs(index, there), () => {
-          if (this.dialling !== dialling) return;
+    world.network.whenPassing(index, peerIndex, "wal", () =>
+      world.network.whenPassing(peerIndex, index, "wal", () =>
+        this.self.later(world.network.latencyUs(index, peerIndex), () => {
+          if (this.connectEpoch !== connectEpoch) return;
           const connection = leader.postgres.replication.admit(this.self, name);
           if (connection === null) return again();
           this.up = connection;
-          this.dials = 0;
-          this.self.observer.changed();
+          this.retries = 0;
+          this.self.poller.changed();
         }),
       ),
     );
@@ -191,7 +192,7 @@ export class Replication {
     const { world } = this.machine;
     const id = down.machine.id;
     const incarnation = down.machine.disk?.incarnation ?? "";
-    if (self.flushed === null || !mayDial(self, this.slots, down, name)) return null;
+    if (self.flushed === null || !acceptsConnection(self, this.slots, down, name)) return null;
     const held = this.senders.find((c) => c.down.machine.id === id);
     if (held !== undefined && !world.config.slotless) {
       // The old walsender still holds the slot. The refused attempt makes it detect that its follower is gone.
@@ -199,12 +200,12 @@ export class Replication {
       self.later(this.machine.rng.between(1_000, 50_000), () => this.dropSender(held));
       return null;
     }
-    if (down.astray.keepsFrom(self)) {
+    if (down.walTail.blocksStreamingFrom(self)) {
       world.mark("asked_for_wal_of_nobody");
       return null;
     }
     const contained = holds(self.flushed, down.flushed);
-    if (!contained && !isLetInDiverged(self, down)) return null;
+    if (!contained && !admitsDiverged(self, down)) return null;
     if (self.primary === null) world.mark("cascade");
     if (down.replication.isInterim) world.mark(down.replayedAll ? "interim_for_a_part" : "interim_for_replay");
     const connection: Connection = {
@@ -215,7 +216,7 @@ export class Replication {
       downEpoch: down.epoch,
       name,
       pid: ++this.pids,
-      names: self.names,
+      syncStandbyNames: self.syncStandbyNames,
       loading: null,
       upOpen: true,
       downOpen: true,
@@ -227,41 +228,41 @@ export class Replication {
       diverged: !contained,
     };
     this.senders.push(connection);
-    down.astray.connected(self);
+    down.walTail.connected(self);
     down.streamedSinceStart ||= contained;
-    if (self.primary !== null) noteObserver(self, id, incarnation);
-    this.self.observer.changed();
+    if (self.primary !== null) markObserver(self, id, incarnation);
+    this.self.poller.changed();
     this.send(connection);
     // The first report that releases commits may come as late as the status interval (docs/development/postgres.md#trap-13).
-    down.wait(STATUS_INTERVAL_US, () => down.replication.reply(connection));
+    down.wait(STATUS_INTERVAL_US, () => down.replication.sendStatusUpdate(connection));
     return connection;
   }
 
   flushed(): void {
     for (const connection of this.senders) this.send(connection);
-    if (this.up !== null) this.reply(this.up);
+    if (this.up !== null) this.sendStatusUpdate(this.up);
   }
 
   private send(connection: Connection): void {
     const { self } = this;
     if (!connection.upOpen || connection.diverged) return;
-    if (connection.down.astray.keepsFrom(self)) {
+    if (connection.down.walTail.blocksStreamingFrom(self)) {
       this.dropSender(connection);
-      return this.tellDown(connection);
+      return this.notifyDownstream(connection);
     }
-    connection.down.astray.connected(self);
+    connection.down.walTail.connected(self);
     connection.ahead = self.flushed;
     if (connection.sending) return;
     if (self.flushed === null || sameTip(connection.sent, self.flushed) || !holds(self.flushed, connection.sent))
       return;
     const { world, index } = this.machine;
-    const there = connection.down.machine.index;
+    const peerIndex = connection.down.machine.index;
     const target = self.flushed;
     connection.sending = true;
-    world.network.whenPassing(index, there, "wal", () =>
-      world.after(world.network.latencyUs(index, there), () => {
+    world.network.whenPassing(index, peerIndex, "wal", () =>
+      world.after(world.network.latencyUs(index, peerIndex), () => {
         // In the last phase nothing arrives from frozen machines, not even WAL in flight.
-        if (world.network.calm && !world.network.passes(index, there, "wal")) return;
+        if (world.network.faultsDisabled && !world.network.passes(index, peerIndex, "wal")) return;
         connection.sending = false;
         connection.sent = target;
         connection.down.replication.arrive(connection, target);
@@ -280,28 +281,30 @@ export class Replication {
     if (!holds(tip, self.pending)) return;
     self.rewind.received(connection.up);
     self.receive(tip);
-    self.astray.connected(connection.up);
+    self.walTail.connected(connection.up);
   }
 
   /** The follower reports its flush position, and the receiving walsender releases commits. */
-  private reply(connection: Connection): void {
+  private sendStatusUpdate(connection: Connection): void {
     if (this.up !== connection || this.self.flushed === null) return;
     const { world, index } = this.machine;
-    const there = connection.up.machine.index;
+    const peerIndex = connection.up.machine.index;
     const lsn = lsnOf(this.self.flushed);
-    world.network.whenPassing(index, there, "wal", () =>
-      world.after(world.network.latencyUs(index, there), () => connection.up.replication.hear(connection, lsn)),
+    world.network.whenPassing(index, peerIndex, "wal", () =>
+      world.after(world.network.latencyUs(index, peerIndex), () =>
+        connection.up.replication.receiveStatusUpdate(connection, lsn),
+      ),
     );
   }
 
-  private hear(connection: Connection, lsn: number): void {
+  private receiveStatusUpdate(connection: Connection, lsn: number): void {
     if (!connection.upOpen || !this.self.running) return;
     if (this.self.pausedUntilUs > this.machine.world.nowUs) {
-      this.self.later(0, () => this.hear(connection, lsn));
+      this.self.later(0, () => this.receiveStatusUpdate(connection, lsn));
       return;
     }
     connection.reported = Math.max(connection.reported, lsn);
-    this.self.observer.changed();
+    this.self.poller.changed();
     this.releaseBy(connection);
   }
 
@@ -311,19 +314,19 @@ export class Replication {
    */
   private releaseBy(connection: Connection): void {
     const { self } = this;
-    if (self.primary === null || !self.commits.wait) return;
-    const { names } = connection;
-    if (!names.listed.has(connection.name)) return;
+    if (self.primary === null || !self.commits.hasWaiters) return;
+    const { syncStandbyNames } = connection;
+    if (!syncStandbyNames.listed.has(connection.name)) return;
     // Each walsender determines from its own copy of the setting whether it is synchronous.
-    const reported = this.senders.filter((c) => c.names.listed.has(c.name)).map((c) => c.reported);
-    if (reported.length < names.need || names.need < 1) return;
-    const lsn = reported.sort((a, b) => b - a)[names.need - 1] ?? 0;
+    const reported = this.senders.filter((c) => c.syncStandbyNames.listed.has(c.name)).map((c) => c.reported);
+    if (reported.length < syncStandbyNames.need || syncStandbyNames.need < 1) return;
+    const lsn = reported.sort((a, b) => b - a)[syncStandbyNames.need - 1] ?? 0;
     self.commits.release(lsn, connection);
   }
 
   /** Makes every follower send a status update, as when the status interval elapses. */
-  askReplies(): void {
-    for (const connection of this.senders) connection.down.replication.reply(connection);
+  requestStatusUpdates(): void {
+    for (const connection of this.senders) connection.down.replication.sendStatusUpdate(connection);
   }
 
   /** Each walsender reloads synchronous_standby_names at a different time. Calls `loaded` after the last one. */
@@ -341,18 +344,18 @@ export class Replication {
   }
 
   /** A walsender reads the setting and applies it slightly later. Only then does it process another reload. */
-  private load(connection: Connection, us: number, asleep: () => void): void {
+  private load(connection: Connection, us: number, onLoaded: () => void): void {
     if (connection.loading !== null) {
-      connection.loading.push(() => this.load(connection, us, asleep));
+      connection.loading.push(() => this.load(connection, us, onLoaded));
       return;
     }
     const next: (() => void)[] = [];
-    const { names } = this.self;
+    const { syncStandbyNames } = this.self;
     connection.loading = next;
     this.self.later(us, () => {
-      connection.names = names;
+      connection.syncStandbyNames = syncStandbyNames;
       connection.loading = null;
-      asleep();
+      onLoaded();
       for (const load of next) load();
     });
   }
@@ -366,12 +369,12 @@ export class Replication {
    * Keeps only the slots and connections of these incarnations, and drops all others, even those with the same name.
    */
   serve(liveIncarnations: readonly NodeIdentity[]): void {
-    this.slots.seat(liveIncarnations);
+    this.slots.reconcile(liveIncarnations);
     for (const connection of [...this.senders]) {
-      if (this.slots.isSeated(connection.down.machine.id, connection.incarnation)) continue;
+      if (this.slots.isExpected(connection.down.machine.id, connection.incarnation)) continue;
       this.machine.world.mark("follower_put_out");
       this.dropSender(connection);
-      this.tellDown(connection);
+      this.notifyDownstream(connection);
     }
   }
 
@@ -379,11 +382,11 @@ export class Replication {
   endSenders(): void {
     for (const connection of [...this.senders]) {
       this.dropSender(connection);
-      this.tellDown(connection);
+      this.notifyDownstream(connection);
     }
   }
 
-  seen(): SenderSeen[] {
+  observedSenders(): WalSenderInfo[] {
     return this.senders.map((c) => ({
       name: c.name,
       streaming: true,

@@ -2,15 +2,15 @@ import type { RejoinOptions } from "../../../src/core/messages/postgres_facts.js
 import type { Postgres } from "./postgres.js";
 import type { Rng } from "./prng.js";
 import type { Tip } from "./wal.js";
-import { holds, lastShared, positionOf, recordsBetween } from "./wal.js";
+import { commonAncestor, holds, positionOf, recordsBetween } from "./wal.js";
 
 /**
  * Base duration of a rewind: comparing source and target, and the minimum copy
  * (docs/development/postgres.md#pg_rewind).
  */
-const LEAST_US = [50_000, 1_500_000] as const;
+const BASE_US = [50_000, 1_500_000] as const;
 const RECORD_US = 4_000;
-const LOOK_US = 50_000;
+const POLL_US = 50_000;
 
 /**
  * A model of `pg_rewind`, which compares checkpoints (docs/development/postgres.md#trap-8):
@@ -20,7 +20,7 @@ const LOOK_US = 50_000;
  */
 export class RewindJob {
   /** Whether the on-disk marker of an incomplete rewind exists. */
-  torn = false;
+  isIncomplete = false;
   /** The timeline of the newest checkpoint in the WAL. */
   checkpointTimeline = 0n;
   private readonly rng: Rng;
@@ -36,7 +36,7 @@ export class RewindJob {
     return this.postgres.machine.world;
   }
 
-  means(): RejoinOptions | undefined {
+  rejoinOptions(): RejoinOptions | undefined {
     const { dataBytes } = this.world.config;
     if (dataBytes === 0) return undefined;
     return { bytes: dataBytes, noRewind: this.installed ? null : "there is no pg_rewind" };
@@ -66,36 +66,36 @@ export class RewindJob {
   run(source: Postgres, step: (us: number, run: () => void) => void, end: (fault: string | null) => void): void {
     const { postgres, world, rng } = this;
     const before = postgres.flushed;
-    const { epoch, flushed: there } = source;
+    const { epoch, flushed: sourceTip } = source;
     const index = postgres.machine.index;
     const reachable = () =>
       source.running && source.epoch === epoch && world.network.bothWays(index, source.machine.index, "wal");
-    if (before === null || there === null || !reachable()) return end("its source cannot be reached");
-    if (source.rewind.checkpointTimeline < there.branch.timeline && !holds(there, before)) {
+    if (before === null || sourceTip === null || !reachable()) return end("its source cannot be reached");
+    if (source.rewind.checkpointTimeline < sourceTip.branch.timeline && !holds(sourceTip, before)) {
       world.mark("rewind_not_required");
-      return step(LEAST_US[0], () => end(null));
+      return step(BASE_US[0], () => end(null));
     }
     if (this.checkpointTimeline < positionOf(before).timeline) {
       world.mark("rewind_refused");
-      this.torn = true;
-      return step(LEAST_US[0], () => end("the checkpoint of the target is of an older timeline than its log"));
+      this.isIncomplete = true;
+      return step(BASE_US[0], () => end("the checkpoint of the target is of an older timeline than its log"));
     }
-    this.torn = true;
-    const fork = lastShared(before, there);
-    const records = fork === null ? 0 : recordsBetween(fork, before) + recordsBetween(fork, there);
+    this.isIncomplete = true;
+    const fork = commonAncestor(before, sourceTip);
+    const records = fork === null ? 0 : recordsBetween(fork, before) + recordsBetween(fork, sourceTip);
     // From here on, the old data is being overwritten.
     postgres.flushed = null;
-    const look = (leftUs: number) => {
-      step(Math.min(leftUs, LOOK_US), () => {
+    const poll = (leftUs: number) => {
+      step(Math.min(leftUs, POLL_US), () => {
         if (!reachable()) return end("its source is gone");
-        if (!world.network.calm && rng.chance(world.config.operationFails)) return end("no space left");
-        if (leftUs > LOOK_US) return look(leftUs - LOOK_US);
+        if (!world.network.faultsDisabled && rng.chance(world.config.operationFails)) return end("no space left");
+        if (leftUs > POLL_US) return poll(leftUs - POLL_US);
         this.become(source.flushed, source);
         world.mark("rewound");
         end(null);
       });
     };
-    look(rng.between(LEAST_US[0], LEAST_US[1]) + records * RECORD_US);
+    poll(rng.between(BASE_US[0], BASE_US[1]) + records * RECORD_US);
   }
 
   private become(tip: Tip | null, source: Postgres): void {
@@ -104,12 +104,12 @@ export class RewindJob {
     postgres.pending = tip;
     postgres.replayed = tip;
     this.checkpointTimeline = source.rewind.checkpointTimeline;
-    this.torn = false;
+    this.isIncomplete = false;
   }
 
   /** Called when a clone, initdb or snapshot replaces the data directory. Each includes its own checkpoint. */
   replaced(by: Tip | null): void {
-    this.torn = false;
+    this.isIncomplete = false;
     this.checkpointTimeline = positionOf(by).timeline;
   }
 }

@@ -1,12 +1,12 @@
 import type { Member, Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { drawLivablePolicy, drawPolicy } from "../../core/draw_policy.js";
-import type { Wish } from "../../core/rules_order.js";
+import { drawEnforceablePolicy, drawPolicy } from "../../core/draw_policy.js";
+import type { RulesetTarget } from "../../core/rules_order.js";
 import type { RULE_KINDS } from "../schedule/action.js";
 import { labelsIn, NO_ZONE } from "../schedule/rules.js";
 import type { Rng } from "./prng.js";
 
 /** Generates a change of policy, labels or priorities. Some of the results are unusable and will be refused. */
-export function drawRules(rng: Rng, now: Ruleset, what: (typeof RULE_KINDS)[number]): Wish {
+export function drawRulesetChange(rng: Rng, now: Ruleset, what: (typeof RULE_KINDS)[number]): RulesetTarget {
   const relabels = what === "labels" || rng.below(3) === 0;
   const cohort = now.cohort.map(
     (m): Member => ({
@@ -15,7 +15,7 @@ export function drawRules(rng: Rng, now: Ruleset, what: (typeof RULE_KINDS)[numb
       ...(what === "priorities" ? { priority: rng.below(3) } : {}),
     }),
   );
-  const livable = rng.below(8) === 0 ? drawPolicy(rng, cohort) : drawLivablePolicy(rng, cohort);
+  const livable = rng.below(8) === 0 ? drawPolicy(rng, cohort) : drawEnforceablePolicy(rng, cohort);
   return {
     policy: what === "any_policy" || relabels ? livable : null,
     cohort: cohort.map(({ id, labels, priority }) => ({

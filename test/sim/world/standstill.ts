@@ -1,11 +1,11 @@
 import { comparePositions } from "../../../src/core/log/position.js";
 import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.js";
 import { markCaughtUp } from "../checks/lease_marks.js";
-import { CATCHES_UP, hasRemovedWal } from "./admission.js";
+import { CATCH_UP_SUFFIX, hasRemovedWal } from "./admission.js";
 import type { Range } from "./operation_queue.js";
 import { FOLLOW, OperationQueue } from "./operation_queue.js";
 import type { Postgres } from "./postgres.js";
-import { parseNames } from "./postgres.js";
+import { parseSyncStandbyNames } from "./postgres.js";
 import { holds, lsnOf, sameTip } from "./wal.js";
 import { walFromOf } from "./witness_log.js";
 
@@ -19,13 +19,13 @@ const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_door", "set_
 
 type Revocation = Extract<PostgresAction, { kind: "revoke" }>;
 
-function meansOf(postgres: Postgres) {
-  const means = postgres.rewind.means();
+function rejoinOptionsOf(postgres: Postgres) {
+  const means = postgres.rewind.rejoinOptions();
   return means === undefined ? {} : { rejoinOptions: means };
 }
 
 /** Operations that end with replication stopped or PostgreSQL terminated: revocation, catch-up and fencing. */
-export abstract class Standstill extends OperationQueue {
+export abstract class RevocationOperations extends OperationQueue {
   private waitingReplay: (() => void)[] = [];
   /** Reports the end of a replay that a revocation did not wait for. */
   private replayEnded: (() => void) | null = null;
@@ -65,10 +65,10 @@ export abstract class Standstill extends OperationQueue {
    */
   protected emergencyFence(boot: number): void {
     const { postgres, world } = this;
-    const { rng, fuse } = postgres.machine;
+    const { rng, watchdog } = postgres.machine;
     let us = rng.between(KILL[0], KILL[1]);
-    if (!world.network.calm && rng.below(4) === 0 && fuse.leftUs > us) {
-      us = rng.between(us, fuse.leftUs);
+    if (!world.network.faultsDisabled && rng.below(4) === 0 && watchdog.remainingUs > us) {
+      us = rng.between(us, watchdog.remainingUs);
       world.mark("fence_took_long");
     }
     this.fencedAtUs = world.nowUs + us;
@@ -89,39 +89,39 @@ export abstract class Standstill extends OperationQueue {
   protected revoke(action: Revocation): void {
     const { postgres } = this;
     if (!postgres.hasData) return this.fail("there is no data directory");
-    if (postgres.before !== null)
+    if (postgres.unmanagedRole !== null)
       return this.takeStep(FENCE, () => {
         this.world.mark("taken_over");
-        postgres.before = null;
+        postgres.unmanagedRole = null;
         this.revoke(action);
       });
     const fencingUs = this.fencedAtUs - this.world.nowUs;
     if (fencingUs > 0) return this.step(fencingUs, () => this.revoke(action));
-    const afresh = action.afresh === true && postgres.astray.isHere;
+    const afresh = action.afresh === true && postgres.walTail.isPresent;
     if (afresh || this.maybePrimary || !this.watched || !postgres.running) {
       this.takeStep(postgres.running ? FENCE : [0, 1_000], () => {
         this.killed("fenced to be started as a standby");
         if (afresh) {
-          for (const why of Object.keys(postgres.astray.told)) this.world.mark(`started_afresh ${why}`);
-          postgres.astray.cut();
+          for (const cause of Object.keys(postgres.walTail.reportFields)) this.world.mark(`started_afresh ${cause}`);
+          postgres.walTail.cut();
         }
         this.takeStep(START, () => {
           if (!postgres.hasData) return this.fail("there is no data directory");
           postgres.start();
           this.watched = true;
-          this.standStill(action);
+          this.stopReplication(action);
         });
       });
       return;
     }
-    this.running(REVOKE, () => this.standStill(action));
+    this.running(REVOKE, () => this.stopReplication(action));
   }
 
-  private standStill({ syncStandbyNames: names, acceptsUnreplayed }: Revocation): void {
+  private stopReplication({ syncStandbyNames: names, acceptsUnreplayed }: Revocation): void {
     const { postgres } = this;
     postgres.replication.stopReceiving();
     this.stopAwaitingReplay();
-    if (names !== null) postgres.names = parseNames(names);
+    if (names !== null) postgres.syncStandbyNames = parseSyncStandbyNames(names);
     if (acceptsUnreplayed === true && postgres.replaysSlowly) this.reportUnreplayed();
     else this.whenReplayed(() => this.finish(this.revoked()));
   }
@@ -134,10 +134,10 @@ export abstract class Standstill extends OperationQueue {
       position: postgres.position(),
       rulesets: postgres.rulesets(),
       systemIdentifier: postgres.system ?? "",
-      door: postgres.door,
-      ...postgres.astray.told,
-      ...postgres.astray.receivedMore,
-      ...meansOf(postgres),
+      clientAccess: postgres.clientAccess,
+      ...postgres.walTail.reportFields,
+      ...postgres.walTail.receivedMore,
+      ...rejoinOptionsOf(postgres),
       ...walFromOf(postgres),
     } as const;
   }
@@ -166,13 +166,13 @@ export abstract class Standstill extends OperationQueue {
       if (this.current === operation && postgres.epoch === epoch) run();
     });
     // Fail if PostgreSQL dies meanwhile.
-    this.watchDeath(epoch);
+    this.failOnExit(epoch);
   }
 
-  private watchDeath(epoch: number): void {
+  private failOnExit(epoch: number): void {
     this.step(20_000, () => {
       if (this.postgres.epoch !== epoch || !this.postgres.running) this.fail("Postgres died meanwhile");
-      else if (!this.postgres.replayedAll || this.waitingReplay.length > 0) this.watchDeath(epoch);
+      else if (!this.postgres.replayedAll || this.waitingReplay.length > 0) this.failOnExit(epoch);
     });
   }
 
@@ -182,21 +182,21 @@ export abstract class Standstill extends OperationQueue {
   protected catchUp(action: Extract<PostgresAction, { kind: "catch_up" }>): void {
     const { postgres, world } = this;
     this.running(FOLLOW, () => {
-      const source = world.named(action.source);
+      const source = world.machineById(action.source);
       if (source === undefined) return this.fail(`no address is known for ${action.source}`);
       if (!holds(source.postgres.flushed, postgres.flushed)) return this.fail("its log is no part of the other one");
-      postgres.replication.dial(source, `${postgres.machine.id}@${action.term}${CATCHES_UP}`);
+      postgres.replication.connect(source, `${postgres.machine.id}@${action.term}${CATCH_UP_SUFFIX}`);
       const operation = this.current;
       const { epoch } = postgres;
       const poll = () => {
         if (this.current !== operation) return;
         if (!postgres.running || postgres.epoch !== epoch) return this.fail("Postgres died meanwhile");
-        const there = comparePositions(postgres.position(), action.position) >= 0 && postgres.replayedAll;
-        if (there) {
+        const hasReachedTarget = comparePositions(postgres.position(), action.position) >= 0 && postgres.replayedAll;
+        if (hasReachedTarget) {
           markCaughtUp(source.postgres);
           this.caughtUpTerm = action.term;
         }
-        if (there || this.cancelled === operation?.op) return this.caughtUp();
+        if (hasReachedTarget || this.cancelled === operation?.op) return this.caughtUp();
         if (!postgres.replication.streams && hasRemovedWal(source.postgres, postgres))
           return this.fail(`${action.source} says that it has removed WAL that is needed here`);
         this.step(5_000, poll);
@@ -222,9 +222,9 @@ export abstract class Standstill extends OperationQueue {
         position: postgres.position(),
         rulesets: postgres.rulesets(),
         systemIdentifier: postgres.system ?? "",
-        door: postgres.door,
-        ...postgres.astray.told,
-        ...postgres.astray.receivedMore,
+        clientAccess: postgres.clientAccess,
+        ...postgres.walTail.reportFields,
+        ...postgres.walTail.receivedMore,
       });
     });
   }

@@ -12,19 +12,20 @@ const NAMES = ["stranger", "constructor", "__proto__", "toString", "hasOwnProper
  * An unknown node with a valid certificate sends one status or call. Its term is the maximum, far too high, or
  * plausible, and the other fields are copied from the receiver's state.
  */
-export function strangerSpeaks(machine: Machine, draw: number): void {
+export function sendFromUnknownNode(machine: Machine, draw: number): void {
   const { loop } = machine;
   if (loop === null) return;
   const rng = new Rng(draw, "stranger");
-  const stranger = { node: new Rng(draw, "name").pick(NAMES), incarnation: "stranger-a" };
+  const unknownNode = { node: new Rng(draw, "name").pick(NAMES), incarnation: "stranger-a" };
   const { durable } = loop.state;
   const { promise, systemIdentifier } = durable;
   const term = rng.pick([TERM_MAX, promise.term + 20_000n, promise.term + 1n, promise.term]);
-  const attempt = rng.below(2) === 0 && promise.attempt !== null ? promise.attempt : { ...stranger, nonce: `${draw}` };
-  const base = { call: `stranger-${draw}`, from: { ...stranger, systemIdentifier } };
+  const attempt =
+    rng.below(2) === 0 && promise.attempt !== null ? promise.attempt : { ...unknownNode, nonce: `${draw}` };
+  const base = { call: `stranger-${draw}`, from: { ...unknownNode, systemIdentifier } };
   const status = statusOf(loop.state);
   const seen = { node: machine.id, incarnation: durable.incarnation, term, sidecarStart: "forged", end: null };
-  const leader = { term, attempt, leader: stranger.node, leaderIncarnation: stranger.incarnation };
+  const leader = { term, attempt, leader: unknownNode.node, leaderIncarnation: unknownNode.incarnation };
   const { position } = status;
   const events: readonly Event[] = [
     { ...base, kind: "recruit", request: { term, attempt, seen } },
@@ -33,23 +34,27 @@ export function strangerSpeaks(machine: Machine, draw: number): void {
       kind: "follow",
       request: { ...leader, memberIncarnation: durable.incarnation, ready: null, beginsAt: position },
     },
-    { ...base, kind: "catch_up", request: { term, attempt, source: stranger.node, position } },
-    { kind: "peer_status", peer: stranger.node, status: { ...forged(status, stranger, term, rng), seen: [seen] } },
+    { ...base, kind: "catch_up", request: { term, attempt, source: unknownNode.node, position } },
+    {
+      kind: "peer_status",
+      peer: unknownNode.node,
+      status: { ...forged(status, unknownNode, term, rng), seen: [seen] },
+    },
   ];
   machine.deliver(rng.pick(events));
 }
 
 type Named = Pick<NodeStatus, "node" | "incarnation">;
 
-function forged(status: NodeStatus, stranger: Named, term: bigint, rng: Rng): NodeStatus {
+function forged(status: NodeStatus, unknownNode: Named, term: bigint, rng: Rng): NodeStatus {
   return {
     ...status,
-    ...stranger,
+    ...unknownNode,
     promise: term,
     promises: [{ term, sidecarStart: "forged" }],
     term,
     role: rng.pick(["leader", "none"]),
-    leader: stranger.node,
+    leader: unknownNode.node,
     established: rng.below(2) === 0,
     electing: rng.pick([0n, term]),
     suspects: rng.pick([0n, term]),
@@ -57,6 +62,6 @@ function forged(status: NodeStatus, stranger: Named, term: bigint, rng: Rng): No
     position: { timeline: term, lsn: status.position.lsn + 1n },
     leaseAsk: null,
     leaseGrant: null,
-    pause: { paused: true, number: 1_000_000, by: stranger.node },
+    pause: { paused: true, number: 1_000_000, by: unknownNode.node },
   };
 }

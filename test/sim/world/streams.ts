@@ -9,12 +9,12 @@ interface Stream {
   readonly reader: Machine;
   readonly writer: Machine;
   open: boolean;
-  told: boolean;
+  lossReported: boolean;
   /** Incremented when the stream closes, which drops the statuses in flight. */
   epoch: number;
   writing: boolean;
   waiting: boolean;
-  heardUs: number;
+  lastContactUs: number;
   watched: boolean;
   reopening: boolean;
 }
@@ -30,12 +30,12 @@ export class Streams {
   private readonly all: Stream[] = [];
   private readonly newest: (NodeStatus | null)[] = [];
   private readonly rng: Rng;
-  private readonly silenceUs: number;
+  private readonly timeoutUs: number;
   private readonly heartbeatUs: number;
 
   constructor(private readonly world: World) {
     this.rng = world.rng("streams");
-    this.silenceUs = world.config.detectMs * 1000;
+    this.timeoutUs = world.config.detectMs * 1000;
     this.heartbeatUs = timingsFrom(world.config.detectMs).heartbeatMs * 1000;
   }
 
@@ -68,7 +68,7 @@ export class Streams {
       if (theirs.open) this.lose(theirs, "connection reset");
       else this.reopen(theirs);
     }
-    this.beat(machine, machine.boot);
+    this.scheduleHeartbeat(machine, machine.boot);
   }
 
   /** Called when a sidecar exits. If the machine is still up, it resets the connections to all reachable peers. */
@@ -85,7 +85,7 @@ export class Streams {
     }
   }
 
-  private beat(machine: Machine, boot: number): void {
+  private scheduleHeartbeat(machine: Machine, boot: number): void {
     this.world.after(machine.publishedUs + this.heartbeatUs - this.world.nowUs, () => {
       if (machine.boot !== boot || machine.loop === null) return;
       machine.whenAwake(() => {
@@ -94,7 +94,7 @@ export class Streams {
           machine.publishedUs = this.world.nowUs;
           for (const reader of this.world.machines) if (reader !== machine) this.push(this.of(reader, machine));
         }
-        this.beat(machine, boot);
+        this.scheduleHeartbeat(machine, boot);
       });
     });
   }
@@ -116,7 +116,7 @@ export class Streams {
         stream.writing = false;
         reader.whenAwake(() => {
           if (stream.epoch !== epoch || reader.loop === null) return;
-          this.heard(stream);
+          this.recordContact(stream);
           reader.deliver({ kind: "peer_status", peer: writer.id, status });
         });
         if (stream.waiting) {
@@ -127,9 +127,9 @@ export class Streams {
     );
   }
 
-  private heard(stream: Stream): void {
-    stream.heardUs = this.world.nowUs;
-    stream.told = false;
+  private recordContact(stream: Stream): void {
+    stream.lastContactUs = this.world.nowUs;
+    stream.lossReported = false;
     this.watch(stream);
   }
 
@@ -137,20 +137,20 @@ export class Streams {
   private watch(stream: Stream): void {
     if (stream.watched) return;
     stream.watched = true;
-    this.world.after(stream.heardUs + this.silenceUs - this.world.nowUs, () => {
+    this.world.after(stream.lastContactUs + this.timeoutUs - this.world.nowUs, () => {
       stream.watched = false;
       if (!stream.open || stream.reader.loop === null) return;
-      if (this.world.nowUs - stream.heardUs < this.silenceUs) this.watch(stream);
+      if (this.world.nowUs - stream.lastContactUs < this.timeoutUs) this.watch(stream);
       else this.lose(stream, "silent");
     });
   }
 
   private lose(stream: Stream, reason: string): void {
-    const { reader, writer, told } = stream;
+    const { reader, writer, lossReported } = stream;
     const epoch = stream.epoch + 1;
-    Object.assign(stream, CLOSED, { epoch, told: true, watched: stream.watched });
+    Object.assign(stream, CLOSED, { epoch, lossReported: true, watched: stream.watched });
     if (reader.loop === null) return;
-    if (!told) {
+    if (!lossReported) {
       this.world.mark("peer_lost");
       reader.whenAwake(() => reader.deliver({ kind: "peer_lost", peer: writer.id, reason, refused: false }));
     }
@@ -171,7 +171,7 @@ export class Streams {
           if (stream.open || reader.loop === null || writer.loop === null) return;
           if (!reader.resolves || !network.bothWays(reader.index, writer.index, "sidecars")) return this.reopen(stream);
           stream.open = true;
-          stream.heardUs = this.world.nowUs;
+          stream.lastContactUs = this.world.nowUs;
           this.watch(stream);
           this.push(stream);
         }),
@@ -182,11 +182,11 @@ export class Streams {
 
 const CLOSED = {
   open: false,
-  told: false,
+  lossReported: false,
   epoch: 0,
   writing: false,
   waiting: false,
-  heardUs: 0,
+  lastContactUs: 0,
   watched: false,
   reopening: false,
 };

@@ -135,12 +135,12 @@ export function historyOf(tip: Tip): History {
   return { timeline: tip.branch.timeline, ancestors: ancestors.reverse() };
 }
 
-export function sayTip(tip: Tip | null): string {
+export function formatTip(tip: Tip | null): string {
   return tip === null ? "nothing" : `${tip.branch.timeline}:${lsnOf(tip)}`;
 }
 
 /** Truncates a WAL at an LSN on one of its timelines. */
-export function cutAt(tip: Tip | null, lsn: bigint, timeline: bigint): Tip | null {
+export function truncateAt(tip: Tip | null, lsn: bigint, timeline: bigint): Tip | null {
   let at = tip;
   while (at !== null && at.branch.timeline > timeline) at = at.branch.parent;
   if (at === null || at.branch.timeline !== timeline) return at;
@@ -150,7 +150,7 @@ export function cutAt(tip: Tip | null, lsn: bigint, timeline: bigint): Tip | nul
 }
 
 /** The position of a record, or null if the WAL does not contain it. */
-export function placeOf(tip: Tip, record: RulesetRecord): Tip | null {
+export function findRecord(tip: Tip, record: RulesetRecord): Tip | null {
   for (let at: Tip | null = tip; at !== null; at = at.branch.parent) {
     for (const index of at.branch.rulesets) {
       if (index < at.count && at.branch.records[index]?.ruleset === record)
@@ -161,7 +161,7 @@ export function placeOf(tip: Tip, record: RulesetRecord): Tip | null {
 }
 
 /** The last position common to two WALs, or null if there is none. */
-export function lastShared(one: Tip, other: Tip): Tip | null {
+export function commonAncestor(one: Tip, other: Tip): Tip | null {
   for (let a: Tip | null = one; a !== null; a = a.branch.parent) {
     for (let b: Tip | null = other; b !== null; b = b.branch.parent)
       if (a.branch === b.branch) return a.count < b.count ? a : b;

@@ -1,23 +1,23 @@
-import { recordsInForce } from "../../../src/core/ruleset/in_force.js";
+import { effectiveRecordsOf } from "../../../src/core/ruleset/in_force.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
-import { lowestCopy } from "../../../src/core/view/lowest_copy.js";
+import { lowestDataNodeLsn } from "../../../src/core/view/lowest_copy.js";
 import type { Postgres } from "./postgres.js";
 import { Rng } from "./prng.js";
 import { lsnOf } from "./wal.js";
 
 /** Probability per million polls that a witness has no disk space for the WAL that an unreachable node needs. */
-const NO_ROOM_PPM = 20_000;
+const DISK_FULL_PPM = 20_000;
 
 /**
  * A witness retains only the recent WAL that the most lagging data node needs. It has no ruleset table, only the
  * rulesets that a leader sent through the WAL (docs/development/postgres.md#rulesets-on-witnesses).
  */
-export class WitnessLog {
+export class WitnessWal {
   private from = 0;
   /**
    * The number of ruleset records when this witness's WAL was initialized. It received those in effect at that time.
    */
-  private begunWith = 0;
+  private initialRecordCount = 0;
   private readonly rng: Rng;
 
   constructor(private readonly postgres: Postgres) {
@@ -26,25 +26,25 @@ export class WitnessLog {
   }
 
   /** Removes WAL that is no longer retained and returns the new start LSN. Null if this is not a witness. */
-  shortened(): number | null {
+  trim(): number | null {
     const { machine, flushed } = this.postgres;
     if (!machine.witness || flushed === null) return null;
     const end = lsnOf(flushed);
-    const lowest = machine.loop === null ? null : lowestCopy(machine.loop.state);
-    const isShort = !machine.world.network.calm && this.rng.chance(NO_ROOM_PPM);
+    const lowest = machine.loop === null ? null : lowestDataNodeLsn(machine.loop.state);
+    const isShort = !machine.world.network.faultsDisabled && this.rng.chance(DISK_FULL_PPM);
     if (isShort) machine.world.mark("witness_log_shortened");
     if (isShort || lowest !== null) this.from = Math.max(this.from, Math.min(end, isShort ? end : Number(lowest)));
     return this.from;
   }
 
   /** Called when the WAL is reinitialized. */
-  begun(rulesets: readonly RulesetRecord[]): void {
-    this.begunWith = rulesets.length;
+  initialize(rulesets: readonly RulesetRecord[]): void {
+    this.initialRecordCount = rulesets.length;
   }
 
   /** The subset of these ruleset records that the node has. */
   known(rulesets: readonly RulesetRecord[]): readonly RulesetRecord[] {
-    return this.postgres.machine.witness ? told(rulesets, this.begunWith) : rulesets;
+    return this.postgres.machine.witness ? receivedRecords(rulesets, this.initialRecordCount) : rulesets;
   }
 
   /** Whether the WAL from `lsn` on is still available. */
@@ -54,27 +54,27 @@ export class WitnessLog {
 }
 
 /** Memoized, so that the same list yields the identical object, as when a node reads its table. */
-const toldBefore = new WeakMap<readonly RulesetRecord[], Map<number, readonly RulesetRecord[]>>();
+const receivedCache = new WeakMap<readonly RulesetRecord[], Map<number, readonly RulesetRecord[]>>();
 
-function told(records: readonly RulesetRecord[], begunWith: number): readonly RulesetRecord[] {
-  const before = toldBefore.get(records) ?? new Map<number, readonly RulesetRecord[]>();
-  toldBefore.set(records, before);
-  const known = before.get(begunWith) ?? lastTold(records, begunWith);
-  before.set(begunWith, known);
+function receivedRecords(records: readonly RulesetRecord[], initialRecordCount: number): readonly RulesetRecord[] {
+  const before = receivedCache.get(records) ?? new Map<number, readonly RulesetRecord[]>();
+  receivedCache.set(records, before);
+  const known = before.get(initialRecordCount) ?? lastSentRecords(records, initialRecordCount);
+  before.set(initialRecordCount, known);
   return known;
 }
 
 /** With each record that it writes, a leader sends the records in effect if they include a witness. */
-function lastTold(records: readonly RulesetRecord[], begunWith: number): readonly RulesetRecord[] {
-  for (let written = records.length; written > begunWith; written--) {
-    const message = [...recordsInForce(records.slice(0, written - 1)), ...records.slice(written - 1, written)];
+function lastSentRecords(records: readonly RulesetRecord[], initialRecordCount: number): readonly RulesetRecord[] {
+  for (let written = records.length; written > initialRecordCount; written--) {
+    const message = [...effectiveRecordsOf(records.slice(0, written - 1)), ...records.slice(written - 1, written)];
     if (message.some(({ ruleset }) => ruleset?.cohort.some(({ witness }) => witness === true) === true)) return message;
   }
-  return recordsInForce(records.slice(0, begunWith));
+  return effectiveRecordsOf(records.slice(0, initialRecordCount));
 }
 
 /** The `walFrom` field of a report. */
 export function walFromOf(postgres: Postgres): { readonly walFrom?: bigint } {
-  const from = postgres.witnessLog.shortened();
+  const from = postgres.witnessWal.trim();
   return from === null ? {} : { walFrom: BigInt(from) };
 }

@@ -9,12 +9,12 @@ import type { SimConfig } from "../schedule/config.js";
 import { labelsIn } from "../schedule/rules.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
-import type { Planned } from "./heap.js";
+import type { ScheduledEvent } from "./heap.js";
 import { EventHeap } from "./heap.js";
 import { Machine } from "./machine.js";
 import { Network } from "./network.js";
 import { Operators } from "./operators.js";
-import { Orders } from "./orders.js";
+import { AdminRequests } from "./orders.js";
 import { Rng, textHash } from "./prng.js";
 import { Streams } from "./streams.js";
 
@@ -26,7 +26,7 @@ export class World {
   nowUs = 0;
   events = 0;
   /** True during a bootstrap without faults, when PostgreSQL operations take a tenth of the time. */
-  hurried = false;
+  isAccelerated = false;
   readonly machines: Machine[] = [];
   readonly network: Network;
   readonly calls: Calls;
@@ -36,7 +36,7 @@ export class World {
   readonly promises: Promises;
   readonly clients: Clients;
   readonly operators: Operators;
-  readonly orders: Orders;
+  readonly adminRequests: AdminRequests;
   readonly initial: InitialRuleset;
   readonly marks = new Map<string, number>();
   /** The trace lines, or null if tracing is off. */
@@ -74,7 +74,7 @@ export class World {
     this.promises = new Promises(this);
     this.clients = new Clients(this);
     this.operators = new Operators(this);
-    this.orders = new Orders(this);
+    this.adminRequests = new AdminRequests(this);
     for (let i = 0; i < config.nodes; i++) this.machines.push(new Machine(this, i));
   }
 
@@ -88,9 +88,9 @@ export class World {
    * The initial ruleset configured for a sidecar that starts now. Half of the seeds set `founded: true` after
    * bootstrap.
    */
-  get fileNow(): InitialRuleset {
-    const told = this.config.founded && this.nowUs >= this.chaosFromUs && this.rng("told").below(2) === 0;
-    return told ? { ...this.initial, founded: true } : this.initial;
+  get configuredRuleset(): InitialRuleset {
+    const isBootstrapped = this.config.founded && this.nowUs >= this.chaosFromUs && this.rng("told").below(2) === 0;
+    return isBootstrapped ? { ...this.initial, founded: true } : this.initial;
   }
 
   rng(concern: string): Rng {
@@ -103,11 +103,11 @@ export class World {
     return machine;
   }
 
-  named(id: string): Machine | undefined {
+  machineById(id: string): Machine | undefined {
     return this.machines.find((m) => m.id === id);
   }
 
-  after(us: number, run: () => void): Planned {
+  after(us: number, run: () => void): ScheduledEvent {
     return this.heap.push(this.nowUs + Math.max(0, Math.floor(us)), run);
   }
 
@@ -123,7 +123,7 @@ export class World {
       this.heap.pop();
       this.nowUs = next.at;
       this.events++;
-      this.stir(next.at);
+      this.mixIntoHash(next.at);
       if (this.events > EVENTS_MAX) this.violate("bounds", `more than ${EVENTS_MAX} events`);
       run?.();
       if (done()) return;
@@ -138,7 +138,7 @@ export class World {
       hash = textHash(name);
       this.markHashes.set(name, hash);
     }
-    this.stir(hash);
+    this.mixIntoHash(hash);
   }
 
   /** Like `mark`, but counts a persistent state only once. */
@@ -146,13 +146,13 @@ export class World {
     if (!this.marks.has(name)) this.mark(name);
   }
 
-  say(line: string): void {
+  log(line: string): void {
     if (this.trace === null) return;
     this.trace.push(`${(this.nowUs / 1000).toFixed(3).padStart(11)} ${line}`);
   }
 
   violate(invariant: string, what: string): never {
-    this.say(`VIOLATION ${invariant}: ${what}`);
+    this.log(`VIOLATION ${invariant}: ${what}`);
     throw new Violation(invariant, what, this.nowUs);
   }
 
@@ -161,7 +161,7 @@ export class World {
     return (this.hash >>> 0).toString(16).padStart(8, "0");
   }
 
-  private stir(value: number): void {
+  private mixIntoHash(value: number): void {
     this.hash = Math.imul(this.hash ^ value, 0x01000193);
   }
 }

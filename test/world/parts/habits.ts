@@ -14,30 +14,31 @@ const inShop =
 
 const TRIGGER = (body: string) =>
   `create function public.on_ddl() returns event_trigger language plpgsql as $$ begin ${body}; end $$`;
-const REFUSES = TRIGGER(
+const REJECT_DDL = TRIGGER(
   "if current_setting('app.migration', true) is distinct from 'on' then raise 'no DDL outside of a migration'; end if",
 );
-const NOTES = "create table public.ddl_log (at timestamptz default now(), who text default current_user, tag text)";
-const WRITES = TRIGGER("insert into public.ddl_log (tag) values (tg_tag)");
+const CREATE_DDL_LOG =
+  "create table public.ddl_log (at timestamptz default now(), who text default current_user, tag text)";
+const LOG_DDL = TRIGGER("insert into public.ddl_log (tag) values (tg_tag)");
 
 /** Valid customizations of databases and roles that administrators and migrations make in practice. */
-const HABITS: Readonly<Record<string, After>> = {
+const CUSTOMIZATIONS: Readonly<Record<string, After>> = {
   "an event trigger rejects DDL in postgres": inPostgres(
-    REFUSES,
+    REJECT_DDL,
     "create event trigger guard on ddl_command_start execute function public.on_ddl()",
   ),
   "an event trigger that is always enabled rejects DDL in postgres": inPostgres(
-    REFUSES,
+    REJECT_DDL,
     "create event trigger guard on ddl_command_start execute function public.on_ddl()",
     "alter event trigger guard enable always",
   ),
   "an event trigger logs all DDL in postgres": inPostgres(
-    NOTES,
-    WRITES,
+    CREATE_DDL_LOG,
+    LOG_DDL,
     "create event trigger noted on ddl_command_end execute function public.on_ddl()",
   ),
   "an event trigger rejects DDL in the application's database": inShop(
-    REFUSES,
+    REJECT_DDL,
     "create event trigger guard on ddl_command_start execute function public.on_ddl()",
   ),
   "all tables in postgres are published": inPostgres("create publication everything for all tables"),
@@ -116,13 +117,17 @@ const HABITS: Readonly<Record<string, After>> = {
   "the superuser has an MD5 password": inPostgres("alter role postgres password 'md53175bce1d3201d16594cebf9d7eb3f9d'"),
 };
 
-export function drawHabits(rng: Rng, count: number): readonly Part[] {
-  const drawn = new Set(Array.from({ length: count }, () => rng.pick(Object.keys(HABITS))));
-  return [...drawn].map((what) => ({ what, after: HABITS[what] ?? (() => []), excuses: excusesOf(what) }));
+export function drawCustomizations(rng: Rng, count: number): readonly Part[] {
+  const drawn = new Set(Array.from({ length: count }, () => rng.pick(Object.keys(CUSTOMIZATIONS))));
+  return [...drawn].map((what) => ({
+    description: what,
+    after: CUSTOMIZATIONS[what] ?? (() => []),
+    problemKeywords: problemKeywordsOf(what),
+  }));
 }
 
 /** The strings by which a reported problem may refer to the customization. */
-function excusesOf(what: string): readonly string[] {
+function problemKeywordsOf(what: string): readonly string[] {
   if (what.startsWith("the database postgres")) return ["database postgres"];
   return what.startsWith("an event trigger") ? ["event trigger", "no DDL outside"] : [];
 }

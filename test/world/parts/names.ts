@@ -2,7 +2,7 @@ import type { Rng } from "../../sim/world/prng.js";
 import type { Names, Part } from "../part.js";
 
 /** Valid in PostgreSQL as quoted identifiers. */
-const ODD = [
+const UNUSUAL_NAMES = [
   "Käse & Brot",
   "shop 2",
   "ТЕСТ",
@@ -37,7 +37,19 @@ const ODD = [
 /**
  * Valid directory names without double quotes or dollar signs, because pg_ctl passes paths to a shell in double quotes.
  */
-const FOLDERS = ["Program Files (x86)", "Größe", "o'brien", "a,b", "100%", "a=b", "-d", "日本語", "#1", "a;b&c", "*"];
+const DIRECTORIES = [
+  "Program Files (x86)",
+  "Größe",
+  "o'brien",
+  "a,b",
+  "100%",
+  "a=b",
+  "-d",
+  "日本語",
+  "#1",
+  "a;b&c",
+  "*",
+];
 const CLUSTERS = ["Shop.EU-1", "shop_2", "2nd", "a".repeat(63), "postgres", "shop-", "all", "SHOP"];
 const NODES: readonly Names["nodes"][] = [
   ["DB1.example.org", "DB2.example.org", "DB3.example.org"],
@@ -56,13 +68,13 @@ export function drawNames(rng: Rng, count: number): readonly Part[] {
   const kinds = new Set(Array.from({ length: count }, () => rng.pick(KINDS)));
   return [...kinds].map((kind) => {
     const names = namesOf(rng, kind);
-    return { what: `the ${kind} is called ${JSON.stringify(names[kind])}`, names };
+    return { description: `the ${kind} is called ${JSON.stringify(names[kind])}`, names };
   });
 }
 
 function namesOf(rng: Rng, kind: (typeof KINDS)[number]): Partial<Names> {
   if (kind === "cluster") return { cluster: rng.pick(CLUSTERS) };
   if (kind === "nodes") return { nodes: rng.pick(NODES) };
-  if (kind === "directory") return { directory: rng.pick(FOLDERS) };
-  return { [kind]: rng.pick(ODD) };
+  if (kind === "directory") return { directory: rng.pick(DIRECTORIES) };
+  return { [kind]: rng.pick(UNUSUAL_NAMES) };
 }

@@ -25,21 +25,25 @@ const DATABASES = [
 export function drawOrigin(rng: Rng, adopted: boolean): readonly Part[] {
   const parts: Part[] = [];
   if (adopted) {
-    parts.push({ what: "an existing server is adopted", adopted: [] });
+    parts.push({ description: "an existing server is adopted", adopted: [] });
     if (rng.below(2) === 0) {
       const options = rng.pick(INITDB);
-      parts.push({ what: `an existing server is adopted, created by initdb ${options.join(" ")}`, adopted: options });
+      parts.push({
+        description: `an existing server is adopted, created by initdb ${options.join(" ")}`,
+        adopted: options,
+      });
     }
-    if (rng.below(3) === 0) parts.push({ what: "the existing configuration is outside the data directory", etc: true });
+    if (rng.below(3) === 0)
+      parts.push({ description: "the existing configuration is outside the data directory", etc: true });
     if (rng.below(3) === 0)
       parts.push({
-        what: "the existing primary has switched WAL segments and run a checkpoint",
+        description: "the existing primary has switched WAL segments and run a checkpoint",
         streaming: ["select pg_switch_wal()", "select pg_logical_emit_message(true, '', 'quiet')", "checkpoint"],
       });
   }
   if (rng.below(4) === 0) {
     const options = rng.pick(DATABASES);
-    parts.push({ what: `create database with ${options}`, database: options });
+    parts.push({ description: `create database with ${options}`, database: options });
   }
   return parts;
 }

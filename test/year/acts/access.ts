@@ -1,19 +1,19 @@
-import { CONNECT_PATIENTLY_MS, connect, hangUp } from "../../../src/local_cluster/client.js";
+import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import type { Act } from "../act.js";
+import type { Scenario } from "../act.js";
 import { ADMINISTRATOR } from "../cluster.js";
 
 /** A statement, and the statement that undoes it. */
 type Change = readonly [statement: string, undo: string];
 
-const SHUT: readonly Change[] = [
+const ACCESS_RESTRICTIONS: readonly Change[] = [
   ["alter role postgres nologin", "alter role postgres login"],
   ["revoke connect on database postgres from public", "grant connect on database postgres to public"],
   ["alter database postgres allow_connections false", "alter database postgres allow_connections true"],
   ["alter role postgres connection limit 0", "alter role postgres connection limit -1"],
 ];
 
-const SETTINGS_OF: readonly Change[] = [
+const PARAMETER_CHANGES: readonly Change[] = [
   ["alter role postgres set role = 'shop'", "alter role postgres reset role"],
   ["alter role postgres set search_path = 'nowhere'", "alter role postgres reset search_path"],
   ["alter role postgres set statement_timeout = '50ms'", "alter role postgres reset statement_timeout"],
@@ -23,30 +23,34 @@ const SETTINGS_OF: readonly Change[] = [
 ];
 
 /** A scenario that changes a role or database which the sidecars depend on, but administrators consider their own. */
-function changing(name: string, does: string, changes: readonly Change[]): Act {
+function sqlScenario(name: string, does: string, changes: readonly Change[]): Scenario {
   return {
     name,
     kind: 2,
-    does,
-    async play({ cluster, rng, later }) {
+    description: does,
+    async run({ cluster, rng, defer }) {
       const [statement, undo] = rng.pick(changes);
       process.stdout.write(`          ${statement}\n`);
-      later(() => cluster.administer(undo));
-      await cluster.administer(statement);
-      return { named: /postgres|role|database/, orGreen: true };
+      defer(() => cluster.queryLeader(undo));
+      await cluster.queryLeader(statement);
+      return { expectedProblem: /postgres|role|database/, mayBeHealthy: true };
     },
   };
 }
 
-export const ACCESS: readonly Act[] = [
-  changing("access-shut", "restricts access to the database postgres, which no application uses", SHUT),
-  changing("role-settings", "sets parameters on a role or on the database postgres", SETTINGS_OF),
+export const ACCESS: readonly Scenario[] = [
+  sqlScenario(
+    "access-shut",
+    "restricts access to the database postgres, which no application uses",
+    ACCESS_RESTRICTIONS,
+  ),
+  sqlScenario("role-settings", "sets parameters on a role or on the database postgres", PARAMETER_CHANGES),
   {
     name: "everybody-out",
     kind: 2,
-    does: "terminates all other sessions on the leader",
-    async play({ cluster }) {
-      await cluster.administer(
+    description: "terminates all other sessions on the leader",
+    async run({ cluster }) {
+      await cluster.queryLeader(
         "select count(pg_terminate_backend(pid)) from pg_stat_activity where pid <> pg_backend_pid()",
       );
       return {};
@@ -55,15 +59,15 @@ export const ACCESS: readonly Act[] = [
   {
     name: "connections-taken",
     kind: 2,
-    does: "lets a superuser application use up all connections, and restarts the sidecars",
-    async play({ cluster, later }) {
-      const leader = await cluster.settled("a leader whose connections to use up");
-      const place = { ...ADMINISTRATOR, host: HOST, port: cluster.tested.node(leader).pgPort };
+    description: "lets a superuser application use up all connections, and restarts the sidecars",
+    async run({ cluster, defer }) {
+      const leader = await cluster.waitUntilSettled("a leader whose connections to use up");
+      const address = { ...ADMINISTRATOR, host: HOST, port: cluster.tested.node(leader).pgPort };
       const taken: Awaited<ReturnType<typeof connect>>[] = [];
-      const release = async () => taken.splice(0).forEach(hangUp);
-      later(release);
+      const release = async () => taken.splice(0).forEach(disconnect);
+      defer(release);
       for (;;) {
-        const client = await connect(place, CONNECT_PATIENTLY_MS).catch((error: { code?: string }) => {
+        const client = await connect(address, LONG_CONNECT_TIMEOUT_MS).catch((error: { code?: string }) => {
           if (error.code === TOO_MANY_CONNECTIONS) return null;
           throw error;
         });

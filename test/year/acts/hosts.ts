@@ -6,7 +6,7 @@ import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { findBinaries } from "../../../src/postgres/programs/binaries.js";
 import { CACHE } from "../../pg/cluster/binaries.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
-import type { Act } from "../act.js";
+import type { Scenario } from "../act.js";
 import type { YearCluster } from "../cluster.js";
 
 /** Variables that a sidecar might inherit from `/etc/default` or a login shell. */
@@ -19,12 +19,12 @@ const ENVIRONMENTS: readonly Readonly<Record<string, string>>[] = [
 const STATEMENTS = 100;
 const STATEMENT_KB = 900;
 const LOG_MAX_MB = 80;
-const BOUNDED_MS = 20_000;
+const LOG_SHRINK_TIMEOUT_MS = 20_000;
 
-async function sizeMbOf(folder: string): Promise<number> {
+async function sizeMbOf(dir: string): Promise<number> {
   // A file may be removed before it is inspected.
-  const sizes = (await readdir(folder)).map((name) =>
-    stat(join(folder, name)).then(
+  const sizes = (await readdir(dir)).map((name) =>
+    stat(join(dir, name)).then(
       ({ size }) => size,
       () => 0,
     ),
@@ -35,7 +35,7 @@ async function sizeMbOf(folder: string): Promise<number> {
 /** Restarts the sidecars one by one, followers first, with these variables. */
 async function restartWith(cluster: YearCluster, variables: Readonly<Record<string, string>>): Promise<void> {
   const { tested } = cluster;
-  const leader = await cluster.settled("a leader before changing the environment");
+  const leader = await cluster.waitUntilSettled("a leader before changing the environment");
   for (const id of [...tested.others(leader), leader]) {
     await tested.stopSidecar(id);
     // This process's clients must not see the variables, so these lines must not yield.
@@ -44,7 +44,9 @@ async function restartWith(cluster: YearCluster, variables: Readonly<Record<stri
     tested.start(id);
     for (const name of Object.keys(variables)) delete process.env[name];
     Object.assign(process.env, before);
-    await cluster.settled(`a healthy cluster after restarting the sidecar of ${id} with ${Object.keys(variables)}`);
+    await cluster.waitUntilSettled(
+      `a healthy cluster after restarting the sidecar of ${id} with ${Object.keys(variables)}`,
+    );
   }
 }
 
@@ -59,18 +61,18 @@ async function otherVersion(major: number): Promise<string | null> {
 }
 
 /** Scenarios that affect a host rather than its database. */
-export const HOSTS: readonly Act[] = [
+export const HOSTS: readonly Scenario[] = [
   {
     name: "reboots",
     kind: 3,
-    does: "reboots the hosts one at a time, the leader last",
-    async play({ cluster }) {
+    description: "reboots the hosts one at a time, the leader last",
+    async run({ cluster }) {
       const { tested } = cluster;
-      const leader = await cluster.settled("a healthy cluster before the reboots");
+      const leader = await cluster.waitUntilSettled("a healthy cluster before the reboots");
       for (const id of [...tested.others(leader), leader]) {
         await tested.stopSidecar(id, "SIGHUP");
         tested.start(id);
-        await cluster.settled(`a healthy cluster after the reboot of ${id}`);
+        await cluster.waitUntilSettled(`a healthy cluster after the reboot of ${id}`);
       }
       return {};
     },
@@ -78,14 +80,14 @@ export const HOSTS: readonly Act[] = [
   {
     name: "backend-killed",
     kind: 3,
-    does: "terminates a stuck query on the leader with kill -9",
-    async play({ cluster }) {
-      const leader = await cluster.settled("a leader with a stuck query");
-      const pid = await cluster.administer(
+    description: "terminates a stuck query on the leader with kill -9",
+    async run({ cluster }) {
+      const leader = await cluster.waitUntilSettled("a leader with a stuck query");
+      const pid = await cluster.queryLeader(
         "select pid from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid() limit 1",
       );
       const entry = readEntry(Number(pid));
-      if (entry?.program !== "postgres") throw new Error(`process ${pid} is not a backend of ${leader}`);
+      if (entry?.executable !== "postgres") throw new Error(`process ${pid} is not a backend of ${leader}`);
       sendSignal(entry, "SIGKILL");
       return {};
     },
@@ -93,14 +95,14 @@ export const HOSTS: readonly Act[] = [
   {
     name: "snapshots",
     kind: 3,
-    does: "briefly pauses each node's machine for a snapshot",
-    async play({ cluster, rng }) {
+    description: "briefly pauses each node's machine for a snapshot",
+    async run({ cluster, rng }) {
       for (const id of cluster.tested.ids) {
         const paused = cluster.tested.processesOf(id);
         for (const entry of paused) sendSignal(entry, "SIGSTOP");
         await delay(rng.between(200, 2_500));
         for (const entry of paused) sendSignal(entry, "SIGCONT");
-        await cluster.settled(`a healthy cluster after the snapshot of ${id}`);
+        await cluster.waitUntilSettled(`a healthy cluster after the snapshot of ${id}`);
       }
       return {};
     },
@@ -108,9 +110,9 @@ export const HOSTS: readonly Act[] = [
   {
     name: "environment",
     kind: 3,
-    does: "starts the sidecars with libpq and locale environment variables",
-    async play({ cluster, later, rng }) {
-      later(() => cluster.restartSidecars());
+    description: "starts the sidecars with libpq and locale environment variables",
+    async run({ cluster, defer, rng }) {
+      defer(() => cluster.restartSidecars());
       await restartWith(cluster, rng.pick(ENVIRONMENTS));
       return {};
     },
@@ -118,15 +120,15 @@ export const HOSTS: readonly Act[] = [
   {
     name: "second-version",
     kind: 3,
-    does: "installs a second major version of PostgreSQL, and restarts the sidecars",
-    async lacks({ major }) {
+    description: "installs a second major version of PostgreSQL, and restarts the sidecars",
+    async skipReason({ major }) {
       return (await otherVersion(major)) === null ? "no second version of PostgreSQL is installed" : null;
     },
-    async play({ cluster, later }) {
+    async run({ cluster, defer }) {
       const before = await cluster.edit(({ postgres }) => {
         delete postgres.bin_dir;
       });
-      later(async () => {
+      defer(async () => {
         await cluster.restore(before);
         await cluster.restartSidecars();
       });
@@ -137,12 +139,15 @@ export const HOSTS: readonly Act[] = [
   {
     name: "sockets-removed",
     kind: 3,
-    does: "runs a temporary file cleaner that removes PostgreSQL's sockets",
-    async play({ cluster }) {
+    description: "runs a temporary file cleaner that removes PostgreSQL's sockets",
+    async run({ cluster }) {
       for (const id of cluster.tested.ids) {
-        const folder = await cluster.ask(id, "select split_part(current_setting('unix_socket_directories'), ',', 1)");
-        if (folder === null) throw new Error(`${id} has no socket directory`);
-        for (const name of await readdir(folder)) if (name.startsWith(".s.PGSQL.")) await rm(join(folder, name));
+        const dir = await cluster.queryNode(
+          id,
+          "select split_part(current_setting('unix_socket_directories'), ',', 1)",
+        );
+        if (dir === null) throw new Error(`${id} has no socket directory`);
+        for (const name of await readdir(dir)) if (name.startsWith(".s.PGSQL.")) await rm(join(dir, name));
       }
       return {};
     },
@@ -150,28 +155,28 @@ export const HOSTS: readonly Act[] = [
   {
     name: "statements-logged",
     kind: 3,
-    does: "logs all statements, for an audit",
-    async play({ cluster, later }) {
+    description: "logs all statements, for an audit",
+    async run({ cluster, defer }) {
       const set = (value: string) =>
         cluster.edit(({ postgres }) => {
           postgres.settings.log_statement = value;
         });
-      later(async () => {
+      defer(async () => {
         await set("none");
         await cluster.restartSidecars();
       });
       await set("all");
       await cluster.restartSidecars();
-      const leader = await cluster.settled("a leader that logs statements");
+      const leader = await cluster.waitUntilSettled("a leader that logs statements");
       const statement = `select length('${"x".repeat(STATEMENT_KB * 1000)}')`;
-      await cluster.ask(leader, ...Array<string>(STATEMENTS).fill(statement));
-      const folder = join(cluster.tested.node(leader).dataDir, "state", "postgres");
+      await cluster.queryNode(leader, ...Array<string>(STATEMENTS).fill(statement));
+      const dir = join(cluster.tested.node(leader).dataDir, "state", "postgres");
       let size = 0;
       await waitFor(
         () => `the log of ${leader} to shrink below ${LOG_MAX_MB} MB (now ${Math.round(size)} MB)`,
-        BOUNDED_MS,
+        LOG_SHRINK_TIMEOUT_MS,
         async () => {
-          size = await sizeMbOf(folder);
+          size = await sizeMbOf(dir);
           return size < LOG_MAX_MB;
         },
       );

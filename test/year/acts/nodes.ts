@@ -1,28 +1,28 @@
 import { copyFile, rm } from "node:fs/promises";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
-import type { Act, Aftermath, Scene } from "../act.js";
+import type { Expectation, Scenario, ScenarioContext } from "../act.js";
 import { certificatesOf } from "../config_file.js";
 
 /** Sidecars check their certificate files every ten seconds. */
-const READ_MS = 30_000;
-const SEEN_MS = 30_000;
+const RELOAD_TIMEOUT_MS = 30_000;
+const CONTACT_TIMEOUT_MS = 30_000;
 /** Property names that every JavaScript object inherits. */
 const ODD_NAMES = ["constructor", "toString", "valueOf"];
 
-async function aFollower({ cluster, rng }: Scene): Promise<string> {
-  return rng.pick(cluster.tested.others(await cluster.settled("a healthy cluster with followers")));
+async function pickFollower({ cluster, rng }: ScenarioContext): Promise<string> {
+  return rng.pick(cluster.tested.others(await cluster.waitUntilSettled("a healthy cluster with followers")));
 }
 
 /** Starts an additional node and adds it to the cluster. Removes it again when the scenario is undone. */
-async function addForAWhile({ cluster, load, later }: Scene, name?: string): Promise<Aftermath> {
+async function addTemporaryNode({ cluster, load, defer }: ScenarioContext, name?: string): Promise<Expectation> {
   const { tested } = cluster;
   const before = tested.plan;
-  const id = await tested.grow(name);
+  const id = await tested.addNode(name);
   const node = tested.node(id);
-  later(async () => {
-    await cluster.settled(`a healthy cluster that ${id} can leave`);
-    await cluster.done("remove", id);
+  defer(async () => {
+    await cluster.waitUntilSettled(`a healthy cluster that ${id} can leave`);
+    await cluster.mustRun("remove", id);
     await tested.killNode(id);
     tested.plan = before;
     await cluster.edit(({ nodes }) => {
@@ -32,25 +32,29 @@ async function addForAWhile({ cluster, load, later }: Scene, name?: string): Pro
   });
   const { port, pgPort, httpPort } = node;
   await cluster.edit(({ nodes }) => {
-    const places = { host: HOST, port, data_dir: id, postgres: { port: pgPort }, http: { port: httpPort } };
-    nodes[id] = { ...places, tls: certificatesOf(id) };
+    const addresses = { host: HOST, port, data_dir: id, postgres: { port: pgPort }, http: { port: httpPort } };
+    nodes[id] = { ...addresses, tls: certificatesOf(id) };
   });
   await copyFile(cluster.config, tested.configOf(id));
-  await cluster.done("tls", "init", "--node", id);
+  await cluster.mustRun("tls", "init", "--node", id);
   tested.start(id);
-  await waitFor(`${id} to report that it is not a member`, SEEN_MS, () => tested.marks(id, "outside").length > 0);
-  await cluster.done("join", id, "--wait", "90s");
-  load.learn(node);
+  await waitFor(
+    `${id} to report that it is not a member`,
+    CONTACT_TIMEOUT_MS,
+    () => tested.logEvents(id, "outside").length > 0,
+  );
+  await cluster.mustRun("join", id, "--wait", "90s");
+  load.addHost(node);
   return {};
 }
 
 /** Scenarios that affect whole nodes: their software, certificates, disks and membership. */
-export const NODES: readonly Act[] = [
+export const NODES: readonly Scenario[] = [
   {
     name: "upgrade",
     kind: 3,
-    does: "installs a new version of Quorate, and restarts the sidecars one by one",
-    async play({ cluster }) {
+    description: "installs a new version of Quorate, and restarts the sidecars one by one",
+    async run({ cluster }) {
       await cluster.restartSidecars();
       return {};
     },
@@ -58,16 +62,16 @@ export const NODES: readonly Act[] = [
   {
     name: "certificates",
     kind: 3,
-    does: "renews the certificates of all nodes shortly before they expire",
-    async play({ cluster }) {
+    description: "renews the certificates of all nodes shortly before they expire",
+    async run({ cluster }) {
       const { tested } = cluster;
-      const readBefore = new Map(tested.ids.map((id) => [id, tested.marks(id, "tls_reloaded").length]));
-      await cluster.done("tls", "init", "--renew");
+      const reloadsBefore = new Map(tested.ids.map((id) => [id, tested.logEvents(id, "tls_reloaded").length]));
+      await cluster.mustRun("tls", "init", "--renew");
       for (const id of tested.ids)
         await waitFor(
           `${id} to load its renewed certificate`,
-          READ_MS,
-          () => tested.marks(id, "tls_reloaded").length > (readBefore.get(id) ?? 0),
+          RELOAD_TIMEOUT_MS,
+          () => tested.logEvents(id, "tls_reloaded").length > (reloadsBefore.get(id) ?? 0),
         );
       return {};
     },
@@ -75,48 +79,48 @@ export const NODES: readonly Act[] = [
   {
     name: "disk-lost",
     kind: 4,
-    does: "replaces a follower's disk with an empty one",
-    async play(scene) {
-      const { tested } = scene.cluster;
-      const id = await aFollower(scene);
+    description: "replaces a follower's disk with an empty one",
+    async run(context) {
+      const { tested } = context.cluster;
+      const id = await pickFollower(context);
       await tested.killNode(id);
       await rm(tested.node(id).dataDir, { recursive: true });
       tested.start(id);
-      await scene.cluster.settled(`${id} to rejoin with an empty disk`);
+      await context.cluster.waitUntilSettled(`${id} to rejoin with an empty disk`);
       return {};
     },
   },
   {
     name: "node-replaced",
     kind: 6,
-    does: "removes a follower from the cluster, and adds it again",
-    async play(scene) {
-      const id = await aFollower(scene);
-      await scene.cluster.done("remove", id);
-      await scene.cluster.done("join", id, "--wait", "90s");
+    description: "removes a follower from the cluster, and adds it again",
+    async run(context) {
+      const id = await pickFollower(context);
+      await context.cluster.mustRun("remove", id);
+      await context.cluster.mustRun("join", id, "--wait", "90s");
       return {};
     },
   },
   {
     name: "node-added",
     kind: 6,
-    does: "adds a fourth node, and removes it later",
-    play: (scene) => addForAWhile(scene),
+    description: "adds a fourth node, and removes it later",
+    run: (context) => addTemporaryNode(context),
   },
   {
     name: "odd-name",
     kind: 6,
-    does: "adds a node with an unusual name, and removes it later",
-    play: (scene) => addForAWhile(scene, scene.rng.pick(ODD_NAMES)),
+    description: "adds a node with an unusual name, and removes it later",
+    run: (context) => addTemporaryNode(context, context.rng.pick(ODD_NAMES)),
   },
   {
     name: "maintenance",
     kind: 6,
-    does: "pauses automatic failover for network maintenance, and resumes it",
-    async play({ cluster }) {
-      await cluster.done("pause");
-      await cluster.settled("status to report the pause", { named: /PAUSED/ });
-      await cluster.done("resume");
+    description: "pauses automatic failover for network maintenance, and resumes it",
+    async run({ cluster }) {
+      await cluster.mustRun("pause");
+      await cluster.waitUntilSettled("status to report the pause", { expectedProblem: /PAUSED/ });
+      await cluster.mustRun("resume");
       return {};
     },
   },

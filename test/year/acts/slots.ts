@@ -5,51 +5,51 @@ import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { waitFor } from "../../pg/cluster/waiting.js";
-import type { Act } from "../act.js";
+import type { Scenario } from "../act.js";
 import { ADMINISTRATOR, type YearCluster } from "../cluster.js";
 
 const RECEIVED_MS = 30_000;
 
-const SLOTS = (name: string) => `select count(*) from pg_replication_slots where slot_name = '${name}'`;
+const countSlots = (name: string) => `select count(*) from pg_replication_slots where slot_name = '${name}'`;
 
 async function dropEverywhere(cluster: YearCluster, name: string): Promise<void> {
   const drop = `select count(pg_drop_replication_slot(slot_name)) from pg_replication_slots where slot_name = '${name}'`;
-  for (const id of cluster.tested.ids) await cluster.ask(id, drop);
+  for (const id of cluster.tested.ids) await cluster.queryNode(id, drop);
 }
 
 /** A user's slot must survive a failover, unless `status` warned beforehand that it would not. */
 async function expectSlot(cluster: YearCluster, name: string): Promise<void> {
-  const leader = await cluster.settled(`a leader with the slot ${name}`);
-  if ((await cluster.ask(leader, SLOTS(name))) !== "1")
+  const leader = await cluster.waitUntilSettled(`a leader with the slot ${name}`);
+  if ((await cluster.queryNode(leader, countSlots(name))) !== "1")
     throw new Error(`slot ${name} is missing on leader ${leader}, and status gave no warning`);
 }
 
 /** Subscribers and archivers that read WAL through their own slots. */
-export const SLOTS_OF_OTHERS: readonly Act[] = [
+export const USER_SLOTS: readonly Scenario[] = [
   {
     name: "subscriber",
     kind: 5,
-    does: "creates a logical replication slot for a data warehouse, and abandons it",
-    async play({ cluster, later }) {
+    description: "creates a logical replication slot for a data warehouse, and abandons it",
+    async run({ cluster, defer }) {
       const failover = cluster.major >= 17 ? ", false, false, true" : "";
-      later(() => dropEverywhere(cluster, "warehouse"));
-      await cluster.administer(
+      defer(() => dropEverywhere(cluster, "warehouse"));
+      await cluster.queryLeader(
         "drop publication if exists warehouse",
         "create publication warehouse for table orders",
         `select pg_create_logical_replication_slot('warehouse', 'pgoutput'${failover})`,
         "update orders set what = what where id <= 100",
       );
       return {
-        named: /warehouse/,
-        orGreen: true,
-        async holds(moment) {
+        expectedProblem: /warehouse/,
+        mayBeHealthy: true,
+        async verify(moment) {
           await expectSlot(cluster, "warehouse");
           if (moment.startsWith("before")) return;
-          const leader = await cluster.settled("followers without a slot that retains WAL");
+          const leader = await cluster.waitUntilSettled("followers without a slot that retains WAL");
           const column = cluster.major >= 17 ? "not synced" : "true";
-          const left = `${SLOTS("warehouse")} and ${column}`;
+          const left = `${countSlots("warehouse")} and ${column}`;
           for (const id of cluster.tested.others(leader))
-            if ((await cluster.ask(id, left)) !== "0")
+            if ((await cluster.queryNode(id, left)) !== "0")
               throw new Error(`${id} is no longer the leader, but its slot warehouse still retains WAL and dead rows`);
         },
       };
@@ -58,32 +58,32 @@ export const SLOTS_OF_OTHERS: readonly Act[] = [
   {
     name: "wal-receiver",
     kind: 5,
-    does: "starts pg_receivewal with its own slot",
-    lacks: ({ binDir }) =>
+    description: "starts pg_receivewal with its own slot",
+    skipReason: ({ binDir }) =>
       existsSync(join(binDir, "pg_receivewal")) ? null : "this PostgreSQL installation has no pg_receivewal",
-    async play({ cluster, later, rng }) {
-      const folder = cluster.place(`received-${rng.below(1_000_000)}`);
-      await mkdir(folder);
-      later(() => dropEverywhere(cluster, "barman"));
-      await cluster.administer("select pg_create_physical_replication_slot('barman', true)");
+    async run({ cluster, defer, rng }) {
+      const dir = cluster.pathOf(`received-${rng.below(1_000_000)}`);
+      await mkdir(dir);
+      defer(() => dropEverywhere(cluster, "barman"));
+      await cluster.queryLeader("select pg_create_physical_replication_slot('barman', true)");
       const ports = cluster.tested.plan.nodes.map(({ pgPort }) => pgPort).join(",");
       const uri = `host=${HOST},${HOST},${HOST} port=${ports} user=${ADMINISTRATOR.user} target_session_attrs=read-write`;
-      const receiver = spawn(join(cluster.binDir, "pg_receivewal"), ["-D", folder, "-S", "barman", "-d", uri], {
+      const receiver = spawn(join(cluster.binDir, "pg_receivewal"), ["-D", dir, "-S", "barman", "-d", uri], {
         env: { ...process.env, PGPASSWORD: ADMINISTRATOR.password },
         stdio: "ignore",
       });
-      later(async () => {
-        const ended = once(receiver, "exit");
-        if (receiver.exitCode === null && receiver.kill()) await ended;
+      defer(async () => {
+        const exited = once(receiver, "exit");
+        if (receiver.exitCode === null && receiver.kill()) await exited;
       });
       return {
-        named: /barman/,
-        orGreen: true,
-        async holds() {
+        expectedProblem: /barman/,
+        mayBeHealthy: true,
+        async verify() {
           await expectSlot(cluster, "barman");
-          const segment = await cluster.administer("select pg_walfile_name(pg_switch_wal())");
+          const segment = await cluster.queryLeader("select pg_walfile_name(pg_switch_wal())");
           await waitFor(`${segment} to be received by pg_receivewal`, RECEIVED_MS, async () =>
-            (await readdir(folder)).some((name) => name === segment),
+            (await readdir(dir)).some((name) => name === segment),
           );
         },
       };

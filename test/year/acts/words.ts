@@ -1,31 +1,31 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { quorate } from "../../pg/cluster/command.js";
-import type { Act } from "../act.js";
+import type { Scenario } from "../act.js";
 
 /** A mistyped command must not wait. At this deadline it is killed, and has no exit code. */
 const REFUSED_MS = 30_000;
 
 /** Scenarios with typos and manual edits. */
-export const WORDS: readonly Act[] = [
+export const MANUAL_INPUT: readonly Scenario[] = [
   {
     name: "commands-mistyped",
     kind: 6,
-    does: "mistypes commands and node names",
-    async play({ cluster }) {
-      for (const words of [
+    description: "mistypes commands and node names",
+    async run({ cluster }) {
+      for (const args of [
         ["join", "n7"],
         ["remove", "n9"],
         ["switchover", "--to", "n8"],
         ["restart", "m1"],
         ["reload"],
       ]) {
-        const { code, stderr } = await quorate([...words, "-c", cluster.config], REFUSED_MS);
-        const typed = `quorate ${words.join(" ")}`;
+        const { code, stderr } = await quorate([...args, "-c", cluster.config], REFUSED_MS);
+        const commandLine = `quorate ${args.join(" ")}`;
         // Removing a node that is not a member succeeds, so that scripts can repeat it.
-        if (code === null || (code === 0 && words[0] !== "remove"))
-          throw new Error(`${typed} exited with code ${code}: ${stderr}`);
-        if (words[0] !== "remove" && /\bremove\b/.test(stderr))
-          throw new Error(`${typed} suggests removing something: ${stderr}`);
+        if (code === null || (code === 0 && args[0] !== "remove"))
+          throw new Error(`${commandLine} exited with code ${code}: ${stderr}`);
+        if (args[0] !== "remove" && /\bremove\b/.test(stderr))
+          throw new Error(`${commandLine} suggests removing something: ${stderr}`);
       }
       return {};
     },
@@ -33,10 +33,10 @@ export const WORDS: readonly Act[] = [
   {
     name: "policy-in-file",
     kind: 6,
-    does: "changes the policy in the file, and assumes that it takes effect",
-    async play({ cluster, later }) {
+    description: "changes the policy in the file, and assumes that it takes effect",
+    async run({ cluster, defer }) {
       const before = await readFile(cluster.config, "utf8");
-      later(async () => {
+      defer(async () => {
         await cluster.restore(before);
         await cluster.restartSidecars();
       });
@@ -46,9 +46,9 @@ export const WORDS: readonly Act[] = [
       await cluster.restartSidecars();
       const named = /at.least.{1,3}3/;
       return {
-        named,
-        orGreen: true,
-        async holds() {
+        expectedProblem: named,
+        mayBeHealthy: true,
+        async verify() {
           const { text } = await cluster.status();
           if (!named.test(text)) throw new Error("status does not report that the policy in the file is not in effect");
         },
@@ -58,8 +58,8 @@ export const WORDS: readonly Act[] = [
   {
     name: "handwriting",
     kind: 7,
-    does: "rewrites the file with alternative spellings of its values",
-    async play({ cluster }) {
+    description: "rewrites the file with alternative spellings of its values",
+    async run({ cluster }) {
       const text = await readFile(cluster.config, "utf8");
       const written = text
         .replace(/^founded: true$/m, "founded: Yes")

@@ -5,26 +5,28 @@
  * A request cannot be cancelled once the decided marker is written, clients are rejected or PostgreSQL is stopped.
  */
 
-import type { CancelledOrder, CancelRequest } from "../../messages/operators.js";
-import { refuseHandover, refuseRestart } from "../../orders/answers.js";
-import { mayBeGivenUp } from "../../state/change.js";
+import type { CancelOutcome, CancelRequest } from "../../messages/operators.js";
+import { refuseLeaderTransfer, refuseRestart } from "../../orders/answers.js";
+import { canRollBack } from "../../state/change.js";
 import type { StepContext } from "../../state/step_context.js";
 import { updateLeading } from "../../state/step_context.js";
 import { refuseChange } from "../../term/change_answer.js";
-import { type OrderUnderWay, ordersUnderWay } from "../../view/orders.js";
+import { type ActiveAdminRequest, activeAdminRequests } from "../../view/orders.js";
 
-export function onCancelOrder(ctx: StepContext, call: string, { cause }: CancelRequest): void {
-  const wanted = ordersUnderWay(ctx.state()).filter((order) => cause === null || order.cause === cause);
-  const orders = wanted.map((order): CancelledOrder => {
-    if (order.tooLate !== null) return { order: order.order, takenBack: false, reason: order.tooLate };
-    ctx.note("info", "order_cancelled", `request cancelled by an operator: ${order.order}`, { kind: order.kind });
-    end(ctx, order);
-    return { order: order.order, takenBack: true, reason: "" };
+export function onCancelRequest(ctx: StepContext, call: string, { cause }: CancelRequest): void {
+  const matching = activeAdminRequests(ctx.state()).filter((request) => cause === null || request.cause === cause);
+  const orders = matching.map((request): CancelOutcome => {
+    if (request.tooLate !== null) return { order: request.order, takenBack: false, reason: request.tooLate };
+    ctx.logEvent("info", "order_cancelled", `request cancelled by an operator: ${request.order}`, {
+      kind: request.kind,
+    });
+    cancelRequest(ctx, request);
+    return { order: request.order, takenBack: true, reason: "" };
   });
   ctx.emit({ kind: "answer_cancel", call, result: { orders } });
 }
 
-function end(ctx: StepContext, { kind, waitsFor }: OrderUnderWay): void {
+function cancelRequest(ctx: StepContext, { kind, waitsFor }: ActiveAdminRequest): void {
   const { leading, leaderTransfer, restart } = ctx.volatile;
   const refusal = {
     code: "cancelled" as const,
@@ -34,11 +36,11 @@ function end(ctx: StepContext, { kind, waitsFor }: OrderUnderWay): void {
   };
   if (kind === "change") {
     const change = leading?.change ?? null;
-    if (mayBeGivenUp(change)) return updateLeading(ctx, { change: { ...change, givenUp: true } });
+    if (canRollBack(change)) return updateLeading(ctx, { change: { ...change, aborted: true } });
     updateLeading(ctx, { change: null });
     return refuseChange(ctx, change?.call ?? null, refusal);
   }
   // A leader's restart waits for its switchover, so refusing the switchover also refuses the restart.
-  if (leaderTransfer !== null) return refuseHandover(ctx, leaderTransfer.call, refusal);
+  if (leaderTransfer !== null) return refuseLeaderTransfer(ctx, leaderTransfer.call, refusal);
   if (restart !== null) refuseRestart(ctx, restart.call, refusal);
 }

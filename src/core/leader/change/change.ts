@@ -12,40 +12,40 @@
 
 import type { Lsn } from "../../log/lsn.js";
 import { lookUp } from "../../look_up.js";
-import type { OrderRefusal } from "../../messages/operators.js";
+import type { AdminRefusal } from "../../messages/operators.js";
 import { enforcementFor } from "../../quorum/enforcement.js";
-import { compact, recordsInForce } from "../../ruleset/in_force.js";
+import { compact, effectiveRecordsOf } from "../../ruleset/in_force.js";
 import type { NodeId, Ruleset, RulesetRecord } from "../../ruleset/ruleset.js";
 import { memberOf, sameRuleset } from "../../ruleset/ruleset.js";
-import type { Change, Joint, RulesWanted, Voided, Waiting } from "../../state/change.js";
+import type { Change, Joint, RequestedRuleset, Voided, Waiting } from "../../state/change.js";
 import type { Leading } from "../../state/leading.js";
 import type { StepContext } from "../../state/step_context.js";
 import { updateLeading } from "../../state/step_context.js";
-import { answerChange, refuseChange } from "../../term/change_answer.js";
+import { refuseChange, replyToChange } from "../../term/change_answer.js";
 import { stepDown } from "../../term/office.js";
-import { isQuorumConnected, namesWanted } from "../../view/office.js";
+import { isQuorumConnected, requiredSyncStandbyNames } from "../../view/office.js";
 import { invitedWith } from "../followers.js";
-import { isServed } from "../slots.js";
-import { judge, officeToChange, readyFollowers } from "./readiness.js";
+import { areSlotsCurrent } from "../slots.js";
+import { checkLeadershipForChange, evaluateChange, readyFollowers } from "./readiness.js";
 
-export function askForChange(ctx: StepContext, call: string, request: RulesWanted): void {
+export function requestChange(ctx: StepContext, call: string, request: RequestedRuleset): void {
   if (ctx.volatile.leading?.change?.call === call) return;
-  const office = officeToChange(ctx);
-  if (!office.ok) return refuseChange(ctx, call, office.refusal);
+  const leadership = checkLeadershipForChange(ctx);
+  if (!leadership.ok) return refuseChange(ctx, call, leadership.refusal);
   startChange(ctx, call, request);
 }
 
-export function startChange(ctx: StepContext, call: string | null, request: RulesWanted): void {
+export function startChange(ctx: StepContext, call: string | null, request: RequestedRuleset): void {
   const change: Waiting = {
     stage: "waiting",
     call,
     request,
     sinceMs: ctx.nowMs,
     untilMs: ctx.nowMs + request.waitMs,
-    noted: "",
+    waitReason: "",
   };
   updateLeading(ctx, { change, invited: invitedWith(ctx.volatile.leading, request) });
-  ctx.note("info", "change_asked", `ruleset change requested: ${request.cause}`, { cause: request.cause });
+  ctx.logEvent("info", "change_asked", `ruleset change requested: ${request.cause}`, { cause: request.cause });
 }
 
 /** Takes the next step of the current change, unless a PostgreSQL operation is in progress. */
@@ -54,13 +54,14 @@ export function advanceChange(ctx: StepContext): void {
   if (leading === null || leading.change === null || ctx.postgres.op !== null) return;
   const { change } = leading;
   // The term's first ruleset must be decided first.
-  if (leading.mark !== "durable") return change.stage === "waiting" ? refuseLate(ctx, leading, change) : undefined;
-  if (change.stage === "waiting") considerJoining(ctx, leading, change);
-  else if (change.stage === "voided") answerVoided(ctx, leading, change);
+  if (leading.decidedMarker !== "durable")
+    return change.stage === "waiting" ? refuseAfterDeadline(ctx, leading, change) : undefined;
+  if (change.stage === "waiting") tryEnterJointConsensus(ctx, leading, change);
+  else if (change.stage === "voided") replyWhenVoidIsDurable(ctx, leading, change);
   else advanceJoint(ctx, leading, change);
 }
 
-function refuseLate(ctx: StepContext, leading: Leading, change: Waiting): void {
+function refuseAfterDeadline(ctx: StepContext, leading: Leading, change: Waiting): void {
   if (ctx.nowMs < change.untilMs) return;
   updateLeading(ctx, { change: null });
   refuseChange(ctx, change.call, {
@@ -73,28 +74,32 @@ function refuseLate(ctx: StepContext, leading: Leading, change: Waiting): void {
 
 function advanceJoint(ctx: StepContext, leading: Leading, change: Joint): void {
   // If `synchronous_standby_names` was changed externally, the change waits until the joint quorum is enforced again.
-  const enforced = leading.syncStandbyNames === namesWanted(leading, ctx.self);
-  const { givenUp } = change;
-  const late = givenUp || ctx.nowMs >= change.untilMs;
+  const enforced = leading.syncStandbyNames === requiredSyncStandbyNames(leading, ctx.self);
+  const { aborted } = change;
+  const mustRollBack = aborted || ctx.nowMs >= change.untilMs;
   switch (change.stage) {
     case "joining":
-      if (enforced && !givenUp) return write(ctx, change, "writing");
-      return late ? abandon(ctx, change) : undefined;
+      if (enforced && !aborted) return writeChangeRecord(ctx, change, "writing");
+      return mustRollBack ? abandon(ctx, change) : undefined;
     case "writing":
-      return late ? write(ctx, change, "voiding") : enforced ? write(ctx, change, "writing") : undefined;
+      return mustRollBack
+        ? writeChangeRecord(ctx, change, "voiding")
+        : enforced
+          ? writeChangeRecord(ctx, change, "writing")
+          : undefined;
     case "proposed":
       // The marker is irreversible, so it is written only while the nodes that must flush it are connected.
-      if (!givenUp && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))
-        return write(ctx, change, "marking");
-      return late ? write(ctx, change, "voiding") : undefined;
+      if (!aborted && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))
+        return writeChangeRecord(ctx, change, "marking");
+      return mustRollBack ? writeChangeRecord(ctx, change, "voiding") : undefined;
     case "marking":
-      return enforced ? write(ctx, change, "marking") : undefined;
+      return enforced ? writeChangeRecord(ctx, change, "marking") : undefined;
     case "marked":
-      return enforced && isDurable(leading, change.markedLsn) ? leaveJointRules(ctx, change) : undefined;
+      return enforced && isDurable(leading, change.markedLsn) ? leaveJointConsensus(ctx, change) : undefined;
     case "enforcing":
-      return enforced && isServed(ctx, leading) ? finish(ctx, leading, change) : undefined;
+      return enforced && areSlotsCurrent(ctx, leading) ? finish(ctx, leading, change) : undefined;
     case "voiding":
-      return write(ctx, change, "voiding");
+      return writeChangeRecord(ctx, change, "voiding");
   }
 }
 
@@ -104,64 +109,69 @@ function advanceJoint(ctx: StepContext, leading: Leading, change: Joint): void {
  * For the marker, the new ruleset alone would be equally safe: the proposal is durable under both, and a recruitment
  * that finds it without the marker must satisfy both. Also requiring the old ruleset only costs time if its nodes fail
  * before they have the marker. The leader then starts an election, which the nodes that have the marker decide under
- * the new ruleset alone (`marksInVain`).
+ * the new ruleset alone (`markerCannotBecomeDurable`).
  */
 function isDurable(leading: Leading, lsn: Lsn | null): boolean {
   return lsn !== null && leading.quorumLsn >= lsn;
 }
 
-function considerJoining(ctx: StepContext, leading: Leading, change: Waiting): void {
-  const judged = judge(ctx, leading, change.request);
-  if (judged.kind === "may_begin" && sameRuleset(judged.target, leading.ruleset)) {
+function tryEnterJointConsensus(ctx: StepContext, leading: Leading, change: Waiting): void {
+  const evaluation = evaluateChange(ctx, leading, change.request);
+  if (evaluation.kind === "may_begin" && sameRuleset(evaluation.target, leading.ruleset)) {
     updateLeading(ctx, { change: null });
-    ctx.note("info", "change_needless", "ruleset change not needed: the requested ruleset is already in effect", {});
-    return answerChange(ctx, change.call, { kind: "done", number: leading.number });
+    ctx.logEvent(
+      "info",
+      "change_needless",
+      "ruleset change not needed: the requested ruleset is already in effect",
+      {},
+    );
+    return replyToChange(ctx, change.call, { kind: "done", number: leading.number });
   }
-  if (judged.kind === "may_begin") return join(ctx, leading, change, judged.target);
-  const { obstacle } = judged;
-  if (!obstacle.passing || ctx.nowMs >= change.untilMs) {
+  if (evaluation.kind === "may_begin") return enterJointConsensus(ctx, leading, change, evaluation.target);
+  const { blocker } = evaluation;
+  if (!blocker.isTransient || ctx.nowMs >= change.untilMs) {
     updateLeading(ctx, { change: null });
-    return refuseChange(ctx, change.call, obstacle.refusal);
+    return refuseChange(ctx, change.call, blocker.refusal);
   }
-  if (obstacle.refusal.reason === change.noted) return;
-  updateLeading(ctx, { change: { ...change, noted: obstacle.refusal.reason } });
-  ctx.note("info", "change_waits", `ruleset change is waiting: ${obstacle.refusal.reason}`, {
-    code: obstacle.refusal.code,
-    missing: obstacle.refusal.missing,
+  if (blocker.refusal.reason === change.waitReason) return;
+  updateLeading(ctx, { change: { ...change, waitReason: blocker.refusal.reason } });
+  ctx.logEvent("info", "change_waits", `ruleset change is waiting: ${blocker.refusal.reason}`, {
+    code: blocker.refusal.code,
+    missing: blocker.refusal.missing,
   });
 }
 
 /** Enters joint consensus: from here on, a commit must satisfy both the old and the new ruleset. */
-function join(ctx: StepContext, leading: Leading, was: Waiting, target: Ruleset): void {
+function enterJointConsensus(ctx: StepContext, leading: Leading, waiting: Waiting, target: Ruleset): void {
   const { term } = leading;
   const change: Joint = {
     stage: "joining",
-    call: was.call,
-    request: was.request,
-    sinceMs: was.sinceMs,
+    call: waiting.call,
+    request: waiting.request,
+    sinceMs: waiting.sinceMs,
     before: leading.ruleset,
     target,
     number: { term, subterm: leading.subterm + 1 },
     proposedLsn: null,
     markedLsn: null,
     untilMs: ctx.nowMs + ctx.config.timings.changeMs,
-    givenUp: false,
+    aborted: false,
   };
   const rulesInForce = [leading.ruleset, target];
   const counted = readyFollowers(ctx, leading);
-  updateLeading(ctx, { change, subterm: change.number.subterm, rulesInForce, counted });
+  updateLeading(ctx, { change, subterm: change.number.subterm, effectiveRulesets: rulesInForce, counted });
   const compiled = enforcementFor(rulesInForce, ctx.self, leading.liveIncarnations, counted);
   const text =
     `ruleset change started: commits must satisfy both the old ruleset and ruleset (${term}, ` +
     `${change.number.subterm})`;
-  ctx.note("info", "change_joint", text, { term: Number(term), exact: compiled.ok && compiled.rule.exact });
+  ctx.logEvent("info", "change_joint", text, { term: Number(term), exact: compiled.ok && compiled.rule.exact });
   // If `synchronous_standby_names` already enforces the joint quorum, the next stage starts immediately.
   advanceChange(ctx);
 }
 
-function write(ctx: StepContext, change: Joint, stage: "writing" | "marking" | "voiding"): void {
+function writeChangeRecord(ctx: StepContext, change: Joint, stage: "writing" | "marking" | "voiding"): void {
   if (stage === "voiding" && change.stage !== "voiding") {
-    ctx.note(
+    ctx.logEvent(
       "warn",
       "change_voiding",
       `rolling back ruleset (${change.number.term}, ${change.number.subterm}): the change was cancelled, or ` +
@@ -177,7 +187,7 @@ function write(ctx: StepContext, change: Joint, stage: "writing" | "marking" | "
       kind: "write_record",
       term,
       record: recordOf(ctx, next),
-      recordsInForce: recordsInForce(ctx.postgres.rulesets),
+      effectiveRecords: effectiveRecordsOf(ctx.postgres.rulesets),
       founding: false,
       cause: change.request.cause,
     },
@@ -198,13 +208,13 @@ export function onChangeRecord(ctx: StepContext, change: Change, lsn: Lsn): void
   ctx.setPostgres({ rulesets: compact([...ctx.postgres.rulesets, recordOf(ctx, change)]) });
   const number = `(${change.number.term}, ${change.number.subterm})`;
   const data = { term: Number(change.number.term), subterm: change.number.subterm };
-  if (change.stage === "voiding") return takeBack(ctx, change, lsn);
+  if (change.stage === "voiding") return onVoidWritten(ctx, change, lsn);
   if (change.stage === "writing") {
     updateLeading(ctx, { change: { ...change, stage: "proposed", proposedLsn: lsn } });
-    return ctx.note("info", "change_proposed", `ruleset ${number} is proposed, but not decided yet`, data);
+    return ctx.logEvent("info", "change_proposed", `ruleset ${number} is proposed, but not decided yet`, data);
   }
   updateLeading(ctx, { change: { ...change, stage: "marked", markedLsn: lsn } });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "change_marked",
     `ruleset ${number} is durable under the old and new rulesets; wrote its decided marker`,
@@ -215,42 +225,42 @@ export function onChangeRecord(ctx: StepContext, change: Change, lsn: Lsn): void
 /** Ends a change for which no record was written, so that no node's WAL has the new ruleset. */
 function abandon(ctx: StepContext, change: Joint): void {
   const reason = "could not enforce the old and new rulesets together in time; the old ruleset remains in effect";
-  updateLeading(ctx, { change: null, rulesInForce: [change.before] });
-  noteTakenBack(ctx, change, "change_abandoned", reason);
-  answerChange(ctx, change.call, {
+  updateLeading(ctx, { change: null, effectiveRulesets: [change.before] });
+  logRollback(ctx, change, "change_abandoned", reason);
+  replyToChange(ctx, change.call, {
     kind: "refused",
-    refusal: takenBack(ctx, change, "joint_rules_not_in_force", reason),
+    refusal: rollbackRefusal(ctx, change, "joint_rules_not_in_force", reason),
   });
 }
 
 /**
  * The void record is in the leader's WAL, after the proposal if there is one. Only the old ruleset is in effect again.
  */
-function takeBack(ctx: StepContext, change: Joint, voidLsn: Lsn): void {
+function onVoidWritten(ctx: StepContext, change: Joint, voidLsn: Lsn): void {
   const { call, request, sinceMs, number } = change;
   const reason = `ruleset (${number.term}, ${number.subterm}) was rolled back; the old ruleset remains in effect`;
-  const refusal = takenBack(ctx, change, "not_connected", reason);
+  const refusal = rollbackRefusal(ctx, change, "not_connected", reason);
   const voided: Voided = { stage: "voided", call, request, sinceMs, number, voidLsn, refusal };
-  updateLeading(ctx, { change: voided, rulesInForce: [change.before] });
-  noteTakenBack(ctx, change, "change_voided", `wrote the void record for ruleset (${number.term}, ${number.subterm})`);
+  updateLeading(ctx, { change: voided, effectiveRulesets: [change.before] });
+  logRollback(ctx, change, "change_voided", `wrote the void record for ruleset (${number.term}, ${number.subterm})`);
 }
 
 /**
  * Replies to the operator once the void record is durable. This needs its own step, because the invariants compare
  * steps.
  */
-function answerVoided(ctx: StepContext, leading: Leading, change: Voided): void {
+function replyWhenVoidIsDurable(ctx: StepContext, leading: Leading, change: Voided): void {
   if (ctx.before.leading?.change?.stage !== "voided" || !isDurable(leading, change.voidLsn)) return;
   updateLeading(ctx, { change: null });
-  answerChange(ctx, change.call, { kind: "voided", refusal: change.refusal });
+  replyToChange(ctx, change.call, { kind: "voided", refusal: change.refusal });
 }
 
-function noteTakenBack(ctx: StepContext, { number }: Joint, code: string, text: string): void {
-  ctx.note("warn", code, text, { term: Number(number.term), subterm: number.subterm });
+function logRollback(ctx: StepContext, { number }: Joint, code: string, text: string): void {
+  ctx.logEvent("warn", code, text, { term: Number(number.term), subterm: number.subterm });
 }
 
-function takenBack(ctx: StepContext, change: Joint, code: OrderRefusal["code"], reason: string): OrderRefusal {
-  const missing = change.target.cohort.map((m) => m.id).filter((id) => id !== ctx.self && !streams(ctx, id));
+function rollbackRefusal(ctx: StepContext, change: Joint, code: AdminRefusal["code"], reason: string): AdminRefusal {
+  const missing = change.target.cohort.map((m) => m.id).filter((id) => id !== ctx.self && !isStreaming(ctx, id));
   const nextStep =
     missing.length > 0
       ? `bring ${missing.join(" and ")} back online, then retry`
@@ -258,15 +268,20 @@ function takenBack(ctx: StepContext, change: Joint, code: OrderRefusal["code"], 
   return { code, reason, missing, nextStep };
 }
 
-function streams(ctx: StepContext, id: NodeId): boolean {
+function isStreaming(ctx: StepContext, id: NodeId): boolean {
   return lookUp(ctx.volatile.leading?.senders, id) !== undefined;
 }
 
 /** The marker is durable under both rulesets, so the old one can end. */
-function leaveJointRules(ctx: StepContext, change: Joint): void {
+function leaveJointConsensus(ctx: StepContext, change: Joint): void {
   const { number, target } = change;
-  updateLeading(ctx, { change: { ...change, stage: "enforcing" }, rulesInForce: [target], ruleset: target, number });
-  ctx.note("info", "decided", `ruleset (${number.term}, ${number.subterm}) is decided`, {
+  updateLeading(ctx, {
+    change: { ...change, stage: "enforcing" },
+    effectiveRulesets: [target],
+    ruleset: target,
+    number,
+  });
+  ctx.logEvent("info", "decided", `ruleset (${number.term}, ${number.subterm}) is decided`, {
     term: Number(number.term),
     subterm: number.subterm,
   });
@@ -275,7 +290,7 @@ function leaveJointRules(ctx: StepContext, change: Joint): void {
 /** Reports success once only the new ruleset is enforced. A leader that is now ineligible steps down. */
 function finish(ctx: StepContext, leading: Leading, change: Joint): void {
   updateLeading(ctx, { change: null });
-  ctx.note(
+  ctx.logEvent(
     "info",
     "change_done",
     `ruleset change complete: only ruleset (${change.number.term}, ${change.number.subterm}) is in effect`,
@@ -285,7 +300,7 @@ function finish(ctx: StepContext, leading: Leading, change: Joint): void {
       took_ms: Math.round(ctx.nowMs - change.sinceMs),
     },
   );
-  answerChange(ctx, change.call, { kind: "done", number: change.number });
+  replyToChange(ctx, change.call, { kind: "done", number: change.number });
   if (memberOf(leading.ruleset, ctx.self)?.eligible !== true)
     stepDown(ctx, "not_eligible", "this node is not eligible to lead under the new ruleset");
 }

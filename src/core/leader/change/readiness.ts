@@ -2,33 +2,35 @@
 
 import { LAG_CAUGHT_UP_BYTES } from "../../limits.js";
 import { lookUp } from "../../look_up.js";
-import type { OrderRefusal } from "../../messages/operators.js";
+import type { AdminRefusal } from "../../messages/operators.js";
 import { enforcementFor } from "../../quorum/enforcement.js";
 import { satisfiedAll } from "../../quorum/policy.js";
 import { withLiveIncarnations } from "../../ruleset/members.js";
 import type { NodeId, Ruleset } from "../../ruleset/ruleset.js";
 import { memberOf, sameRuleset } from "../../ruleset/ruleset.js";
-import type { RulesWanted } from "../../state/change.js";
+import type { RequestedRuleset } from "../../state/change.js";
 import type { Leading } from "../../state/leading.js";
 import type { StepContext } from "../../state/step_context.js";
-import { holdsLease, rulesOf, silentGranters } from "../../term/lease_held.js";
-import { GIVEN_UP_ADVICE, wasGivenUp } from "../../view/membership.js";
-import { changeInTheWay } from "../../view/orders.js";
-import { isFresh, shownIncarnation } from "../../view/peers.js";
-import { faultOfVersions } from "./versions.js";
-import { rulesetWanted } from "./wanted.js";
+import { holdsLease, leaseRulesets, missingGrantors } from "../../term/lease_held.js";
+import { FORCE_REMOVED_HINT, wasForceRemoved } from "../../view/membership.js";
+import { describeConflictingChange } from "../../view/orders.js";
+import { isFresh, reportedIncarnation } from "../../view/peers.js";
+import { checkMemberVersions } from "./versions.js";
+import { buildTargetRuleset } from "./wanted.js";
 
-interface Obstacle {
-  readonly refusal: OrderRefusal;
-  readonly passing: boolean;
+interface Blocker {
+  readonly refusal: AdminRefusal;
+  readonly isTransient: boolean;
 }
 
-type Office = { readonly ok: true; readonly leading: Leading } | { readonly ok: false; readonly refusal: OrderRefusal };
+type LeadershipCheck =
+  | { readonly ok: true; readonly leading: Leading }
+  | { readonly ok: false; readonly refusal: AdminRefusal };
 
 /** Only an established leader changes the ruleset, one change at a time. */
-export function officeToChange(ctx: StepContext): Office {
+export function checkLeadershipForChange(ctx: StepContext): LeadershipCheck {
   const { leading, following, leaderTransfer } = ctx.volatile;
-  const refused = (code: OrderRefusal["code"], reason: string, nextStep: string): Office => ({
+  const refused = (code: AdminRefusal["code"], reason: string, nextStep: string): LeadershipCheck => ({
     ok: false,
     refusal: { code, reason, missing: [], nextStep },
   });
@@ -51,51 +53,54 @@ export function officeToChange(ctx: StepContext): Office {
       "send the request to the next leader",
     );
   if (leading.change === null) return { ok: true, leading };
-  const { reason, nextStep } = changeInTheWay(leading.change);
+  const { reason, nextStep } = describeConflictingChange(leading.change);
   return refused("change_under_way", reason, nextStep);
 }
 
-type Judgement =
+type ChangeEvaluation =
   | { readonly kind: "may_begin"; readonly target: Ruleset }
-  | { readonly kind: "not_now"; readonly target: Ruleset; readonly obstacle: Obstacle }
+  | { readonly kind: "not_now"; readonly target: Ruleset; readonly blocker: Blocker }
   /** The request does not produce a valid ruleset. */
-  | { readonly kind: "no_rules"; readonly obstacle: Obstacle };
+  | { readonly kind: "no_rules"; readonly blocker: Blocker };
 
-export function judge(ctx: StepContext, leading: Leading, request: RulesWanted): Judgement {
-  const wanted = rulesetWanted(
+export function evaluateChange(ctx: StepContext, leading: Leading, request: RequestedRuleset): ChangeEvaluation {
+  const built = buildTargetRuleset(
     leading.ruleset,
     request,
-    (id) => shownIncarnation(ctx, id),
+    (id) => reportedIncarnation(ctx, id),
     (id) => {
       const status = lookUp(ctx.volatile.peers, id)?.status ?? null;
       return status === null ? undefined : { ...status.facts, witness: status.witness !== undefined };
     },
   );
-  if (!wanted.ok) return { kind: "no_rules", obstacle: wanted };
-  const target = wanted.ruleset;
-  const obstacle = sameRuleset(target, leading.ruleset) ? null : obstacleTo(ctx, leading, target);
-  return obstacle === null ? { kind: "may_begin", target } : { kind: "not_now", target, obstacle };
+  if (!built.ok) return { kind: "no_rules", blocker: built };
+  const target = built.ruleset;
+  const blocker = sameRuleset(target, leading.ruleset) ? null : findChangeBlocker(ctx, leading, target);
+  return blocker === null ? { kind: "may_begin", target } : { kind: "not_now", target, blocker };
 }
 
 /** The followers that have caught up. The synchronous standbys for the joint quorum are chosen from them. */
 export function readyFollowers(ctx: StepContext, { senders, quorumLsn }: Leading): NodeId[] {
   // PostgreSQL may list a connection for a while after its node has died, so the sidecar must be reachable too.
   return Object.entries(senders)
-    .filter(([id, sender]) => sender.flushLsn + LAG_CAUGHT_UP_BYTES >= quorumLsn && isHeard(ctx, id))
+    .filter(([id, sender]) => sender.flushLsn + LAG_CAUGHT_UP_BYTES >= quorumLsn && isReachable(ctx, id))
     .map(([id]) => id)
     .sort();
 }
 
 /** What prevents a change to `target`, either permanently or until its nodes are ready. */
-function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstacle | null {
-  const givenUp = target.cohort.filter((member) => wasGivenUp(ctx, member)).map(({ id }) => id);
+function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset): Blocker | null {
+  const givenUp = target.cohort.filter((member) => wasForceRemoved(ctx, member)).map(({ id }) => id);
   if (givenUp.length > 0) {
     const reason = `cannot add ${givenUp.join(" and ")}: a force-removed incarnation can never rejoin`;
-    return { passing: false, refusal: { code: "invalid_ruleset", reason, missing: [], nextStep: GIVEN_UP_ADVICE } };
+    return {
+      isTransient: false,
+      refusal: { code: "invalid_ruleset", reason, missing: [], nextStep: FORCE_REMOVED_HINT },
+    };
   }
-  const unread = faultOfVersions(ctx, leading.ruleset, target);
-  if (unread !== null) return { passing: false, refusal: unread };
-  const leaderless = noSuccessor(ctx, target);
+  const versionRefusal = checkMemberVersions(ctx, leading.ruleset, target);
+  if (versionRefusal !== null) return { isTransient: false, refusal: versionRefusal };
+  const leaderless = findPauseBlocker(ctx, target);
   if (leaderless !== null) return leaderless;
   const joint = [leading.ruleset, target];
   const compiled = enforcementFor(joint, ctx.self);
@@ -106,7 +111,7 @@ function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstac
         "toward the quorum"
       : "change the ruleset in smaller steps, or first bring the missing nodes back online";
     const reason = `synchronous_standby_names cannot enforce the old and new rulesets together: ${compiled.reason}`;
-    return { passing: false, refusal: { code: "not_enforceable", reason, missing: [], nextStep } };
+    return { isTransient: false, refusal: { code: "not_enforceable", reason, missing: [], nextStep } };
   }
   const followers = readyFollowers(ctx, leading);
   const ready = new Set<NodeId>([ctx.self, ...followers]);
@@ -114,9 +119,9 @@ function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstac
   const missing = target.cohort
     .filter((m) => m.id !== ctx.self && (!ready.has(m.id) || lookUp(leading.liveIncarnations, m.id) !== m.incarnation))
     .map((m) => m.id);
-  const named = missing.map((id) => `${id} (${whyMissing(ctx, leading, id)})`).join(", ");
-  const notConnected = (reason: string, nextStep: string): Obstacle => ({
-    passing: true,
+  const named = missing.map((id) => `${id} (${describeMissingNode(ctx, leading, id)})`).join(", ");
+  const notConnected = (reason: string, nextStep: string): Blocker => ({
+    isTransient: true,
     refusal: { code: "not_connected", reason, missing, nextStep },
   });
   if (!satisfiedAll(liveJoint, ctx.self, ready))
@@ -131,7 +136,7 @@ function obstacleTo(ctx: StepContext, leading: Leading, target: Ruleset): Obstac
       `the new member has not caught up yet; missing: ${named}`,
       "cloning continues in the background; retry later, or let the request wait longer",
     );
-  return unleased(ctx, leading, target);
+  return findLeaseBlocker(ctx, leading, target);
 }
 
 /**
@@ -146,38 +151,38 @@ function mayCatchUp({ volatile }: StepContext, { term }: Leading, id: NodeId): b
  * During joint consensus the lease must also block elections under the new ruleset, so the leader must hold it in
  * advance.
  */
-function unleased(ctx: StepContext, leading: Leading, target: Ruleset): Obstacle | null {
-  const rulesets = [...rulesOf(leading), target];
+function findLeaseBlocker(ctx: StepContext, leading: Leading, target: Ruleset): Blocker | null {
+  const rulesets = [...leaseRulesets(leading), target];
   if (holdsLease(ctx, rulesets)) return null;
-  const missing = silentGranters(ctx, rulesets);
+  const missing = missingGrantors(ctx, rulesets);
   const reason =
     `${ctx.self} holds no lease under the old and new rulesets together: no recent grant from ` +
     `${missing.join(" and ")}, so another leader could be elected`;
   const nextStep = "check why the missing nodes do not respond, or let the request wait";
-  return { passing: true, refusal: { code: "lease_not_held", reason, missing, nextStep } };
+  return { isTransient: true, refusal: { code: "lease_not_held", reason, missing, nextStep } };
 }
 
 /** While elections are paused, a leader that becomes ineligible would step down without a successor. */
-function noSuccessor(ctx: StepContext, target: Ruleset): Obstacle | null {
+function findPauseBlocker(ctx: StepContext, target: Ruleset): Blocker | null {
   const { pause } = ctx.durable;
   if (!pause.paused || memberOf(target, ctx.self)?.eligible === true) return null;
   const reason =
     `elections are paused (requested on ${pause.by}): ${ctx.self} is not eligible under the new ruleset and would ` +
     "have no successor";
   const nextStep = "run quorate resume, or first switch over to a node that is eligible under the new ruleset";
-  return { passing: true, refusal: { code: "paused", reason, missing: [], nextStep } };
+  return { isTransient: true, refusal: { code: "paused", reason, missing: [], nextStep } };
 }
 
-function isHeard(ctx: StepContext, id: NodeId): boolean {
+function isReachable(ctx: StepContext, id: NodeId): boolean {
   return isFresh(ctx.state(), lookUp(ctx.volatile.peers, id));
 }
 
-function whyMissing(ctx: StepContext, leading: Leading, id: NodeId): string {
+function describeMissingNode(ctx: StepContext, leading: Leading, id: NodeId): string {
   const sender = lookUp(leading.senders, id);
   const status = lookUp(ctx.volatile.peers, id)?.status;
-  if (!isHeard(ctx, id)) return "unreachable";
+  if (!isReachable(ctx, id)) return "unreachable";
   if (sender !== undefined) return `${leading.quorumLsn - sender.flushLsn} bytes behind`;
-  if (shownIncarnation(ctx, id) === undefined || status == null) return "unreachable";
+  if (reportedIncarnation(ctx, id) === undefined || status == null) return "unreachable";
   if (status.promise > leading.term) return `promised term ${status.promise}, so it rejects leaders of lower terms`;
   return status.postgres === "cloning" || status.postgres === "rewinding" ? status.postgres : "not streaming";
 }

@@ -2,19 +2,19 @@
  * Checks that every member can read the new ruleset. An older version rejects each record and message that contains it.
  */
 
-import { COHORT_MAX_EARLIER } from "../../limits.js";
+import { MEMBERS_MAX_LEGACY } from "../../limits.js";
 import { lookUp } from "../../look_up.js";
-import type { OrderRefusal } from "../../messages/operators.js";
-import { copiesAlone } from "../../ruleset/policy.js";
+import type { AdminRefusal } from "../../messages/operators.js";
+import { plainCopyCount } from "../../ruleset/policy.js";
 import { type Member, memberOf, type Ruleset } from "../../ruleset/ruleset.js";
 import type { StepContext } from "../../state/step_context.js";
 
-export function faultOfVersions(ctx: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
-  return faultOfWitnesses(ctx, current, target) ?? faultOfRules(ctx, current, target);
+export function checkMemberVersions(ctx: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {
+  return checkWitnessSupport(ctx, current, target) ?? checkRulesetSupport(ctx, current, target);
 }
 
 /** An older version could become leader and change the ruleset without notifying the witness. */
-function faultOfWitnesses({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
+function checkWitnessSupport({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {
   if (!target.cohort.some(({ witness }) => witness === true)) return null;
   const isOld = ({ id }: Member) => id !== self && lookUp(volatile.peers, id)?.status?.knowsWitnesses !== true;
   // If the ruleset already has a witness, its members were checked earlier and may be down now.
@@ -33,33 +33,33 @@ function faultOfWitnesses({ volatile, self }: StepContext, current: Ruleset, tar
   };
 }
 
-function faultOfRules(ctx: StepContext, current: Ruleset, target: Ruleset): OrderRefusal | null {
-  const unknown = unknownToEarlier(target);
-  if (unknown === null) return null;
+function checkRulesetSupport(ctx: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {
+  const feature = unsupportedFeature(target);
+  if (feature === null) return null;
   // Old and new members both decide the change. A member that cannot read the current ruleset either does not
   // contribute, and may be removed.
-  const readers = unknownToEarlier(current) === null ? [...current.cohort, ...target.cohort] : target.cohort;
-  const old = [...new Set(readers.filter((member) => isEarlier(ctx, member)).map(({ id }) => id))].sort();
+  const readers = unsupportedFeature(current) === null ? [...current.cohort, ...target.cohort] : target.cohort;
+  const old = [...new Set(readers.filter((member) => runsOlderVersion(ctx, member)).map(({ id }) => id))].sort();
   if (old.length === 0) return null;
   return {
     code: "invalid_ruleset",
     reason:
       `${old.join(" and ")} run${old.length === 1 ? "s" : ""} an older version of Quorate that does not support ` +
-      `${unknown}`,
+      `${feature}`,
     missing: [],
     nextStep: `upgrade Quorate on ${old.join(" and ")}, then retry`,
   };
 }
 
 /** The feature of this ruleset that older versions do not support; null if there is none. */
-function unknownToEarlier({ policy, cohort }: Ruleset): string | null {
-  if (policy !== "majority" && copiesAlone(policy) === null) return "policies other than majority and at_least";
+function unsupportedFeature({ policy, cohort }: Ruleset): string | null {
+  if (policy !== "majority" && plainCopyCount(policy) === null) return "policies other than majority and at_least";
   if (cohort.some(({ priority }) => priority !== undefined)) return "priorities";
-  return cohort.length > COHORT_MAX_EARLIER ? `more than ${COHORT_MAX_EARLIER} members` : null;
+  return cohort.length > MEMBERS_MAX_LEGACY ? `more than ${MEMBERS_MAX_LEGACY} members` : null;
 }
 
 /** Whether the member's last status came from a version that supports only the original ruleset format. */
-function isEarlier({ volatile, self }: StepContext, { id }: Member): boolean {
+function runsOlderVersion({ volatile, self }: StepContext, { id }: Member): boolean {
   const status = lookUp(volatile.peers, id)?.status ?? null;
   return id !== self && status !== null && status.takesAnyRules !== true;
 }

@@ -1,20 +1,20 @@
 /** Builds the ruleset that an operator requests, or refuses the request if the result is invalid. */
 
-import { COHORT_MAX } from "../../limits.js";
+import { MEMBERS_MAX } from "../../limits.js";
 import type { NodeFacts } from "../../messages/nodes.js";
-import type { OrderRefusal } from "../../messages/operators.js";
-import { faultOfRules } from "../../quorum/fault_of_rules.js";
+import type { AdminRefusal } from "../../messages/operators.js";
+import { validateRuleset } from "../../quorum/fault_of_rules.js";
 import type { Incarnation, Member, NodeId, Ruleset } from "../../ruleset/ruleset.js";
 import { memberOf, PRIORITY_DEFAULT, sameRuleset } from "../../ruleset/ruleset.js";
-import type { RulesWanted, WantedMember } from "../../state/change.js";
+import type { RequestedMember, RequestedRuleset } from "../../state/change.js";
 
-export type Wanted =
+export type TargetRuleset =
   | { readonly ok: true; readonly ruleset: Ruleset }
-  /** `passing`: the blocker may clear by itself, so the request can wait. */
-  | { readonly ok: false; readonly refusal: OrderRefusal; readonly passing: boolean };
+  /** `isTransient`: the blocker may clear by itself, so the request can wait. */
+  | { readonly ok: false; readonly refusal: AdminRefusal; readonly isTransient: boolean };
 
 /** The attributes that a node reports about itself. */
-export interface OwnFacts extends Pick<NodeFacts, "labels" | "lead" | "priority"> {
+export interface ReportedAttributes extends Pick<NodeFacts, "labels" | "lead" | "priority"> {
   readonly witness: boolean;
 }
 
@@ -22,28 +22,28 @@ export interface OwnFacts extends Pick<NodeFacts, "labels" | "lead" | "priority"
  * @param shown The incarnation that the node currently reports; undefined if it is unreachable.
  * @param facts The node's configuration, which supplies a new member's labels and eligibility.
  */
-export function rulesetWanted(
+export function buildTargetRuleset(
   current: Ruleset,
-  request: Pick<RulesWanted, "policy" | "cohort">,
-  shown: (id: NodeId) => Incarnation | undefined,
-  facts: (id: NodeId) => OwnFacts | undefined = () => undefined,
-): Wanted {
+  request: Pick<RequestedRuleset, "policy" | "cohort">,
+  reportedIncarnation: (id: NodeId) => Incarnation | undefined,
+  facts: (id: NodeId) => ReportedAttributes | undefined = () => undefined,
+): TargetRuleset {
   const cohort: Member[] = [];
-  for (const wanted of request.cohort ?? []) {
-    const old = memberOf(current, wanted.id);
-    const seen = shown(wanted.id);
-    const incarnation = wanted.again ? seen : (old?.incarnation ?? seen);
-    if (incarnation === undefined) return unknownMember(wanted);
+  for (const requested of request.cohort ?? []) {
+    const old = memberOf(current, requested.id);
+    const reported = reportedIncarnation(requested.id);
+    const incarnation = requested.readmit ? reported : (old?.incarnation ?? reported);
+    if (incarnation === undefined) return unknownMember(requested);
     // A wiped node may have changed between witness and data node.
-    const own = old === undefined || wanted.again ? facts(wanted.id) : undefined;
-    const witness = own?.witness ?? old?.witness === true;
-    if (witness && wanted.eligible === true) return neverLeads(wanted.id);
-    const priority = wanted.priority ?? old?.priority ?? own?.priority ?? PRIORITY_DEFAULT;
+    const configured = old === undefined || requested.readmit ? facts(requested.id) : undefined;
+    const witness = configured?.witness ?? old?.witness === true;
+    if (witness && requested.eligible === true) return refuseEligibleWitness(requested.id);
+    const priority = requested.priority ?? old?.priority ?? configured?.priority ?? PRIORITY_DEFAULT;
     cohort.push({
-      id: wanted.id,
+      id: requested.id,
       incarnation,
-      labels: wanted.labels ?? old?.labels ?? own?.labels ?? {},
-      eligible: !witness && (wanted.eligible ?? old?.eligible ?? own?.lead ?? true),
+      labels: requested.labels ?? old?.labels ?? configured?.labels ?? {},
+      eligible: !witness && (requested.eligible ?? old?.eligible ?? configured?.lead ?? true),
       // Older versions reject a record that has this field.
       ...(priority === PRIORITY_DEFAULT ? {} : { priority }),
       ...(witness ? { witness } : {}),
@@ -55,14 +55,14 @@ export function rulesetWanted(
     cohort: request.cohort === null ? current.cohort : cohort,
   };
   if (sameRuleset(ruleset, current)) return { ok: true, ruleset: current };
-  const fault = faultOf(ruleset);
-  return fault === null ? { ok: true, ruleset } : { ok: false, refusal: fault, passing: false };
+  const fault = validateTarget(ruleset);
+  return fault === null ? { ok: true, ruleset } : { ok: false, refusal: fault, isTransient: false };
 }
 
-function neverLeads(id: NodeId): Wanted {
+function refuseEligibleWitness(id: NodeId): TargetRuleset {
   return {
     ok: false,
-    passing: false,
+    isTransient: false,
     refusal: {
       code: "invalid_ruleset",
       reason: `${id} is a witness: it does not run PostgreSQL and cannot become leader`,
@@ -72,11 +72,11 @@ function neverLeads(id: NodeId): Wanted {
   };
 }
 
-function unknownMember({ id, again }: WantedMember): Wanted {
-  const what = again ? "was wiped" : "is not a member";
+function unknownMember({ id, readmit }: RequestedMember): TargetRuleset {
+  const what = readmit ? "was wiped" : "is not a member";
   return {
     ok: false,
-    passing: true,
+    isTransient: true,
     refusal: {
       code: "member_unknown",
       reason: `${id} ${what} and is unreachable, so its incarnation is unknown`,
@@ -86,18 +86,18 @@ function unknownMember({ id, again }: WantedMember): Wanted {
   };
 }
 
-function faultOf(ruleset: Ruleset): OrderRefusal | null {
+function validateTarget(ruleset: Ruleset): AdminRefusal | null {
   const { cohort } = ruleset;
-  const invalid = (reason: string, nextStep: string): OrderRefusal => ({
+  const invalid = (reason: string, nextStep: string): AdminRefusal => ({
     code: "invalid_ruleset",
     reason,
     missing: [],
     nextStep,
   });
-  const twice = cohort.find((m, i) => cohort[i - 1]?.id === m.id);
-  if (twice !== undefined) return invalid(`node ${twice.id} is listed twice`, "list each node once");
-  if (cohort.length > COHORT_MAX)
-    return invalid(`${cohort.length} members exceed the limit of ${COHORT_MAX}`, "list fewer nodes");
-  const fault = faultOfRules(ruleset);
+  const duplicate = cohort.find((m, i) => cohort[i - 1]?.id === m.id);
+  if (duplicate !== undefined) return invalid(`node ${duplicate.id} is listed twice`, "list each node once");
+  if (cohort.length > MEMBERS_MAX)
+    return invalid(`${cohort.length} members exceed the limit of ${MEMBERS_MAX}`, "list fewer nodes");
+  const fault = validateRuleset(ruleset);
   return fault === null ? null : { code: fault.code, reason: fault.reason, nextStep: fault.nextStep, missing: [] };
 }
