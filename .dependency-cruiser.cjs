@@ -14,14 +14,14 @@ const MAY_IMPORT = {
   transport: ["core", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
-  config: ["core", "platform/shell_word", "postgres/managed_settings", "tls"],
+  config: ["core", "platform/shell_quote", "postgres/managed_settings", "tls"],
   // Pure functions from data to SVG, shared by the sidecar's web page and reports.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],
   // The public JSON schemas, and the status snapshot that fills them.
-  api: ["core", "runtime/(enough|failover_estimate|vote_shown)"],
+  api: ["core", "runtime/(fault_tolerance|failover_estimate|voter_status)"],
   // The logic of the administrative commands, without argument parsing.
-  admin: ["api", "core", "config", "platform", "telemetry", "tls", "transport/((admin|order)_)?client"],
+  admin: ["api", "core", "config", "platform", "telemetry", "tls", "transport/admin_(request_)?client"],
   // Argument parsing and output.
   cli: [
     "admin",
@@ -34,15 +34,15 @@ const MAY_IMPORT = {
     "platform",
     "telemetry",
     "tls",
-    "transport/((admin|order|change)_)?client",
+    "transport/admin_(request_)?client",
   ],
   // Online migration. It is a client of both clusters, and needs no sidecar.
   migration: [
-    "core/look_up",
+    "core/lookup",
     "feed/(login|sessions)",
     "postgres/roles/login_check",
     "postgres/session/scram_verifier",
-    "postgres/sql/(authentication|move_notes)",
+    "postgres/sql/(authentication|migration_state)",
   ],
   // `quorate pooler`, which controls a PgBouncer.
   pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
@@ -57,7 +57,7 @@ const MAY_IMPORT = {
     "postgres/server/timeouts",
     "postgres/session",
     "postgres/wal_stream",
-    "postgres/watch/room_left",
+    "postgres/monitoring/disk_space",
   ],
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
@@ -84,7 +84,7 @@ const MAY_IMPORT = {
   ],
   // A cluster on one machine, for the demo, the tests and the benchmarks.
   local_cluster: [
-    "platform/look_as",
+    "platform/run_as_user",
     "config",
     "core/ruleset/(read_)?policy",
     "core/status/cluster_state",
@@ -92,17 +92,17 @@ const MAY_IMPORT = {
     "api/schemas",
   ],
   // `quorate/feed`: a PostgreSQL client that needs no sidecar and no configuration.
-  feed: ["core/log/lsn", "postgres/session/(scram_client|database_of_uri)"],
+  feed: ["core/wal/lsn", "postgres/session/(scram_client|database_of_uri)"],
   // `quorate/testing`: local clusters for application tests.
   testing: [
     "local_cluster",
     "no_debugger",
     "pooler/agent",
     "config/(units|load)",
-    "core/(messages/operators|ruleset/policy)",
+    "core/(messages/admin_requests|ruleset/policy)",
     "platform/os_user",
-    "postgres/programs/binaries",
-    "transport/order_client",
+    "postgres/binaries/binaries",
+    "transport/admin_request_client",
   ],
 };
 
@@ -111,34 +111,34 @@ const target = (module) => `^src/${module}(/|[.]ts$)`;
 
 /** The layers of the core, lowest first. A module may import lower layers, but not other modules of its own layer. */
 const CORE_LAYERS = [
-  ["assert", "limits", "bigint_json", "same_items", "snake_case", "look_up", "lease_bounds", "nearest_word"],
+  ["assert", "limits", "bigint_json", "shallow_equal", "snake_case", "lookup", "lease_bounds", "nearest_word"],
   ["timings"],
-  ["log"],
+  ["wal"],
   ["ruleset"],
   ["quorum"],
   ["messages"],
   ["state"],
   ["view"],
   ["proposal", "term"],
-  ["orders"],
-  ["acceptor", "detector", "coordinator", "leader", "keeper"],
+  ["operations"],
+  ["acceptor", "detector", "coordinator", "leader", "standby"],
   ["sidecar_restart"],
   ["status"],
-  ["invariants", "observe_pace"],
+  ["invariants", "polling"],
   ["step", "next_tick"],
 ];
 
 /** The layers of src/postgres, lowest first. The same rule applies. */
 const POSTGRES_LAYERS = [
   ["data_directory", "managed_settings", "sql"],
-  ["programs", "session"],
+  ["binaries", "session"],
   ["server"],
-  ["fuse", "replication", "rulesets", "trial"],
+  ["fencing_watchdog", "replication", "rulesets", "validation"],
   ["clone", "roles", "wal_stream"],
   ["local_options"],
-  ["watch"],
+  ["monitoring"],
   ["adoption", "operations"],
-  ["leaving", "local_postgres"],
+  ["uninstall", "local_postgres"],
 ];
 
 const layerRules = (directory, layers) =>

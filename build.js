@@ -32,8 +32,8 @@ const ENTRIES = {
   main: "main.ts",
   no_debugger: "no_debugger.ts",
   base_backup_child: "postgres/clone/base_backup_child.ts",
-  front_door_main: "testing/front_door_main.ts",
-  guardian_main: "testing/guardian_main.ts",
+  pooler_main: "testing/pooler_main.ts",
+  supervisor_main: "testing/supervisor_main.ts",
   feed: "feed/index.ts",
   testing: "testing/index.ts",
 };

@@ -3,14 +3,14 @@ import { resolve } from "node:path";
 import { DETECT_DEFAULT_MS } from "../src/config/derive.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import { catchInterruption } from "../src/demo/run_demo.js";
+import { destroyLocalCluster } from "../src/local_cluster/cleanup.js";
 import { LocalCluster } from "../src/local_cluster/cluster.js";
-import { destroyLocalCluster } from "../src/local_cluster/ending.js";
+import { type ClusterPaths, createClusterDir } from "../src/local_cluster/cluster_dir.js";
 import { freePorts } from "../src/local_cluster/free_ports.js";
-import { type ClusterPaths, createClusterDir } from "../src/local_cluster/home.js";
 import { LOW_MEMORY_SETTINGS, type NodePlan, planNodes, portsNeeded } from "../src/local_cluster/plan.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
-import type { Binaries } from "../src/postgres/programs/binaries.js";
-import { findBinaries } from "../src/postgres/programs/binaries.js";
+import type { Binaries } from "../src/postgres/binaries/binaries.js";
+import { findBinaries } from "../src/postgres/binaries/binaries.js";
 import { type Flags, readFlags, UsageError } from "./options.js";
 
 /** The environment of a running benchmark. */

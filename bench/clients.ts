@@ -6,13 +6,13 @@ import { leaderOf } from "../src/local_cluster/failover.js";
 import { injectFault } from "../src/local_cluster/fault.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { until, wallMs } from "../src/local_cluster/waiting.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../src/transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../src/transport/admin_request_client.js";
 import { Application, type ClientObservation } from "./application.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import type { benchClientsShape } from "./json_shapes.js";
+import { startConnectionMethods } from "./connection_methods.js";
+import type { benchClientsShape } from "./json_schemas.js";
 import { flag, integerFlag } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
-import { startConnectionMethods } from "./ways.js";
 
 /**
  * Measures the errors and waits that clients see during a leader change, for each connection method. The methods run

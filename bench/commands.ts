@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import type * as z from "zod";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import type { benchCommandsShape } from "./json_shapes.js";
+import type { benchCommandsShape } from "./json_schemas.js";
 import { flag, integerFlag } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 

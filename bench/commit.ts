@@ -3,11 +3,11 @@ import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { leaderOf } from "../src/local_cluster/failover.js";
 import { HOST, parsePolicy } from "../src/local_cluster/plan.js";
+import { startBaselineCluster } from "./baseline_cluster.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import type { benchCommitShape } from "./json_shapes.js";
-import { measureCommits, prepareLoad } from "./load.js";
+import { measureCommits, prepareLoad } from "./commit_load.js";
+import type { benchCommitShape } from "./json_schemas.js";
 import { flag, integerFlag, integerListFlag, millisecondsFlag, UsageError } from "./options.js";
-import { startBaselineCluster } from "./plain_cluster.js";
 import { pairedRatio, rounded } from "./statistics.js";
 
 /**

@@ -9,7 +9,7 @@ import { leaderOf } from "../src/local_cluster/failover.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import type { benchFeedShape } from "./json_shapes.js";
+import type { benchFeedShape } from "./json_schemas.js";
 import { integerFlag, UsageError } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 

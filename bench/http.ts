@@ -6,7 +6,7 @@ import type * as z from "zod";
 import { pause } from "../src/local_cluster/waiting.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
 import type { LoopStats, ServerKind } from "./http_server.js";
-import type { benchHttpShape } from "./json_shapes.js";
+import type { benchHttpShape } from "./json_schemas.js";
 import { integerFlag } from "./options.js";
 import { rounded } from "./statistics.js";
 

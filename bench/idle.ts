@@ -1,11 +1,11 @@
 import type * as z from "zod";
 import { pause } from "../src/local_cluster/waiting.js";
-import { startBaselinePeers } from "./bare_peers.js";
+import { startBaselinePeers } from "./baseline_peers.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import { compareIdle, renderPairs } from "./idle_pairs.js";
-import type { benchIdleShape } from "./json_shapes.js";
+import { compareIdle, renderPairs } from "./idle_comparison.js";
+import type { benchIdleShape } from "./json_schemas.js";
 import { flag, integerFlag } from "./options.js";
-import { cpuSeconds, memory } from "./process_cost.js";
+import { cpuSeconds, memory } from "./process_usage.js";
 import { rounded } from "./statistics.js";
 
 /**

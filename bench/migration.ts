@@ -13,8 +13,8 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { until } from "../src/local_cluster/waiting.js";
 import { chooseOsUser } from "../src/platform/os_user.js";
+import { runInitdb, startPostgres } from "./baseline_cluster.js";
 import type { Bench } from "./bench.js";
-import { runInitdb, startPostgres } from "./plain_cluster.js";
 
 export const SETTINGS = { wal_level: "logical", shared_buffers: "256MB", max_wal_size: "4GB", max_connections: 100 };
 export const DATABASE = "shop";

@@ -4,7 +4,7 @@ import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import type { benchMoveShape } from "./json_shapes.js";
+import type { benchMoveShape } from "./json_schemas.js";
 import { DATABASE, move, RECOVERY_TIMEOUT_MS, SETTINGS, startSourceServer, Writers } from "./migration.js";
 import { integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";

@@ -10,7 +10,7 @@ import { readAllNodes, verifyRows } from "../src/local_cluster/verify.js";
 import { pause, until } from "../src/local_cluster/waiting.js";
 import { CLIENTS, RETRY_MS, Writer } from "../src/local_cluster/writer.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
-import type { benchPeersShape } from "./json_shapes.js";
+import type { benchPeersShape } from "./json_schemas.js";
 import { flag, integerFlag, UsageError } from "./options.js";
 import { missingBinaries } from "./patroni.js";
 import { type PatroniTimes, type Peer, patroniPeer, quoratePeer } from "./peer_clusters.js";

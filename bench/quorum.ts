@@ -1,13 +1,13 @@
 import { parseArgs } from "node:util";
-import type { Lsn } from "../src/core/log/lsn.js";
 import { enforcementFor } from "../src/core/quorum/enforcement.js";
 import { quorumLsn } from "../src/core/quorum/policy.js";
 import { blocks, missingFor } from "../src/core/quorum/sufficiency.js";
-import type { EffectiveRulesets } from "../src/core/ruleset/in_force.js";
+import type { EffectiveRulesets } from "../src/core/ruleset/effective_rulesets.js";
 import type { Policy } from "../src/core/ruleset/policy.js";
 import type { Member, NodeId, Ruleset } from "../src/core/ruleset/ruleset.js";
 import { heldUntilMs } from "../src/core/term/lease_held.js";
-import { spareFollowers, tolerableFailures } from "../src/runtime/enough.js";
+import type { Lsn } from "../src/core/wal/lsn.js";
+import { spareFollowers, tolerableFailures } from "../src/runtime/fault_tolerance.js";
 import { quantile } from "./statistics.js";
 
 /**

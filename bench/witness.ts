@@ -3,7 +3,7 @@ import { HOST, withLastAsWitness } from "../src/local_cluster/plan.js";
 import { readEntry, sendSignal } from "../src/local_cluster/proc_files.js";
 import { listPostgres } from "../src/local_cluster/processes.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import { measureCommits, prepareLoad } from "./load.js";
+import { measureCommits, prepareLoad } from "./commit_load.js";
 import { integerFlag } from "./options.js";
 import { quantile, rounded } from "./statistics.js";
 

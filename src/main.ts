@@ -3,11 +3,11 @@ import "./no_debugger.js";
 
 import { readFile } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
+import { commandModule } from "./cli/command_modules.js";
 import { runCli } from "./cli/main.js";
 import { processTerminal } from "./cli/output/terminal.js";
-import { commandModule } from "./cli/parts.js";
 import type { NodeConfig } from "./config/cluster_config.js";
-import { removeClientSettings } from "./platform/program_environment.js";
+import { removeClientSettings } from "./platform/child_environment.js";
 
 /** How long the process may take to exit on its own after the command has finished. */
 const EXIT_GRACE_MS = 5000;
@@ -97,8 +97,8 @@ process.exitCode = await runCli(
     commandModule(["history"], async () => (await import("./cli/commands/history.js")).registerHistory),
     commandModule(["explain"], async () => (await import("./cli/commands/explain.js")).registerExplain),
     commandModule(["report"], async () => (await import("./cli/commands/report.js")).registerReport),
-    commandModule(["switchover"], async () => (await import("./cli/commands/handover.js")).registerSwitchover),
-    commandModule(["failover"], async () => (await import("./cli/commands/handover.js")).registerFailover),
+    commandModule(["switchover"], async () => (await import("./cli/commands/switchover.js")).registerSwitchover),
+    commandModule(["failover"], async () => (await import("./cli/commands/switchover.js")).registerFailover),
     commandModule(["give-up"], async () => (await import("./cli/commands/give_up.js")).registerGiveUp),
     commandModule(["adopt"], async () => (await import("./cli/commands/adopt.js")).registerAdopt),
     commandModule(["restart"], async () => (await import("./cli/commands/restart.js")).registerRestart(process)),
@@ -122,9 +122,9 @@ process.exitCode = await runCli(
       ] = await Promise.all([
         import("./cli/commands/reinit.js"),
         import("./store/lock.js"),
-        import("./store/known_system.js"),
+        import("./store/system_identifier.js"),
         import("./postgres/data_directory/postmaster_pid.js"),
-        import("./postgres/data_directory/outside_parts.js"),
+        import("./postgres/data_directory/external_dirs.js"),
       ]);
       return registerReinit({
         dropRoot: leaveRoot,

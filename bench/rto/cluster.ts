@@ -4,15 +4,15 @@ import { cp, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type pg from "pg";
 import { stringify } from "yaml";
+import { destroyLocalCluster } from "../../src/local_cluster/cleanup.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
+import { type ClusterPaths, createClusterDir } from "../../src/local_cluster/cluster_dir.js";
 import {
   describeProblem,
   fetchClusterStatus,
   isHealthy,
   type LocalStatus,
 } from "../../src/local_cluster/cluster_status.js";
-import { destroyLocalCluster } from "../../src/local_cluster/ending.js";
-import { type ClusterPaths, createClusterDir } from "../../src/local_cluster/home.js";
 import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import type { ProcEntry } from "../../src/local_cluster/proc_files.js";
 import { CLUSTER_DIR_VARIABLE } from "../../src/local_cluster/processes.js";

@@ -5,7 +5,7 @@ import type pg from "pg";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { until } from "../../src/local_cluster/waiting.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
 import { killAll, killOne, listPostgresOf } from "../../test/pg/cluster/processes.js";
 import { MB } from "./bulk_load.js";
 import type { ReconnectingClient } from "./clients.js";

@@ -1,22 +1,22 @@
 /** Builds the output of `quorate status`: the cluster state as observed by this node. */
 
-import type { Lsn } from "../core/log/lsn.js";
-import { formatLsn, LSN_ZERO, maxLsn } from "../core/log/lsn.js";
-import { TERM_NONE } from "../core/log/position.js";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
 import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
-import type { EffectiveRulesets } from "../core/ruleset/in_force.js";
-import { effectiveRulesetsOf } from "../core/ruleset/in_force.js";
+import type { EffectiveRulesets } from "../core/ruleset/effective_rulesets.js";
+import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
 import type { NodeId, Ruleset } from "../core/ruleset/ruleset.js";
 import { memberOf, parseBootstrapNodes, priorityOf, sameRuleset } from "../core/ruleset/ruleset.js";
 import { lastContactMsOf } from "../core/state/clock.js";
 import type { State } from "../core/state/state.js";
 import { statusOf } from "../core/status/status.js";
 import { isExpectedBack, knownLeader } from "../core/view/leaders.js";
-import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/enough.js";
+import type { Lsn } from "../core/wal/lsn.js";
+import { formatLsn, LSN_ZERO, maxLsn } from "../core/wal/lsn.js";
+import { TERM_NONE } from "../core/wal/position.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/failover_estimate.js";
-import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/vote_shown.js";
+import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/fault_tolerance.js";
+import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/voter_status.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
 import {
   adminRequestsJson,

@@ -1,14 +1,14 @@
 /** The parts of `quorate status` that are derived from a single node's state. */
 
-import { formatLsn } from "../core/log/lsn.js";
 import { type Findings, NO_FINDINGS } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type SnakeCase, snakeCase } from "../core/snake_case.js";
 import type { State } from "../core/state/state.js";
-import { leaseOf } from "../core/term/lease_limits.js";
-import { activeAdminRequests } from "../core/view/orders.js";
+import { leaseOf } from "../core/term/lease_deadlines.js";
+import { activeAdminRequests } from "../core/view/active_requests.js";
+import { formatLsn } from "../core/wal/lsn.js";
 
 /** The ruleset change in progress, or null if there is none. */
 export function changeJson(leader: NodeStatus | null) {

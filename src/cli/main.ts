@@ -5,9 +5,9 @@ import { CommandFailed, EXIT, type ExitCode } from "../admin/errors.js";
 import { redactText } from "../telemetry/redact.js";
 import { applyDefaultConfig, reorderCommonOptions } from "./arguments/common_options.js";
 import { handleUnknownCommands, registerPlannedCommands } from "./arguments/unknown_command.js";
+import { type CommandModule, commandModule, modulesFor, registerModules } from "./command_modules.js";
 import type { CliContext } from "./context.js";
 import { printableOutput } from "./output/terminal.js";
-import { type CommandModule, commandModule, modulesFor, registerModules } from "./parts.js";
 
 const EXAMPLES = `
 Examples:

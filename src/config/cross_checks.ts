@@ -1,6 +1,6 @@
 import { sep } from "node:path";
 import { MEMBERS_MAX } from "../core/limits.js";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { findConflictingName, isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
 import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
 import { LEASES_DISABLED_WARNING } from "./bounds.js";

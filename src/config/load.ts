@@ -1,12 +1,12 @@
 import { access } from "node:fs/promises";
 import { join } from "node:path";
 import type * as z from "zod";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { nearestWord } from "../core/nearest_word.js";
-import { type ExpandedValues, expandValues } from "./as_written.js";
 import { type CheckInput, checkInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
+import { type ExpandedValues, expandValues } from "./expansion.js";
 import { isOnThisHost } from "./hosts.js";
 import { readPasswords } from "./passwords.js";
 import { checkPolicy, policyWarnings } from "./policy.js";

@@ -1,7 +1,7 @@
 import { stat } from "node:fs/promises";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { errorMessage } from "../platform/errors.js";
-import { shellQuote } from "../platform/shell_word.js";
+import { shellQuote } from "../platform/shell_quote.js";
 import { readAtMost } from "../tls/files.js";
 import type { Problem } from "./problems.js";
 import { type Passwords, passwordKey, type RoleName, resolvePath } from "./resolve.js";

@@ -1,6 +1,6 @@
-import { describeMissingLabel, failureDomainLabels } from "../core/quorum/fault_causes.js";
-import { nodeReferences, validateRuleset } from "../core/quorum/fault_of_rules.js";
-import { faultToleranceOf, indispensableNodes } from "../core/quorum/survival.js";
+import { faultToleranceOf, indispensableNodes } from "../core/quorum/fault_tolerance.js";
+import { describeMissingLabel, failureDomainLabels } from "../core/quorum/policy_diagnostics.js";
+import { nodeReferences, validateRuleset } from "../core/quorum/validate_ruleset.js";
 import type { Path, Policy } from "../core/ruleset/policy.js";
 import { pathAsWritten, readPolicy } from "../core/ruleset/read_policy.js";
 import type { Ruleset } from "../core/ruleset/ruleset.js";

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import { PRIORITY_DEFAULT } from "../core/ruleset/ruleset.js";
 import type { TlsPaths } from "../tls/material.js";

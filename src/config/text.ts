@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { readAtMost } from "../tls/files.js";
 
 /** A larger file was certainly specified by mistake. */

@@ -1,4 +1,4 @@
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import type { CheckInput } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
 import type { Problem } from "./problems.js";

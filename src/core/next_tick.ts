@@ -1,7 +1,7 @@
 import { leaseTicksMs } from "./leader/lease.js";
-import { leaderTransferTicksMs } from "./orders/failover.js";
-import { poolerPauseTicksMs } from "./orders/held_clients.js";
-import { restartTicksMs } from "./orders/restart.js";
+import { leaderTransferTicksMs } from "./operations/failover.js";
+import { poolerPauseTicksMs } from "./operations/pooler_pause.js";
+import { restartTicksMs } from "./operations/restart.js";
 import { lastContactMsOf } from "./state/clock.js";
 import type { State } from "./state/state.js";
 

@@ -8,7 +8,7 @@
 
 import { handleForceRemoval, onFollow, onPromote, onRecruit, replyToPendingRecruits } from "./acceptor/acceptor.js";
 import { abandonStaleCatchUp, advanceCatchUp, onCatchUp, replyToCatchUp } from "./acceptor/catch_up.js";
-import { completeRelocation } from "./acceptor/copied.js";
+import { completeRelocation } from "./acceptor/relocation.js";
 import { onPeerReportedPromise, regainVote } from "./acceptor/restored.js";
 import { onCatchUpResult } from "./coordinator/catching_up.js";
 import { coordinate } from "./coordinator/coordinator.js";
@@ -23,10 +23,8 @@ import {
   trackMembership,
 } from "./detector/peers.js";
 import { checkInvariants } from "./invariants/invariants.js";
-import { manageStandby } from "./keeper/keeper.js";
-import { onReport, resetUnservedTimeout, trackStreaming } from "./keeper/reports.js";
 import { onCancelRequest } from "./leader/change/cancel.js";
-import { onChangeRuleset } from "./leader/change/cohort.js";
+import { onChangeRuleset } from "./leader/change/membership.js";
 import { onFollowResult, repeatFollowCalls, sendFollow } from "./leader/follow_calls.js";
 import {
   advanceLeader,
@@ -48,29 +46,31 @@ import {
   watchProgress,
 } from "./leader/progress.js";
 import { onFollowersSet } from "./leader/slots.js";
-import { withEntry } from "./look_up.js";
+import { withEntry } from "./lookup.js";
 import type { Effect } from "./messages/effects.js";
 import type { Event, Stamp } from "./messages/events.js";
 import type { NodeStatus } from "./messages/nodes.js";
 import type { PostgresReport } from "./messages/postgres.js";
 import type { ProbeReport } from "./messages/probes.js";
-import { updatePolling } from "./observe_pace.js";
-import { onAdopt } from "./orders/adopt.js";
-import { concludeLeaderTransfer, onFailover } from "./orders/failover.js";
-import { onSetPause, receivePause } from "./orders/pause.js";
-import { advanceRestart, onRestart, onRestartCheckpointed } from "./orders/restart.js";
-import { advanceSwitchover, onSwitchover, onSwitchoverPoll, switchOverIfDiskFull } from "./orders/switchover.js";
-import { compact, effectiveRulesetsOf } from "./ruleset/in_force.js";
+import { onAdopt } from "./operations/adopt.js";
+import { concludeLeaderTransfer, onFailover } from "./operations/failover.js";
+import { onSetPause, receivePause } from "./operations/pause.js";
+import { advanceRestart, onRestart, onRestartCheckpointed } from "./operations/restart.js";
+import { advanceSwitchover, onSwitchover, onSwitchoverPoll, switchOverIfDiskFull } from "./operations/switchover.js";
+import { updatePolling } from "./polling.js";
+import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
-import { onRunningServerFound } from "./sidecar_restart/adopt.js";
-import { onDetach, watchDetach } from "./sidecar_restart/leave.js";
+import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
+import { onRunningServerFound } from "./sidecar_restart/reattach.js";
+import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
+import { manageStandby } from "./standby/standby_manager.js";
 import type { Durable } from "./state/durable.js";
 import type { State } from "./state/state.js";
 import { StepContext } from "./state/step_context.js";
-import { logConfigDrift } from "./status/configured.js";
+import { logConfigDrift } from "./status/config_drift.js";
 import { publishIfChanged } from "./status/publish.js";
-import { exchangeLease } from "./term/lease_limits.js";
-import { stepDown } from "./term/office.js";
+import { stepDown } from "./term/leadership.js";
+import { exchangeLease } from "./term/lease_deadlines.js";
 import { isProvenMember } from "./view/membership.js";
 import { currentPosition } from "./view/postgres.js";
 

@@ -5,11 +5,11 @@ import { CommandFailed, EXIT, errorCodeOf } from "../admin/errors.js";
 import type { CliContext } from "../cli/context.js";
 import { writeJson } from "../cli/output/render.js";
 import type { Policy } from "../core/ruleset/policy.js";
+import { destroyLocalCluster } from "../local_cluster/cleanup.js";
 import { ConfigRefused } from "../local_cluster/cluster.js";
-import { destroyLocalCluster } from "../local_cluster/ending.js";
+import { type ClusterPaths, createClusterDir } from "../local_cluster/cluster_dir.js";
 import type { AnyFault } from "../local_cluster/fault.js";
 import { freePorts } from "../local_cluster/free_ports.js";
-import { type ClusterPaths, createClusterDir } from "../local_cluster/home.js";
 import {
   type ClusterPlan,
   LOW_MEMORY_SETTINGS,
@@ -19,8 +19,8 @@ import {
   withLastAsWitness,
 } from "../local_cluster/plan.js";
 import { errorMessage } from "../platform/errors.js";
-import { type DemoReport, emptyReport, runScenario, type ScenarioContext } from "./play.js";
 import { formatCount, formatElapsed, Progress } from "./progress.js";
+import { type DemoReport, emptyReport, runScenario, type ScenarioContext } from "./scenario.js";
 
 export interface DemoOptions {
   readonly nodes: number;

@@ -1,9 +1,9 @@
 /** Draws replication lag over time: one small chart per node, all on the same scale. */
 
-import { lookUp } from "../core/look_up.js";
-import type { StatusSample } from "../core/status/lately.js";
+import { lookUp } from "../core/lookup.js";
+import type { StatusSample } from "../core/status/recent_samples.js";
 import { axisFraction, clipText, escapeHtml, formatByteSize, percent, type Span, svgImage, ticks } from "./markup.js";
-import { SAMPLE_VALID_MS } from "./past.js";
+import { SAMPLE_VALID_MS } from "./timeline.js";
 
 const ROW = 52;
 const CHART = 30;

@@ -9,7 +9,7 @@ import {
   svgImage,
   ticks,
 } from "./markup.js";
-import type { LeadershipTimeline, TimelineEvent } from "./past.js";
+import type { LeadershipTimeline, TimelineEvent } from "./timeline.js";
 
 const ROW = 34;
 const EVENTS = 20;

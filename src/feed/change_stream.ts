@@ -5,7 +5,7 @@
  * A consumer that crashed before acknowledging those changes would lose them.
  */
 import type { Client, Connection, Submittable } from "pg";
-import type { Lsn } from "../core/log/lsn.js";
+import type { Lsn } from "../core/wal/lsn.js";
 import { missingChangesError } from "./failure.js";
 import { Decoder, type Message } from "./pgoutput.js";
 

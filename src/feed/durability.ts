@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { type Lsn, parseLsn } from "../core/log/lsn.js";
+import { type Lsn, parseLsn } from "../core/wal/lsn.js";
 import { FeedError } from "./feed_error.js";
 import { firstRow } from "./sessions.js";
 

@@ -5,7 +5,7 @@
  * JavaScript numbers and dates, which loses precision, and strips byte order marks.
  */
 import { PgoutputPlugin } from "pg-logical-replication";
-import { type Lsn, parseLsn } from "../core/log/lsn.js";
+import { type Lsn, parseLsn } from "../core/wal/lsn.js";
 import type { Change, Row, Table } from "./api.js";
 
 export type Message =

@@ -1,4 +1,4 @@
-import { formatLsn, parseLsn } from "../core/log/lsn.js";
+import { formatLsn, parseLsn } from "../core/wal/lsn.js";
 import { connectionErrorMessage } from "../platform/errors.js";
 import type { Change, Feed, FeedOptions, Progress, Transaction } from "./api.js";
 import { FeedError } from "./feed_error.js";

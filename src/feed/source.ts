@@ -4,16 +4,16 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { type Lsn, maxLsn, minLsn, parseLsn } from "../core/log/lsn.js";
+import { type Lsn, maxLsn, minLsn, parseLsn } from "../core/wal/lsn.js";
 import { connectionErrorMessage } from "../platform/errors.js";
 import type { Progress } from "./api.js";
+import { DeliveryTracker } from "./delivery_tracker.js";
 import { decodingError, isDecodingError } from "./failure.js";
 import { FeedError } from "./feed_error.js";
 import { type ClusterIdentity, disconnectLeader, findLeader, type Leader } from "./leader.js";
-import { LeaderConnection, type LeaderConnectionOptions } from "./link.js";
+import { LeaderConnection, type LeaderConnectionOptions } from "./leader_connection.js";
 import type { Message } from "./pgoutput.js";
-import { checkLeader, requireResumableSlot, survivesFailover } from "./place.js";
-import { DeliveryTracker } from "./shown.js";
+import { checkLeader, requireResumableSlot, survivesFailover } from "./slot.js";
 
 const RETRY_DELAY_MS = { first: 50, max: 1_000 };
 /** Number of retries after PostgreSQL fails to decode at one WAL position. */

@@ -1,14 +1,14 @@
 /** Starts a feed with a new slot, either at the current WAL position or with a snapshot of the tables. */
 
 import { escapeIdentifier } from "pg";
-import { formatLsn, parseLsn } from "../core/log/lsn.js";
+import { formatLsn, parseLsn } from "../core/wal/lsn.js";
 import { connectionErrorMessage } from "../platform/errors.js";
 import type { Transaction } from "./api.js";
 import { Durability } from "./durability.js";
 import { SNAPSHOT_FAILED, startupError } from "./failure.js";
 import { FeedError } from "./feed_error.js";
 import { disconnectLeader, findLeader, type Leader } from "./leader.js";
-import { checkLeader, dropSlotIfExists, persistSlot, recreateSlot } from "./place.js";
+import { checkLeader, dropSlotIfExists, persistSlot, recreateSlot } from "./slot.js";
 import { readSnapshot } from "./snapshot.js";
 import type { Source, SourceOptions } from "./source.js";
 

@@ -1,10 +1,10 @@
 /** Prometheus gauges, computed on each scrape from the same view as the health checks. */
 import { Counter, Gauge, Registry } from "prom-client";
+import { toleratedFailures } from "../core/quorum/fault_tolerance.js";
 import { satisfiedAll } from "../core/quorum/policy.js";
-import { toleratedFailures } from "../core/quorum/survival.js";
-import { effectiveRulesetsOf } from "../core/ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
 import { isOnlyWarning } from "../core/status/cluster_state.js";
-import { rulesetFromStatus } from "../core/status/outlook.js";
+import { rulesetFromStatus } from "../core/status/fault_tolerance_summary.js";
 import { servesReads, servesWrites } from "./health.js";
 import type { View, ViewResult } from "./view.js";
 

@@ -3,9 +3,9 @@
  * configurations work. https://patroni.readthedocs.io/en/latest/rest_api.html
  */
 
-import { parseLsn } from "../core/log/lsn.js";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { hasNoLoadBalanceLabel } from "../core/ruleset/ruleset.js";
+import { parseLsn } from "../core/wal/lsn.js";
 import type { LocalNodeView, View } from "./view.js";
 
 /** Default lag limit of `/readiness`: the default of Patroni's `maximum_lag_on_failover`. */

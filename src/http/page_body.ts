@@ -2,12 +2,12 @@
 
 import type { Snapshot } from "../api/status_snapshot.js";
 import { clusterState, hasPostgres, headline } from "../core/status/cluster_state.js";
-import { SAMPLE_RETENTION_MS, type StatusSample } from "../core/status/lately.js";
+import { SAMPLE_RETENTION_MS, type StatusSample } from "../core/status/recent_samples.js";
 import { drawLag } from "../drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../drawing/leaders.js";
 import { escapeHtml, formatByteSize } from "../drawing/markup.js";
-import { buildTimeline, earliestMs, type ReportedTerm, recentSpan } from "../drawing/past.js";
 import { drawPolicy } from "../drawing/policy.js";
+import { buildTimeline, earliestMs, type ReportedTerm, recentSpan } from "../drawing/timeline.js";
 import type { ViewResult } from "./view.js";
 
 /** Recent history that this sidecar holds in memory. */

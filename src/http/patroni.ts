@@ -5,14 +5,14 @@
  */
 
 import type { Snapshot } from "../api/status_snapshot.js";
-import type { Ancestor, History } from "../core/log/history.js";
-import type { Lsn } from "../core/log/lsn.js";
-import { parseLsn } from "../core/log/lsn.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { PendingSetting } from "../core/messages/postgres_facts.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { hasPostgres } from "../core/status/cluster_state.js";
 import type { Leadership } from "../core/status/leaderships.js";
+import type { Ancestor, History } from "../core/wal/history.js";
+import type { Lsn } from "../core/wal/lsn.js";
+import { parseLsn } from "../core/wal/lsn.js";
 import { isQuorumStandby, servesReads, servesWrites } from "./health.js";
 import type { LocalNodeView, View } from "./view.js";
 

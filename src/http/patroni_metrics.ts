@@ -5,7 +5,7 @@
 import { Gauge, Registry } from "prom-client";
 import type { Snapshot } from "../api/status_snapshot.js";
 import { sufficesForAny } from "../core/quorum/sufficiency.js";
-import { rulesetFromStatus } from "../core/status/outlook.js";
+import { rulesetFromStatus } from "../core/status/fault_tolerance_summary.js";
 import { servesReads, servesWrites } from "./health.js";
 import { PATRONI_VERSION, versionNumber } from "./patroni.js";
 import type { View } from "./view.js";

@@ -4,15 +4,15 @@
  */
 
 import type { Snapshot } from "../api/status_snapshot.js";
-import type { History } from "../core/log/history.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { State } from "../core/state/state.js";
 import { statusOf } from "../core/status/status.js";
-import { mustFenceWithinMs } from "../core/term/lease_limits.js";
+import { mustFenceWithinMs } from "../core/term/lease_deadlines.js";
 import { refusesConnections } from "../core/view/health.js";
 import { knownLeader } from "../core/view/leaders.js";
-import { isSwitchingOver } from "../core/view/office.js";
+import { isSwitchingOver } from "../core/view/leadership.js";
+import type { History } from "../core/wal/history.js";
 
 /** The local node, including details that are not part of its status message. */
 export interface LocalNodeView {

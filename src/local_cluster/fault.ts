@@ -1,5 +1,5 @@
+import type { ClusterPaths } from "./cluster_dir.js";
 import type { LocalStatusNode } from "./cluster_status.js";
-import type { ClusterPaths } from "./home.js";
 import { isStillRunning, type ProcEntry, readEntry, sendSignal } from "./proc_files.js";
 import { isSidecar, listPostgres } from "./processes.js";
 import { LocalClusterError, until, wallMs } from "./waiting.js";

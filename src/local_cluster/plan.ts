@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { Document } from "yaml";
 import { type Policy, plainCopyCount, policyText } from "../core/ruleset/policy.js";
 import { readPolicy } from "../core/ruleset/read_policy.js";
-import type { ClusterPaths } from "./home.js";
+import type { ClusterPaths } from "./cluster_dir.js";
 
 /** With such a policy the nodes are spread over three zones, and the demo kills one zone. */
 export function hasZones(policy: Policy): boolean {

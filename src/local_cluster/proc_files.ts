@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { basename } from "node:path";
-import type { Owner } from "../platform/look_as.js";
-import { inspectAsOwner, type ProcessDetails } from "./seen_as.js";
+import type { Owner } from "../platform/run_as_user.js";
+import { inspectAsOwner, type ProcessDetails } from "./inspect_as_owner.js";
 
 /** A running process, read from /proc. Systems without /proc, such as macOS, yield none. */
 export interface ProcEntry {

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { ClusterPaths } from "./home.js";
+import type { ClusterPaths } from "./cluster_dir.js";
 import { hasVariable, listProc, type ProcEntry } from "./proc_files.js";
 
 export type ClusterProcessKind = "sidecar" | "postgres" | "helper";

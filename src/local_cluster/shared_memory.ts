@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { ClusterPaths } from "./home.js";
+import type { ClusterPaths } from "./cluster_dir.js";
 
 const run = promisify(execFile);
 

@@ -3,7 +3,7 @@ import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { ClusterPaths } from "./home.js";
+import type { ClusterPaths } from "./cluster_dir.js";
 import { CLUSTER_DIR_VARIABLE } from "./processes.js";
 
 /** A `quorate run` process of a local cluster. */

@@ -4,7 +4,7 @@ import type { Client } from "pg";
 import { addressesOf, destroyClient, firstRow, hostPortOf, openSession, uriWithDatabase } from "../feed/sessions.js";
 import { connectionErrorMessage } from "../platform/errors.js";
 import { withTimeout } from "../platform/polling.js";
-import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../postgres/sql/move_notes.js";
+import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../postgres/sql/migration_state.js";
 import type { Endpoint } from "./api.js";
 import { MigrationRefused } from "./error.js";
 import { AFTER_LOGIN, SETTINGS_OF_ROLE, type SessionKind, startupSettings } from "./session_settings.js";

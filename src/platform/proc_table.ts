@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { hasCode } from "./errors.js";
-import { listProcessesAs, type Owner } from "./look_as.js";
 import { isHiddenFromProcess } from "./mounts.js";
+import { listProcessesAs, type Owner } from "./run_as_user.js";
 
 /** Identifies a process. A later process that reuses the PID has different `startTicks`. */
 export interface ProcessId {

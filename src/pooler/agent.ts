@@ -5,14 +5,18 @@
 import { randomUUID } from "node:crypto";
 import { createConnection } from "node:net";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { NO_POOLER_RESPONSE } from "../core/messages/poolers.js";
 import type { Problem } from "../core/messages/postgres_facts.js";
 import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { type PoolerIdentity, RouteClient, type RouteClientOptions } from "../transport/route_client.js";
-import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./bouncer.js";
-import type { HostPort } from "./heard.js";
+import { FollowerDrain } from "./follower_drain.js";
+import type { Targets } from "./hosts_file.js";
+import { Monitor, type MonitorOptions } from "./monitor.js";
+import { nodesOfClusters } from "./node_addresses.js";
+import type { HostPort } from "./node_view.js";
+import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./pgbouncer_controller.js";
 import {
   handleRoutingEvent,
   initialRoutingState,
@@ -21,12 +25,8 @@ import {
   type RoutingEvent,
   type RoutingState,
   withNodes,
-} from "./holder.js";
-import type { Targets } from "./hosts_file.js";
-import { FollowerDrain } from "./leaving_followers.js";
-import { Monitor, type MonitorOptions } from "./monitor.js";
-import { nodesOfClusters } from "./node_addresses.js";
-import { loadStandaloneSource } from "./single_postgres.js";
+} from "./routing.js";
+import { loadStandaloneSource } from "./standalone_source.js";
 
 export interface ClusterConnection {
   readonly config: ClusterConfig;

@@ -2,14 +2,14 @@
 import { access, constants } from "node:fs/promises";
 import { userInfo } from "node:os";
 import type { ClusterConfig } from "../config/cluster_config.js";
-import { shellQuote } from "../platform/shell_word.js";
+import { shellQuote } from "../platform/shell_quote.js";
 import { Console, type ConsoleAddress, socketOf } from "./console.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
-import type { HostPort } from "./heard.js";
 import { type Inspection, inspect } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import { NodeAddresses, nodesOfClusters } from "./node_addresses.js";
+import type { HostPort } from "./node_view.js";
 
 export interface CheckOptions {
   readonly console: ConsoleAddress;

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { chmod, open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type DatabaseLine, FALLBACK, formatLine, parseLines, quoteValue } from "./database_lines.js";
-import type { HostPort } from "./heard.js";
+import type { HostPort } from "./node_view.js";
 
 export interface Targets {
   readonly leader: HostPort;

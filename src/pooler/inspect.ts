@@ -13,9 +13,9 @@ import {
   readConfiguredDatabases,
 } from "./database_lines.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
-import type { HostPort } from "./heard.js";
 import { hostsFileText, MARKER } from "./hosts_file.js";
 import type { NodeAddress, NodeAddresses } from "./node_addresses.js";
+import type { HostPort } from "./node_view.js";
 import { notLoaded } from "./route_loader.js";
 import { checkSettings, checkVersion } from "./settings.js";
 

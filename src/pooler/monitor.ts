@@ -1,10 +1,10 @@
 /** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
 import { errorMessage } from "../platform/errors.js";
-import type { PgBouncerController, PoolerLog } from "./bouncer.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
 import { inspect } from "./inspect.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
+import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
 
 export interface MonitorOptions {
   readonly file: string;

@@ -12,8 +12,8 @@ import { errorMessage } from "../platform/errors.js";
 import { deadlineAfter } from "../platform/polling.js";
 import { type Console, formatClients, type Row, type SpareConsole, tryCommand } from "./console.js";
 import type { Guard } from "./guard.js";
-import type { HostPort } from "./heard.js";
 import { MARKER } from "./hosts_file.js";
+import type { HostPort } from "./node_view.js";
 
 /** What distinguishes the cluster's databases from those on other servers. */
 export interface Scope {

@@ -6,10 +6,10 @@ import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
 import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
-import type { Passwords } from "./roles/roles_keeper.js";
-import type { LocaleRequirements } from "./server/letters.js";
+import type { Passwords } from "./roles/role_manager.js";
+import type { LocaleRequirements } from "./server/locale.js";
 import type { SafeStartOptions } from "./server/start_options.js";
-import type { ServerAddress } from "./session/place.js";
+import type { ServerAddress } from "./session/server_address.js";
 
 export interface LocalPostgresOptions {
   readonly self: NodeId;

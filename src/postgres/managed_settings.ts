@@ -1,4 +1,4 @@
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 
 /**
  * The PostgreSQL parameters that an operator may not set freely, each with the reason. They are rejected in the

@@ -1,7 +1,7 @@
 /** The replay lag of each node and the expected failover time, for `status` and metrics: docs/operations/monitoring.md#replication-lag-and-expected-failover-time */
 
-import { LSN_ZERO, type Lsn, maxLsn } from "../core/log/lsn.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
+import { LSN_ZERO, type Lsn, maxLsn } from "../core/wal/lsn.js";
 import type { ReplayMeter } from "./replay_meter.js";
 
 /** Assumed until a node's rate has been measured. */

@@ -6,18 +6,18 @@
  * ports in the sidecar and on simulated ports in the simulator.
  */
 import { InvariantBroken } from "../core/assert.js";
-import { TERM_NONE } from "../core/log/position.js";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import type { Effect, Reply, Request } from "../core/messages/effects.js";
 import type { Event, Stamp } from "../core/messages/events.js";
 import type { RunningPostgres } from "../core/messages/postgres.js";
-import { PASSWORD_NOT_KNOWN } from "../core/messages/unadopted.js";
+import { PASSWORD_NOT_KNOWN } from "../core/messages/unmanaged.js";
 import { nextTickMs } from "../core/next_tick.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import { step } from "../core/step.js";
-import { mustFenceWithinMs } from "../core/term/lease_limits.js";
+import { mustFenceWithinMs } from "../core/term/lease_deadlines.js";
+import { TERM_NONE } from "../core/wal/position.js";
 import type { Credentials, FatalCode, Ports } from "./ports.js";
 import type { Recorder } from "./record.js";
 import { ReplayMeter } from "./replay_meter.js";

@@ -1,8 +1,8 @@
 /** Measures how fast each node replays WAL, from the positions that the nodes report. No decision depends on it. */
 
-import type { Lsn } from "../core/log/lsn.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { State } from "../core/state/state.js";
+import type { Lsn } from "../core/wal/lsn.js";
 
 /** Positions are reported about once a second. After a longer interval, replay was paused or blocked in between. */
 const INTERVAL_MAX_MS = 3000;

@@ -11,7 +11,7 @@ import { isUnmanagedServerRunning } from "../postgres/adoption/take_over.js";
 import type { StartupInspection } from "../postgres/local_options.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import type { Log } from "../telemetry/log.js";
-import type { DataNodeEnvironment } from "./ground.js";
+import type { DataNodeEnvironment } from "./environment.js";
 import type { Link } from "./postgres.js";
 import { buildStartOptions } from "./start_options.js";
 

@@ -3,13 +3,13 @@
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { buildWatchdogUpdate } from "../core/sidecar_restart/restart_record.js";
 import type { State } from "../core/state/state.js";
-import { FencingWatchdog } from "../postgres/fuse/fuse.js";
+import { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
 import { createAdoptedPostgres, inspectUnmanaged } from "./adoption.js";
-import type { DataNodeEnvironment } from "./ground.js";
+import { containsUnknownData } from "./data_dir_checks.js";
+import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
-import { containsUnknownData } from "./own_data.js";
 import { createLocalPostgres, type Link } from "./postgres.js";
 import { prepareRestart } from "./shutdown.js";
 

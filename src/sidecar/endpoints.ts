@@ -4,7 +4,7 @@ import { performance } from "node:perf_hooks";
 import { buildSnapshot } from "../api/status_snapshot.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
-import { redactSettings } from "../config/shown.js";
+import { redactSettings } from "../config/redaction.js";
 import { type LeadershipLog, leaderships } from "../core/status/leaderships.js";
 import { renderGauges } from "../http/gauges.js";
 import { type PostgresTimes, renderPatroniMetrics } from "../http/patroni_metrics.js";
@@ -20,8 +20,8 @@ import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { Callback } from "./callbacks/callback.js";
 import { createCallbacks } from "./callbacks/events.js";
-import type { RecentHistory } from "./lately.js";
-import type { OpenPorts } from "./privileges/open_ports.js";
+import type { OpenPorts } from "./privileges/privileged_ports.js";
+import type { RecentHistory } from "./recent_history.js";
 import { LoopSource, snapshotOptions } from "./status_source.js";
 
 /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */

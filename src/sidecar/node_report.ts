@@ -1,11 +1,11 @@
 /** Builds this node's part of `quorate report`: host, versions, recent status samples and the last hour of the log. */
 import { type ClusterConfig, type NodeConfig, nodeDirectories } from "../config/cluster_config.js";
-import { redactConfiguration, stringsIn } from "../config/shown.js";
-import { inspectHost } from "../telemetry/machine.js";
+import { redactConfiguration, stringsIn } from "../config/redaction.js";
+import { inspectHost } from "../telemetry/host_info.js";
 import type { RecentLines } from "../telemetry/recent_lines.js";
 import { createMasker, maskDeep } from "../telemetry/redact.js";
-import type { NodeEnvironment } from "./ground.js";
-import type { RecentHistory } from "./lately.js";
+import type { NodeEnvironment } from "./environment.js";
+import type { RecentHistory } from "./recent_history.js";
 
 export interface NodeReportParts {
   readonly config: ClusterConfig;

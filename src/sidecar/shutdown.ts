@@ -6,13 +6,13 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { EXTENDED_LEASE_TIMEOUT_MS } from "../core/lease_bounds.js";
-import { detachStageOf } from "../core/sidecar_restart/leave.js";
+import { detachStageOf } from "../core/sidecar_restart/detach.js";
 import { restartRecordOf } from "../core/sidecar_restart/restart_record.js";
-import { mustFenceWithinMs } from "../core/term/lease_limits.js";
+import { mustFenceWithinMs } from "../core/term/lease_deadlines.js";
 import { hasSuccessor } from "../core/view/electability.js";
 import type { OsUser } from "../platform/os_user.js";
-import type { FencingWatchdog } from "../postgres/fuse/fuse.js";
-import { writeRestartRecord } from "../postgres/fuse/restart_record.js";
+import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
+import { writeRestartRecord } from "../postgres/fencing_watchdog/restart_record.js";
 import type { SystemClock } from "../runtime/clock.js";
 import type { Loop } from "../runtime/loop.js";
 

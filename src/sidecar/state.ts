@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { type ClusterConfig, type NodeConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
 import { initialDurable } from "../core/state/durable.js";
-import { ONLY_COPY } from "../core/view/copied.js";
+import { ONLY_COPY } from "../core/view/relocation.js";
 import { realDataDir } from "../postgres/data_directory/data_dir.js";
+import { directoryIdentity } from "../store/directory_identity.js";
 import { durableCodec } from "../store/durable_codec.js";
-import { directoryIdentity } from "../store/place.js";
 import type { Reserve } from "../store/reserve.js";
 import { RENAMED_MARKER, StateFile, syncDirectory } from "../store/state_file.js";
 

@@ -2,11 +2,11 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
-import { lowestDataNodeLsn, streamingDataNodeLsns } from "../core/view/lowest_copy.js";
+import { lowestDataNodeLsn, streamingDataNodeLsns } from "../core/view/witness_retention.js";
 import { errorMessage, hasCode } from "../platform/errors.js";
 import type { Log } from "../telemetry/log.js";
 import { Witness } from "../witness/witness.js";
-import type { NodeEnvironment } from "./ground.js";
+import type { NodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
 import { type Link, peerAddressResolver } from "./postgres.js";
 import { StartRefused } from "./state.js";

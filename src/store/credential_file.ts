@@ -1,7 +1,7 @@
 import { randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
 import { open, readFile, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { PASSWORD_NOT_KNOWN } from "../core/messages/unadopted.js";
+import { PASSWORD_NOT_KNOWN } from "../core/messages/unmanaged.js";
 import type { BootstrapCredentials, Credentials } from "../runtime/ports.js";
 import { syncDirectory } from "./state_file.js";
 

@@ -1,7 +1,7 @@
 import { decodeBigintJson, encodeBigintJson } from "../core/bigint_json.js";
-import type { Term } from "../core/log/position.js";
 import { NEVER_PAUSED } from "../core/messages/nodes.js";
 import type { Durable } from "../core/state/durable.js";
+import type { Term } from "../core/wal/position.js";
 import type { StateCodec } from "./state_format.js";
 
 /** Serializes a node's durable state. `decode` rejects anything that `encode` cannot have produced. */

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import { errorMessage } from "../platform/errors.js";
 
 /** Identifies the node that a state file belongs to. A file of another cluster or node is never modified. */

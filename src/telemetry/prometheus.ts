@@ -3,7 +3,7 @@
  */
 
 import { Counter, Histogram, Registry } from "prom-client";
-import { lookUp } from "../core/look_up.js";
+import { lookUp } from "../core/lookup.js";
 import type { LogEvent } from "../core/messages/effects.js";
 
 export interface EventMetricsOptions {

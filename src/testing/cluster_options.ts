@@ -1,12 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { parseDuration } from "../config/units.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import type { ClusterPaths } from "../local_cluster/home.js";
+import type { ClusterPaths } from "../local_cluster/cluster_dir.js";
 import { type ClusterPlan, LOW_MEMORY_SETTINGS, parsePolicy, planNodes } from "../local_cluster/plan.js";
 import { chooseOsUser } from "../platform/os_user.js";
-import { type FindBinariesOptions, findBinaries, MAJOR_MAX, MAJOR_MIN } from "../postgres/programs/binaries.js";
+import { type FindBinariesOptions, findBinaries, MAJOR_MAX, MAJOR_MIN } from "../postgres/binaries/binaries.js";
 import type { ClusterOptions } from "./api.js";
-import { findBouncer } from "./front_door.js";
+import { findBouncer } from "./pooler.js";
 
 const NODES_MIN = 3;
 const NODES_MAX = 7;

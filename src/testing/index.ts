@@ -1,11 +1,11 @@
+import { createClusterDir, removeClusterDir } from "../local_cluster/cluster_dir.js";
 import { freePorts } from "../local_cluster/free_ports.js";
-import { createClusterDir, removeClusterDir } from "../local_cluster/home.js";
 import { portsNeeded } from "../local_cluster/plan.js";
 import type { ClusterOptions, TestCluster } from "./api.js";
-import { withKeepAlive } from "./awake.js";
 import { buildPlan, checkOptions } from "./cluster_options.js";
-import { Supervisor } from "./guardian.js";
+import { withKeepAlive } from "./keep_alive.js";
 import { RunningCluster } from "./running_cluster.js";
+import { Supervisor } from "./supervisor.js";
 
 export type { ClusterNode, ClusterOptions, Failover, TestCluster } from "./api.js";
 

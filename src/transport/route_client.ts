@@ -9,7 +9,7 @@ import { HELD, ROUTE } from "./calls.js";
 import { callUnary, type Failure, failure, isNewFailure, openChannel } from "./channel.js";
 import { checkCompatibility, PROTOCOL } from "./envelope.js";
 import { type SidecarLocation, trustedServerUsers } from "./listening.js";
-import { ROUTE_HEARTBEAT_MS } from "./pooler_desk.js";
+import { ROUTE_HEARTBEAT_MS } from "./pooler_registry.js";
 import type { PoolerIdentity } from "./wire/poolers.js";
 
 export type { PoolerIdentity };

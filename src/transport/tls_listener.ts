@@ -2,8 +2,8 @@ import { createServer as createHttp2Server } from "node:http2";
 import type { Socket } from "node:net";
 import { createServer, type PeerCertificate, type Server, type TLSSocket } from "node:tls";
 import { type ConnectionInjector, status } from "@grpc/grpc-js";
+import type { TlsSource } from "../tls/certificate_reloader.js";
 import { describeClusterMismatch } from "../tls/identity.js";
-import type { TlsSource } from "../tls/reloaded.js";
 import { type ListenAddress, listenOn } from "./listening.js";
 import { contextOptions, describeVerifyError, NO_TLS } from "./tls.js";
 

@@ -1,9 +1,9 @@
 import type { ServerWritableStream } from "@grpc/grpc-js";
 import type { NodeStatus, Sender } from "../core/messages/nodes.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
-import { sameItems } from "../core/same_items.js";
-import { DuplicateDetector, type DuplicateNode } from "./places.js";
-import { WIRE_LIMITS } from "./wire/edge_limits.js";
+import { sameItems } from "../core/shallow_equal.js";
+import { DuplicateDetector, type DuplicateNode } from "./duplicate_detector.js";
+import { WIRE_LIMITS } from "./wire/limits.js";
 import type { StatusUpdate } from "./wire/nodes.js";
 
 type Stream = ServerWritableStream<Buffer, Buffer>;

@@ -1,9 +1,9 @@
-import type { Lsn } from "../core/log/lsn.js";
 import type { PostgresReport } from "../core/messages/postgres.js";
 import type { Problem } from "../core/messages/postgres_facts.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
+import type { Lsn } from "../core/wal/lsn.js";
 import type { OsUser } from "../platform/os_user.js";
-import type { ServerAddress } from "../postgres/session/place.js";
+import type { ServerAddress } from "../postgres/session/server_address.js";
 
 export interface WitnessOptions {
   readonly self: NodeId;

@@ -1,15 +1,15 @@
 /** Streams WAL from a leader to the witness until replication is stopped. */
 import { setTimeout as delay } from "node:timers/promises";
-import { type Lsn, maxLsn } from "../core/log/lsn.js";
-import type { Term } from "../core/log/position.js";
 import { followerName } from "../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
+import { type Lsn, maxLsn } from "../core/wal/lsn.js";
+import type { Term } from "../core/wal/position.js";
 import { errorMessage, hasCode } from "../platform/errors.js";
 import { slotName } from "../postgres/replication/slots.js";
 import { connectToLeader, queryReplicationRow } from "../postgres/wal_stream/leader_client.js";
 import { streamWal, WAL_REMOVED } from "../postgres/wal_stream/stream.js";
 import type { WitnessOptions } from "./options.js";
-import { type WalStore, WalWriteError } from "./wal_log.js";
+import { type WalStore, WalWriteError } from "./wal_store.js";
 
 const RECONNECT_DELAY_MS = 100;
 

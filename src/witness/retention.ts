@@ -1,11 +1,11 @@
 /** WAL retention on a witness, which keeps what the data node that is furthest behind still needs. */
 
 import { statfs } from "node:fs/promises";
-import type { Lsn } from "../core/log/lsn.js";
+import type { Lsn } from "../core/wal/lsn.js";
 import { formatMegabytes } from "../platform/format.js";
-import { quantizeBytes } from "../postgres/watch/room_left.js";
+import { quantizeBytes } from "../postgres/monitoring/disk_space.js";
 import type { WitnessOptions } from "./options.js";
-import type { WalStore } from "./wal_log.js";
+import type { WalStore } from "./wal_store.js";
 
 const CHECK_INTERVAL_MS = 2_000;
 /** With less free space than this, WAL beyond `rejoin.keep_wal` is removed even if a node still needs it. */

@@ -2,8 +2,8 @@
 import { constants, writevSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import type { Lsn } from "../core/log/lsn.js";
-import type { Term } from "../core/log/position.js";
+import type { Lsn } from "../core/wal/lsn.js";
+import type { Term } from "../core/wal/position.js";
 import { syncDirectory } from "../platform/durable_files.js";
 import { parseSegmentName, type Segment, segmentName } from "../postgres/data_directory/segment_name.js";
 

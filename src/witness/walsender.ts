@@ -6,8 +6,8 @@
 
 import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
-import { formatLsn, type Lsn, parseLsn } from "../core/log/lsn.js";
-import type { Term } from "../core/log/position.js";
+import { formatLsn, type Lsn, parseLsn } from "../core/wal/lsn.js";
+import type { Term } from "../core/wal/position.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
 import { scramVerifier } from "../postgres/session/scram_verifier.js";
 import { trackBufferGarbage } from "../postgres/wal_stream/stream.js";
@@ -20,7 +20,7 @@ import {
   rowDescription,
   singleRowResult,
 } from "./frames.js";
-import type { WalStore } from "./wal_log.js";
+import type { WalStore } from "./wal_store.js";
 
 /** The server side of SCRAM-SHA-256 for a single role with a known password. RFC 5802, RFC 7677 */
 

@@ -10,14 +10,14 @@ import type { StartupData } from "../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../core/ruleset/ruleset.js";
 import { syncDirectory } from "../platform/durable_files.js";
 import { errorMessage } from "../platform/errors.js";
-import { SerialQueue } from "../platform/one_at_a_time.js";
+import { SerialQueue } from "../platform/serial_queue.js";
 import type { PostgresPort } from "../runtime/ports.js";
-import { cloneWal } from "./new_log.js";
 import type { WitnessOptions } from "./options.js";
 import { Receiver } from "./receiver.js";
 import { Retention } from "./retention.js";
-import { parseStoredRulesets } from "./rules_heard.js";
-import { WalStore } from "./wal_log.js";
+import { parseStoredRulesets } from "./ruleset_tracker.js";
+import { cloneWal } from "./wal_clone.js";
+import { WalStore } from "./wal_store.js";
 import { Walsender } from "./walsender.js";
 
 const NO_DATABASE = "a witness has no PostgreSQL server";

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import { commandModule, commandNames } from "../../src/cli/command_modules.js";
 import type { CliContext, RegisterCommand } from "../../src/cli/context.js";
 import { runCli } from "../../src/cli/main.js";
-import { commandModule, commandNames } from "../../src/cli/parts.js";
 
 export interface CliRun {
   readonly code: number;

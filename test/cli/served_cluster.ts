@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { tempDir } from "../temp_dir.js";
-import { closeAll, createPeer, type TestPeerOptions } from "../transport/cluster_of_transports.js";
+import { closeAll, createPeer, type TestPeerOptions } from "../transport/test_peers.js";
 
 /** Writes a configuration of three nodes on loopback. The test calls `serve` for each node that should respond. */
 export async function servedCluster() {

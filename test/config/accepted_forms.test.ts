@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { tempDir } from "../temp_dir.js";
-import { loadText, N2, VALID_CONFIG } from "./as_written.js";
+import { loadText, N2, VALID_CONFIG } from "./config_text.js";
 
 const host = (written: string) => VALID_CONFIG.replace("10.0.0.2", written);
 const withSecondNode = (written: string) => VALID_CONFIG.replace(N2, written);

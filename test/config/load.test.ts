@@ -7,7 +7,7 @@ import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../src/config/load.js";
 import { formatProblem } from "../../src/config/problems.js";
 import { tempDir } from "../temp_dir.js";
-import { locationOf } from "./as_written.js";
+import { locationOf } from "./config_text.js";
 
 const VALID_CONFIG = `cluster: shop
 nodes:

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { loadText } from "./as_written.js";
+import { loadText } from "./config_text.js";
 
 const FULL = `cluster: shop
 nodes:

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { initialRuleset } from "../../src/config/initial_ruleset.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
-import { loadText } from "./as_written.js";
+import { loadText } from "./config_text.js";
 
 /** Two zones with two nodes each, and a third zone with one node. */
 const SPREAD = `cluster: shop

@@ -1,10 +1,10 @@
+import type { ChangeResult, MembershipRequest, RulesetChangeRequest } from "../../src/core/messages/admin_requests.js";
 import type { EnforcedSetting } from "../../src/core/messages/informational.js";
-import type { ChangeResult, MembershipRequest, RulesetChangeRequest } from "../../src/core/messages/operators.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
-import { buildChangeRequest, type TargetMember } from "../core/rules_order.js";
+import { buildChangeRequest, type TargetMember } from "../core/change_request.js";
+import { refusalText } from "./admin_request_text.js";
 import { parsePolicy } from "./craft.js";
-import { refusalText } from "./order_text.js";
 
 /**
  * Parses a ruleset change: `[majority | at_least K | n1:n2+n3 n4:n5|n6] [{n1 n2! n3= n4/zone:a}] [wait MS]`. `!` makes

@@ -1,7 +1,7 @@
-import type { Lsn } from "../../src/core/log/lsn.js";
 import { findSelfAckName } from "../../src/core/quorum/enforcement.js";
+import type { Lsn } from "../../src/core/wal/lsn.js";
 import type { Machine } from "./machine.js";
-import type { PostgresModel } from "./postgres_table.js";
+import type { PostgresModel } from "./postgres_model.js";
 import type { World } from "./world.js";
 
 /** Commits a client write on this node. The commit waits for the acks that `synchronous_standby_names` requires. */

@@ -1,4 +1,4 @@
-import { mustFenceWithinMs } from "../../src/core/term/lease_limits.js";
+import { mustFenceWithinMs } from "../../src/core/term/lease_deadlines.js";
 import type { Machine } from "./machine.js";
 
 /** Formats the leases of a node in one line, in ms from now by its own clock. */

@@ -1,13 +1,13 @@
-import type { Lsn } from "../../src/core/log/lsn.js";
-import type { Term } from "../../src/core/log/position.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction, PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RestartRecord } from "../../src/core/messages/postgres_facts.js";
 import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
 import type { Durable } from "../../src/core/state/durable.js";
+import type { Lsn } from "../../src/core/wal/lsn.js";
+import type { Term } from "../../src/core/wal/position.js";
 import type { Loop } from "../../src/runtime/loop.js";
 import type { CallKind } from "../runtime/call_kinds.js";
-import type { PostgresModel } from "./postgres_table.js";
+import type { PostgresModel } from "./postgres_model.js";
 
 export interface Message {
   readonly id: string;

@@ -1,4 +1,3 @@
-import { formatPosition } from "../../src/core/log/position.js";
 import type {
   CatchUpRequest,
   CatchUpResult,
@@ -10,6 +9,7 @@ import type {
   RecruitResult,
 } from "../../src/core/messages/nodes.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
+import { formatPosition } from "../../src/core/wal/position.js";
 
 export type Request = RecruitRequest | PromoteRequest | CatchUpRequest | FollowRequest;
 

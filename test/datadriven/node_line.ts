@@ -1,5 +1,5 @@
-import { formatPosition } from "../../src/core/log/position.js";
 import { statusOf } from "../../src/core/status/status.js";
+import { formatPosition } from "../../src/core/wal/position.js";
 import type { Machine } from "./machine.js";
 
 /** Formats the state of a node in one line, for the `show` command. */

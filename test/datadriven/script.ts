@@ -1,21 +1,21 @@
 import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
-import { reportedRuleset } from "../core/rules_order.js";
-import { failOperation } from "./altered.js";
+import { reportedRuleset } from "../core/change_request.js";
+import { parseAdminRequest, parseAdoptRequest } from "./admin_request_text.js";
 import { parseChange, parseMembershipChange, parseRulesetChange } from "./change_text.js";
 import { deliverAck, writeAt } from "./clients.js";
 import { craft, parsePolicy, parseZone } from "./craft.js";
-import { checkLostWrites, checkOneLeaderPerTerm, establishedLeaders, newestLeader } from "./judge.js";
+import { detachSidecar } from "./detach.js";
+import { failOperation } from "./fault_injection.js";
+import { checkLostWrites, checkOneLeaderPerTerm, establishedLeaders, newestLeader } from "./invariants.js";
 import { leaseLine } from "./lease_line.js";
-import { detachSidecar } from "./leave.js";
 import { nodeLine, voteLine } from "./node_line.js";
-import { parseAdminRequest, parseAdoptRequest } from "./order_text.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
-import { RULESETS_DROPPED } from "./postgres_table.js";
+import { RULESETS_DROPPED } from "./postgres_model.js";
 import { parseProbe } from "./probe_text.js";
-import { declareOnlyInstance, relocate, switchToOtherCopy } from "./second_copy.js";
+import { declareOnlyInstance, relocate, switchToOtherCopy } from "./relocation.js";
 import { simulate } from "./simulate.js";
-import { inspectUnmanaged, writeUnmanaged } from "./unadopted.js";
+import { inspectUnmanaged, writeUnmanaged } from "./unmanaged.js";
 import { retentionText } from "./witness.js";
 import { World } from "./world.js";
 
@@ -76,7 +76,7 @@ import { World } from "./world.js";
  *   change N CALL [policy] [{n1 n2! n3=n3-b}] [wait MS]
  *                                              request a ruleset change (change_text.ts)
  *   switchover|failover N CALL [to n2] [force] [deadline MS]
- *                                              request a switchover or failover (order_text.ts)
+ *                                              request a switchover or failover (admin_request_text.ts)
  *   pause|resume N CALL                        pause or resume elections
  *   give-up N CALL n2 n3 [policy POLICY] [deadline MS]
  *                                              force-remove n2 and n3

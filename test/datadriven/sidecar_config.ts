@@ -1,7 +1,7 @@
 import type { NodeConfig } from "../../src/core/state/state.js";
 import { timingsFrom } from "../../src/core/timings.js";
 import type { Machine } from "./machine.js";
-import { UNKNOWN_LOCATION } from "./second_copy.js";
+import { UNKNOWN_LOCATION } from "./relocation.js";
 
 export const DETECT_MS = 3000;
 

@@ -1,5 +1,5 @@
-import { formatLsn } from "../../src/core/log/lsn.js";
-import { lowestDataNodeLsn, streamingDataNodeLsns } from "../../src/core/view/lowest_copy.js";
+import { lowestDataNodeLsn, streamingDataNodeLsns } from "../../src/core/view/witness_retention.js";
+import { formatLsn } from "../../src/core/wal/lsn.js";
 import type { Machine } from "./machine.js";
 
 /** Formats the WAL retention limits that the core gives a witness. */

@@ -1,4 +1,3 @@
-import type { Lsn } from "../../src/core/log/lsn.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
 import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
@@ -7,22 +6,23 @@ import { initialDurable } from "../../src/core/state/durable.js";
 import type { State } from "../../src/core/state/state.js";
 import { initialState } from "../../src/core/state/state.js";
 import { statusOf } from "../../src/core/status/status.js";
+import type { Lsn } from "../../src/core/wal/lsn.js";
 import { Loop } from "../../src/runtime/loop.js";
 import type { Recorder } from "../../src/runtime/record.js";
 import type { CallKind } from "../runtime/call_kinds.js";
-import type { Call } from "./altered.js";
-import { alterRequest } from "./altered.js";
 import { releaseCommits } from "./clients.js";
-import { checkStaleReads, exemptForceRemovedWrites } from "./judge.js";
+import type { Call } from "./fault_injection.js";
+import { alterRequest } from "./fault_injection.js";
+import { checkStaleReads, exemptForceRemovedWrites } from "./invariants.js";
 import type { Machine, Message, PendingCommit } from "./machine.js";
 import { Clock } from "./manual_clock.js";
 import type { Request } from "./message_text.js";
 import { actionText, answerText, requestText } from "./message_text.js";
-import type { Entry } from "./postgres_table.js";
-import { PostgresModel } from "./postgres_table.js";
+import type { Entry } from "./postgres_model.js";
+import { PostgresModel } from "./postgres_model.js";
 import { configOf, DETECT_MS } from "./sidecar_config.js";
 import { portsOf } from "./sidecar_ports.js";
-import { unmanagedReport } from "./unadopted.js";
+import { unmanagedReport } from "./unmanaged.js";
 
 const STEPS_MAX = 20_000;
 /** Operations that are omitted from the trace. */

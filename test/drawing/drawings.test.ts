@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { drawLag } from "../../src/drawing/lag.js";
 import { drawLeaders, eventsTable, leadersLegend } from "../../src/drawing/leaders.js";
 import { formatByteSize, ticks } from "../../src/drawing/markup.js";
-import { buildTimeline } from "../../src/drawing/past.js";
 import { describeFaultTolerance, drawPolicy, type PolicyStatus } from "../../src/drawing/policy.js";
-import { at, sampleAt, term } from "./pictures.js";
+import { buildTimeline } from "../../src/drawing/timeline.js";
+import { at, sampleAt, term } from "./fixtures.js";
 
 const SPAN = { fromMs: at(0), toMs: at(360) };
 const HTML = `<img src=x onerror='alert("1")'>`;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { openSession } from "../../src/feed/sessions.js";
 import { ScramRequired } from "../../src/postgres/session/scram_client.js";
-import { errorResponse, PASSWORD_REQUESTS, recordingServer } from "../nosy_server.js";
+import { errorResponse, PASSWORD_REQUESTS, recordingServer } from "../recording_server.js";
 
 const LOGINS = [
   { user: "quorate_feed", password: "sesame" },

@@ -3,7 +3,7 @@ import type * as z from "zod";
 import type { statusShape } from "../../src/api/schemas.js";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import type { Engine, Host } from "./engine.js";
-import { block, blocks, commands, commandsOf } from "./page.js";
+import { block, blocks, commands, commandsOf } from "./manual.js";
 
 type Status = z.output<typeof statusShape>;
 

@@ -20,7 +20,7 @@ import { until } from "../../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../../src/local_cluster/writer.js";
 import { HostCluster, PORT } from "./cluster.js";
 import { docker, Engine } from "./engine.js";
-import { SCENARIOS } from "./scenes.js";
+import { SCENARIOS } from "./scenarios.js";
 
 const IMAGE = "quorate-test-host";
 const PREFIX = process.env.QUORATE_TEST_HOSTS_NET ?? "10.213.7";

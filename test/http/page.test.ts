@@ -4,7 +4,7 @@ import { renderPage } from "../../src/http/page.js";
 import { type RouteOptions, routeRequest } from "../../src/http/routes.js";
 import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
 import type { View, ViewResult } from "../../src/http/view.js";
-import { at, sampleAt, term } from "../drawing/pictures.js";
+import { at, sampleAt, term } from "../drawing/fixtures.js";
 import { EMPTY_HISTORY, follower, leader, row } from "./fake_view.js";
 
 const PAGE = { self: "n1", cluster: "shop", version: "0.1.0", recentActivity: () => EMPTY_HISTORY };

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { type RouteOptions, routeRequest } from "../../src/http/routes.js";
 import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
 import { HttpServer } from "../../src/http/server.js";
-import { at, sampleAt, term } from "../drawing/pictures.js";
+import { at, sampleAt, term } from "../drawing/fixtures.js";
 import { skipUnless } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 import { leader, row } from "./fake_view.js";

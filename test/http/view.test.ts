@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { Leading } from "../../src/core/state/leading.js";
-import type { LeaderTransfer } from "../../src/core/state/orders.js";
+import type { LeaderTransfer } from "../../src/core/state/operations.js";
 import type { Peer, State, Volatile } from "../../src/core/state/state.js";
 import { servesReads, servesWrites } from "../../src/http/health.js";
 import { buildView } from "../../src/http/view.js";

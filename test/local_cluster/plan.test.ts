@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
 import { loadConfig } from "../../src/config/load.js";
+import { clusterPathsAt } from "../../src/local_cluster/cluster_dir.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
-import { clusterPathsAt } from "../../src/local_cluster/home.js";
 import {
   type ClusterPlan,
   configText,

@@ -3,14 +3,15 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { adoptShape } from "../../src/api/operation_schemas.js";
-import { DIVERGED, severalPrimaries } from "../../src/core/orders/adopt.js";
+import { DIVERGED, severalPrimaries } from "../../src/core/operations/adopt.js";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import type { TestCluster } from "./cluster/cluster.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { historyOf } from "./cluster/insight.js";
+import { historyOf } from "./cluster/diagnostics.js";
 import { Load } from "./cluster/load.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import {
   copyUnmanaged,
   createUnmanaged,
@@ -19,8 +20,7 @@ import {
   startUnmanagedWithStandbys,
   stopUnmanaged,
   unmanagedDataDir,
-} from "./cluster/plain.js";
-import { dedicatedCluster } from "./cluster/scenarios.js";
+} from "./cluster/unmanaged.js";
 import { waitForValue } from "./cluster/waiting.js";
 
 async function adopt(cluster: TestCluster, ...extraArgs: string[]) {

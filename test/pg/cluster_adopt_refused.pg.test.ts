@@ -3,8 +3,8 @@ import { adoptShape } from "../../src/api/operation_schemas.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { startUnmanagedWithStandbys } from "./cluster/plain.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
+import { startUnmanagedWithStandbys } from "./cluster/unmanaged.js";
 
 const { major } = await clusterBinaries();
 

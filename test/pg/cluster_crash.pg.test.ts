@@ -1,8 +1,8 @@
 import { readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, test } from "vitest";
+import { expectExplained, expectHistory } from "./cluster/diagnostics.js";
 import { expectFencedAndRestarted } from "./cluster/expectations.js";
-import { expectExplained, expectHistory } from "./cluster/insight.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 
 describe("a process or node is killed under load", () => {

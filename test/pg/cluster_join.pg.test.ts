@@ -4,8 +4,8 @@ import { BOOTSTRAPPED_HINT } from "../../src/admin/analysis/warnings.js";
 import { statusShape } from "../../src/api/schemas.js";
 import type { LocalStatusNode } from "../../src/local_cluster/cluster_status.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { changeMembership } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
+import { changeMembership } from "./cluster/membership_request.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 

@@ -3,9 +3,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFin
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
-import { TestNetwork } from "./cluster/cables.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { expectReplayed } from "./cluster/records.js";
+import { TestNetwork } from "./cluster/network.js";
+import { expectReplayed } from "./cluster/recordings.js";
 import { documentedRecipe, documentedStatement, type PlaceOrder, withoutBarrier } from "./cluster/retries.js";
 import { EagerReader, openSession, openSessions } from "./cluster/sessions.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";

@@ -15,14 +15,14 @@ import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { createDebianServer } from "./cluster/debian.js";
 import { Load } from "./cluster/load.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import {
   adoptUnmanaged,
   startAsConfigured,
   startUnmanagedWithStandbys,
   stopUnmanaged,
   unmanagedDataDir,
-} from "./cluster/plain.js";
-import { dedicatedCluster } from "./cluster/scenarios.js";
+} from "./cluster/unmanaged.js";
 import { waitForValue } from "./cluster/waiting.js";
 import { testUser } from "./harness/instance.js";
 

@@ -6,8 +6,8 @@ import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { Load } from "./cluster/load.js";
 import { startPatroni } from "./cluster/patroni.js";
-import { adoptUnmanaged, unmanagedDataDir } from "./cluster/plain.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
+import { adoptUnmanaged, unmanagedDataDir } from "./cluster/unmanaged.js";
 import { waitForValue } from "./cluster/waiting.js";
 
 test("adopts a Patroni cluster under load without data loss, per docs/installation/existing-cluster.md", async (context) => {

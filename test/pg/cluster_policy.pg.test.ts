@@ -6,7 +6,7 @@ import { parseDocument } from "yaml";
 import { policyShape } from "../../src/api/ruleset_schemas.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { plainStandbyNames, zonesOf } from "./cluster/labelled.js";
+import { plainStandbyNames, zonesOf } from "./cluster/policy_config.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 
 test("quorate policy changes to a two-zone policy and back while clients write", async (context) => {

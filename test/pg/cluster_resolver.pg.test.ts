@@ -2,7 +2,7 @@ import { expect, onTestFinished, type TestContext, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { conninfoValue } from "../../src/postgres/session/conninfo.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { canCreateMountNamespace, PrivateDns } from "./cluster/own_names.js";
+import { canCreateMountNamespace, PrivateDns } from "./cluster/private_dns.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitFor, within } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
 import { historyFileName } from "../../src/postgres/data_directory/history_file.js";
+import { backUp, queryRestored, recommendedCommand } from "./cluster/backup_restore.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { backUp, queryRestored, recommendedCommand } from "./cluster/restored.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { StallingDisks } from "../../bench/stalling_disk.js";
 import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { TestCluster } from "./cluster/cluster.js";
-import { CpuQuota, canLimitCpu } from "./cluster/part_of_a_core.js";
+import { CpuQuota, canLimitCpu } from "./cluster/cpu_quota.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 

@@ -5,8 +5,8 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { PrivateDisks } from "./cluster/own_disks.js";
-import { canCreateMountNamespace } from "./cluster/own_names.js";
+import { PrivateDisks } from "./cluster/private_disks.js";
+import { canCreateMountNamespace } from "./cluster/private_dns.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 

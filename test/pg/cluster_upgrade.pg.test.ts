@@ -2,7 +2,7 @@ import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { type ClusterPlan, HOST } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { changeMembership } from "./cluster/cohort_order.js";
+import { changeMembership } from "./cluster/membership_request.js";
 import { hasReleased, RELEASED, type Released, releasedEntryPoints } from "./cluster/released.js";
 import { loadOn } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";

@@ -4,10 +4,10 @@ import { describe, test } from "vitest";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { changeMembership } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
-import { adoptUnmanaged, startUnmanagedWithStandbys } from "./cluster/plain.js";
+import { changeMembership } from "./cluster/membership_request.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "./cluster/scenarios.js";
+import { adoptUnmanaged, startUnmanagedWithStandbys } from "./cluster/unmanaged.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** Set `QUORATE_TEST_ROUNDS=30` for more rounds. */

@@ -2,13 +2,13 @@ import { appendFile, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { parseLsn } from "../../src/core/log/lsn.js";
+import { parseLsn } from "../../src/core/wal/lsn.js";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { byDepth } from "../depth.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { changeMembership } from "./cluster/cohort_order.js";
 import { quorate } from "./cluster/command.js";
+import { changeMembership } from "./cluster/membership_request.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { canMountDisks, SmallDisk } from "./cluster/small_disk.js";
 

@@ -5,7 +5,7 @@ import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
-import { plainStandbyNames, writePolicy, zonesOf } from "./cluster/labelled.js";
+import { plainStandbyNames, writePolicy, zonesOf } from "./cluster/policy_config.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 
 /** Longer than a leader needs to choose another synchronous_standby_names. */

@@ -1,12 +1,12 @@
 import { stat } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { demoShape } from "../../src/api/schemas.js";
-import { emptyReport, runScenario } from "../../src/demo/play.js";
 import { Progress } from "../../src/demo/progress.js";
-import { destroyLocalCluster } from "../../src/local_cluster/ending.js";
+import { emptyReport, runScenario } from "../../src/demo/scenario.js";
+import { destroyLocalCluster } from "../../src/local_cluster/cleanup.js";
+import { createClusterDir } from "../../src/local_cluster/cluster_dir.js";
 import { FAULTS } from "../../src/local_cluster/fault.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
-import { createClusterDir } from "../../src/local_cluster/home.js";
 import { LOW_MEMORY_SETTINGS, planNodes, portsNeeded } from "../../src/local_cluster/plan.js";
 import { listClusterProcesses } from "../../src/local_cluster/processes.js";
 import { binaries } from "./harness/instance.js";

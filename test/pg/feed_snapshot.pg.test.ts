@@ -5,7 +5,7 @@
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Insert } from "../../src/feed/api.js";
-import { replicaIdentityWarning } from "../../src/feed/place.js";
+import { replicaIdentityWarning } from "../../src/feed/slot.js";
 import { readSnapshot } from "../../src/feed/snapshot.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 

@@ -12,8 +12,8 @@ import { firstValue, withSession } from "../../src/migration/session.js";
 import { Reader } from "../../src/migration/verify/reader.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/moving.js";
-import type { StandaloneServer } from "./cluster/old_side.js";
+import { HAS_DUMP } from "./cluster/running_migration.js";
+import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 

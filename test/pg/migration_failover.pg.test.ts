@@ -4,8 +4,8 @@ import { hasSidecar } from "../../src/migration/replication/leadership.js";
 import { STATE_DATABASE } from "../../src/migration/session.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/moving.js";
-import type { StandaloneServer } from "./cluster/old_side.js";
+import { HAS_DUMP } from "./cluster/running_migration.js";
+import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 

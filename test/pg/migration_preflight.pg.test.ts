@@ -5,8 +5,8 @@ import { HOST } from "../../src/local_cluster/plan.js";
 import type { CheckRequest } from "../../src/migration/api.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/moving.js";
-import type { StandaloneServer } from "./cluster/old_side.js";
+import { HAS_DUMP } from "./cluster/running_migration.js";
+import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitForValue } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 

@@ -17,7 +17,7 @@ import {
   untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
-import { HAS_DUMP } from "./cluster/moving.js";
+import { HAS_DUMP } from "./cluster/running_migration.js";
 import { skipAllIf } from "./requirements.js";
 
 test("sessions inherit only the intended settings from the database and its roles", async () => {

@@ -18,8 +18,8 @@ import {
   untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
-import { HAS_DUMP } from "./cluster/moving.js";
 import { extractCommit, hasReleased } from "./cluster/released.js";
+import { HAS_DUMP } from "./cluster/running_migration.js";
 import { waitFor } from "./cluster/waiting.js";
 import { skipAllIf } from "./requirements.js";
 

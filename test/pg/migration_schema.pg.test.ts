@@ -3,7 +3,7 @@ import { finish } from "../../src/migration/finish.js";
 import { databasesToMigrate } from "../../src/migration/replication/publication.js";
 import { objectsNotCopied } from "../../src/migration/schema/postgres_database.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/moving.js";
+import { HAS_DUMP } from "./cluster/running_migration.js";
 import { skipAllIf } from "./requirements.js";
 
 /**

@@ -6,7 +6,7 @@ import type { VerifyOptions } from "../../src/migration/api.js";
 import { migration } from "../../src/migration/index.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import type { StandaloneServer } from "./cluster/old_side.js";
+import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const report = () => undefined;

@@ -8,10 +8,10 @@ import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { readAllNodes } from "../../src/local_cluster/verify.js";
 import { Rng } from "../sim/world/prng.js";
 import { clusterBinaries } from "./cluster/binaries.js";
-import { TestNetwork } from "./cluster/cables.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { LogicalDecodingReader } from "./cluster/logical_decoding_reader.js";
 import { Mirror } from "./cluster/mirror.js";
-import { LogicalDecodingReader } from "./cluster/plain_reader.js";
+import { TestNetwork } from "./cluster/network.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 

@@ -9,11 +9,11 @@ import { connect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { hostsFile, killChild, prepareBouncer, runBouncer } from "../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { PgBouncerController } from "../../src/pooler/bouncer.js";
+import { PgBouncerController } from "../../src/pooler/pgbouncer_controller.js";
 import { tempDir } from "../temp_dir.js";
 import { PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-import { StandaloneServer } from "./cluster/old_side.js";
+import { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
 import { testUser } from "./harness/instance.js";
 

@@ -2,9 +2,9 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { POSITION_EMPTY } from "../../src/core/log/position.js";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
+import { POSITION_EMPTY } from "../../src/core/wal/position.js";
 import { listByDataDir } from "../../src/platform/proc_table.js";
 import { LocalPostgres } from "../../src/postgres/local_postgres.js";
 import { fixedPasswords } from "./harness/passwords.js";

@@ -1,7 +1,7 @@
 /** @module-tag gate */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { cleanDatabase } from "../../src/postgres/leaving/clean_database.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
+import { cleanDatabase } from "../../src/postgres/uninstall/clean_database.js";
 import { binaries, Instance, REPLICATION_USER, SUPERUSER } from "./harness/instance.js";
 
 const QUORATE_OBJECTS = `

@@ -3,13 +3,13 @@
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { parseLsn } from "../../src/core/log/lsn.js";
 import type { ProbeResult } from "../../src/core/messages/probes.js";
+import { parseLsn } from "../../src/core/wal/lsn.js";
+import { readWalDemand } from "../../src/postgres/monitoring/flush_probe.js";
+import { HealthProbes } from "../../src/postgres/monitoring/health_probes.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { Session } from "../../src/postgres/session/session.js";
 import { socketFile } from "../../src/postgres/session/socket_dir.js";
-import { readWalDemand } from "../../src/postgres/watch/flush_probe.js";
-import { HealthProbes } from "../../src/postgres/watch/health_probes.js";
 import { binaries, Instance, SUPERUSER } from "./harness/instance.js";
 
 const HEALTHY = { connect: { kind: "ok" }, flush: { kind: "ok" } };

@@ -2,7 +2,7 @@
 /** Tests how the sidecar's own sessions survive interference by a superuser. */
 import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { createPostgresControl } from "../../src/postgres/replication/connections.js";
+import { createPostgresControl } from "../../src/postgres/replication/local_control.js";
 import { readRulesets } from "../../src/postgres/rulesets/ruleset_table.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { Session } from "../../src/postgres/session/session.js";

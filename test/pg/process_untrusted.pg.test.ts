@@ -14,6 +14,7 @@ import { MigrationRefused } from "../../src/migration/error.js";
 import { createApplyRole, createReplicationRole } from "../../src/migration/replication/migration_roles.js";
 import { recordSourceAddress } from "../../src/migration/source_address.js";
 import { createState, readState } from "../../src/migration/state.js";
+import { MigrationMonitor } from "../../src/postgres/monitoring/migration_monitor.js";
 import { repairReplicationRole, repairSidecarRole } from "../../src/postgres/roles/repairs.js";
 import { readLeadershipLog } from "../../src/postgres/rulesets/leadership_table.js";
 import {
@@ -23,11 +24,10 @@ import {
   readRulesetsVersion,
   writeRuleset,
 } from "../../src/postgres/rulesets/ruleset_table.js";
-import { clientAccessOptions } from "../../src/postgres/server/door_of.js";
-import { openClientAccess } from "../../src/postgres/server/doors.js";
+import { openClientAccess } from "../../src/postgres/server/client_access.js";
+import { clientAccessOptions } from "../../src/postgres/server/client_access_options.js";
 import { Instance as Postgres } from "../../src/postgres/server/instance.js";
 import { type FactsRow, ROLE_FACTS } from "../../src/postgres/sql/roles.js";
-import { MigrationMonitor } from "../../src/postgres/watch/move_watch.js";
 import { binaries, Instance, SUPERUSER, until } from "./harness/instance.js";
 
 const MIGRATION_DATABASE = "quorate_move";

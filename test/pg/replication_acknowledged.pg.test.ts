@@ -3,7 +3,7 @@
  * @module-tag gate-newest
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { contains } from "../../src/core/log/history.js";
+import { contains } from "../../src/core/wal/history.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import { applySyncStandbyNames } from "../../src/postgres/replication/sync_names.js";
 import { Cluster } from "./replication_cluster.js";

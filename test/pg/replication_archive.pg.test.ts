@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chownToUser } from "../../src/platform/os_user.js";
 import { historyFileName } from "../../src/postgres/data_directory/history_file.js";
+import { ArchiveManager } from "../../src/postgres/monitoring/archive_manager.js";
 import { observeLeader, observeStandby } from "../../src/postgres/replication/observe.js";
 import type { Promoted } from "../../src/postgres/replication/promote.js";
 import type { SafeStartOptions } from "../../src/postgres/server/start_options.js";
-import { ArchiveManager } from "../../src/postgres/watch/archive_keeper.js";
-import { backUp, queryRestored, recommendedCommand } from "./cluster/restored.js";
+import { backUp, queryRestored, recommendedCommand } from "./cluster/backup_restore.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, until } from "./replication_node.js";
 

@@ -27,8 +27,8 @@ import {
   readCloneMarker,
 } from "../../src/postgres/clone/clone_marker.js";
 import { discardOld, swap } from "../../src/postgres/clone/rejoin.js";
+import { CORRUPT_PAGES } from "../../src/postgres/monitoring/disk_monitor.js";
 import type { Session } from "../../src/postgres/session/session.js";
-import { CORRUPT_PAGES } from "../../src/postgres/watch/disk_look.js";
 import { Cluster } from "./replication_cluster.js";
 import { type Node, REPLICATION_PASSWORD, until } from "./replication_node.js";
 

@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chooseOsUser, chownToUser, type OsUser } from "../../src/platform/os_user.js";
-import type { Binaries } from "../../src/postgres/programs/binaries.js";
+import type { Binaries } from "../../src/postgres/binaries/binaries.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { copyDirectory, copyOfInitdb } from "./harness/initdb_template.js";
 import { freePort } from "./harness/instance.js";

@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Position, Term } from "../../src/core/log/position.js";
 import type { NodeIdentity } from "../../src/core/ruleset/members.js";
+import type { Position, Term } from "../../src/core/wal/position.js";
 import { chownToUser, type OsUser, spawnIdentity } from "../../src/platform/os_user.js";
-import type { Binaries } from "../../src/postgres/programs/binaries.js";
+import type { Binaries } from "../../src/postgres/binaries/binaries.js";
 import {
   fetchSyncStandbyNames,
   identifySystem,

@@ -2,8 +2,8 @@
 import { access, copyFile, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { contains } from "../../src/core/log/history.js";
-import { parseLsn } from "../../src/core/log/lsn.js";
+import { contains } from "../../src/core/wal/history.js";
+import { parseLsn } from "../../src/core/wal/lsn.js";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
 import { historyFileName, readHistory } from "../../src/postgres/data_directory/history_file.js";
 import { segmentName } from "../../src/postgres/data_directory/segment_name.js";

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import pg from "pg";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { clusterPathsAt } from "../../src/local_cluster/home.js";
+import { clusterPathsAt } from "../../src/local_cluster/cluster_dir.js";
 import { listClusterProcesses } from "../../src/local_cluster/processes.js";
 import { startCluster } from "../../src/testing/index.js";
 import { testingPostgres } from "./cluster/binaries.js";

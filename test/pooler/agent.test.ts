@@ -5,7 +5,7 @@ import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { Agent } from "../../src/pooler/agent.js";
 import type { ReadName } from "../../src/pooler/hosts_file.js";
 import { FakeConsole } from "./fake_console.js";
-import { fakeSidecar, HOST } from "./sidecar.js";
+import { fakeSidecar, HOST } from "./fake_sidecar.js";
 
 async function startTestAgent(
   nodes: readonly { readonly id: string; readonly port: number }[],

@@ -4,7 +4,7 @@ import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { startAgent } from "../../src/pooler/service.js";
 import { NotifySocket } from "../platform/systemd/notify_socket.js";
 import { FakeConsole } from "./fake_console.js";
-import { fakeSidecar } from "./sidecar.js";
+import { fakeSidecar } from "./fake_sidecar.js";
 
 test("notifies systemd of readiness only after PgBouncer has loaded the leader's address", async () => {
   const [socket, pgbouncer, { desk, port }] = await Promise.all([

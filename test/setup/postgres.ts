@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, realpathSync, statfs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
-import { removeRunDirectory } from "./leftovers.js";
+import { removeRunDirectory } from "./cleanup.js";
 
 const SHARED_MEMORY = "/dev/shm";
 /** The largest tests write gigabytes of WAL on each node. */

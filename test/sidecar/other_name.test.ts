@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { initialDurable } from "../../src/core/state/durable.js";
-import { findDataUnderOtherName } from "../../src/sidecar/ground.js";
+import { findDataUnderOtherName } from "../../src/sidecar/environment.js";
 import { durableCodec } from "../../src/store/durable_codec.js";
 import { lockDirectory } from "../../src/store/lock.js";
 import { StateFile } from "../../src/store/state_file.js";

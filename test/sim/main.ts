@@ -5,7 +5,7 @@ import { replay as replayRecorded } from "./replay/replay.js";
 import { type RunOptions, runMany, shrinkAndSave } from "./running/run_many.js";
 import { runSeed } from "./running/run_seed.js";
 import { drawConfig } from "./schedule/config.js";
-import { SCRIPTS } from "./schedule/kept.js";
+import { SCRIPTS } from "./schedule/saved_runs.js";
 import { scenarioLines } from "./schedule/scenario_text.js";
 import { drawSchedule } from "./schedule/schedule.js";
 

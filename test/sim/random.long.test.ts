@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { byDepth } from "../depth.js";
-import { REQUIRED_STATES, unreachedStates } from "./checks/sometimes.js";
+import { REQUIRED_STATES, unreachedStates } from "./checks/coverage.js";
 import { runBatch } from "./running/batch.js";
 
 const SEEDS = byDepth(200, 9_000);

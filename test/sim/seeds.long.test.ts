@@ -7,8 +7,8 @@ import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
 import type { SimConfig } from "./schedule/config.js";
 import { drawConfig } from "./schedule/config.js";
-import type { SavedRun } from "./schedule/kept.js";
-import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/kept.js";
+import type { SavedRun } from "./schedule/saved_runs.js";
+import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/saved_runs.js";
 import { parseScenario, scenarioLines } from "./schedule/scenario_text.js";
 import { drawSchedule } from "./schedule/schedule.js";
 

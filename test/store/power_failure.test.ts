@@ -7,22 +7,22 @@ import { chmod, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { writeHosts } from "../../src/pooler/hosts_file.js";
+import { locateNpmBinaries } from "../../src/postgres/binaries/npm_binaries.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
 import { isRewindIncomplete, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
-import { watchPreviousWatchdog } from "../../src/postgres/fuse/fuse.js";
-import { takeRestartRecord } from "../../src/postgres/fuse/restart_record.js";
-import { locateNpmBinaries } from "../../src/postgres/programs/npm_binaries.js";
+import { watchPreviousWatchdog } from "../../src/postgres/fencing_watchdog/fencing_watchdog.js";
+import { takeRestartRecord } from "../../src/postgres/fencing_watchdog/restart_record.js";
 import { markDone } from "../../src/postgres/server/archive_status.js";
 import { sweepOrphans } from "../../src/postgres/server/fence.js";
 import { wasStartedHere } from "../../src/postgres/server/postmaster_record.js";
 import { settingsText, writeSettingsFile } from "../../src/postgres/server/settings_file.js";
 import { clearSockets } from "../../src/postgres/session/socket_dir.js";
-import { AcceptedFile } from "../../src/postgres/trial/stored.js";
+import { AcceptedFile } from "../../src/postgres/validation/stored.js";
 import { CredentialFile } from "../../src/store/credential_file.js";
 import { durableCodec } from "../../src/store/durable_codec.js";
 import { lockDirectory } from "../../src/store/lock.js";
 import { StateFile } from "../../src/store/state_file.js";
-import { writeCertificateDir } from "../../src/tls/folder.js";
+import { writeCertificateDir } from "../../src/tls/certificate_dir.js";
 import { tempDir } from "../temp_dir.js";
 
 /** The synced inodes. Tracking inodes makes later renames irrelevant. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { findBouncer } from "../../src/testing/front_door.js";
 import { startCluster } from "../../src/testing/index.js";
+import { findBouncer } from "../../src/testing/pooler.js";
 
 test.each([
   [{ nodes: 2 }, "nodes: 2"],

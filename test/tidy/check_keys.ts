@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { findDynamicKeyReads } from "./names_as_keys.js";
+import { findDynamicKeyReads } from "./dynamic_keys.js";
 
 /**
  * `npm run check:keys`: lists the reads by dynamic key in src that bypass `lookUp`, and exits with 1 if there are any.
@@ -13,7 +13,7 @@ const files = config.fileNames.filter((name) => name.startsWith(`${root}src/`));
 const found = findDynamicKeyReads(ts.createProgram(files, config.options), root);
 if (found.length === 0) process.stdout.write(`no unchecked dynamic key lookups in ${files.length} files\n`);
 else {
-  const hint = "An external key may be `constructor`. Use lookUp(record, name) from src/core/look_up.ts.";
+  const hint = "An external key may be `constructor`. Use lookUp(record, name) from src/core/lookup.ts.";
   process.stderr.write(`${found.join("\n")}\n${hint}\n`);
   process.exitCode = 1;
 }

@@ -1,4 +1,4 @@
-import { findChownByPath } from "./owners_by_path.js";
+import { findChownByPath } from "./chown_by_path.js";
 import { sourcesBelow } from "./sources.js";
 
 /**

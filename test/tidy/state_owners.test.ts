@@ -8,32 +8,32 @@ import { stateWrites } from "./state_writes.js";
  */
 const OWNERS: Readonly<Record<string, string>> = {
   acceptor: `durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted volatile.catchUp volatile.following
-    volatile.pending volatile.strangerNoted`,
+    volatile.pending volatile.lastLoggedUnknownNode`,
   coordinator:
-    "volatile.blocked volatile.blockedNoted volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
+    "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
   detector:
-    "durable.moves durable.sawCluster volatile.deafUntilMs volatile.leaderSeenMs volatile.notInCohort volatile.peers volatile.suspicion",
-  keeper: `durable.founding durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
-    postgres.NOT_STREAMING postgres.STOPPED postgres.afresh postgres.clone postgres.clonesFailed postgres.data postgres.door
+    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.notMember volatile.peers volatile.suspicion",
+  standby: `durable.founding durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
+    postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.settings postgres.slotLostInTerm postgres.troubles
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.walDamage`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs
     leading.firstRecord leading.flushLsn leading.followRefused leading.followSentMs leading.history leading.invited
-    leading.liveIncarnations leading.mark
-    leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.rulesInForce
+    leading.liveIncarnations leading.decidedMarker
+    leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.effectiveRulesets
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
     leading.syncStandbyNames leading.systemIdentifier leading.voidWritten`,
-  orders: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart",
+  operations: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart",
   sidecar_restart: "volatile.backWithinMs volatile.stopping",
   state: "postgres.op volatile.postgres",
   status: "volatile.publishSoon volatile.published volatile.publishedMs",
-  observe_pace: "postgres.observing",
+  polling: "postgres.observing",
   // Event data that is recorded before any state machine runs.
-  step: `volatile.heardMs volatile.jitter volatile.nowMs volatile.poolers postgres.flushLsn postgres.position postgres.replayLsn
+  step: `volatile.lastContactMs volatile.jitter volatile.nowMs volatile.poolers postgres.flushLsn postgres.position postgres.replayLsn
     postgres.rulesets postgres.streaming postgres.receiverBusy postgres.walFrom`,
-  term: "durable.leaseMs volatile.leading volatile.lease volatile.leftWhy",
+  term: "durable.leaseMs volatile.leading volatile.lease volatile.stepDownReason",
 };
 
 /**
@@ -48,23 +48,23 @@ const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
   "durable.systemIdentifier": "acceptor leader",
   "postgres.unadopted": "acceptor",
   // Adoption ends with the first ruleset, which each node observes in a different way.
-  "durable.adopting": "acceptor keeper leader step",
+  "durable.adopting": "acceptor standby leader step",
   "durable.nonVoter": "acceptor",
   // Promotion, and reattaching after a sidecar restart, change the server's state without a report from the standby
   // manager.
   "postgres.data": "acceptor leader",
-  "postgres.door": "leader sidecar_restart",
+  "postgres.clientAccess": "leader sidecar_restart",
   "postgres.process": "leader sidecar_restart",
   "postgres.postmasterPid": "sidecar_restart step",
   "postgres.receiver": "sidecar_restart",
-  "postgres.flushLsn": "keeper sidecar_restart",
-  "postgres.position": "keeper sidecar_restart",
-  "postgres.replayLsn": "keeper",
-  "postgres.walFrom": "keeper",
-  "postgres.rulesets": "keeper leader sidecar_restart",
-  "postgres.streaming": "keeper sidecar_restart",
+  "postgres.flushLsn": "standby sidecar_restart",
+  "postgres.position": "standby sidecar_restart",
+  "postgres.replayLsn": "standby",
+  "postgres.walFrom": "standby",
+  "postgres.rulesets": "standby leader sidecar_restart",
+  "postgres.streaming": "standby sidecar_restart",
   // Stopped replication ends with the leadership, catch-up or restart that required it.
-  "postgres.NOT_STREAMING": "orders term",
+  "postgres.NOT_STREAMING": "operations term",
   "postgres.finalPosition": "acceptor term",
   "postgres.primaryGone": "term",
   "postgres.retryAtMs": "term",
@@ -74,8 +74,8 @@ const ALSO_WRITTEN_BY: Readonly<Record<string, string>> = {
   "postgres.fault": "step",
   "volatile.election": "leader",
   "volatile.following": "sidecar_restart step term",
-  "volatile.leaderSeenMs": "acceptor keeper leader sidecar_restart",
-  "volatile.leading": "keeper leader sidecar_restart state",
+  "volatile.leaderSeenMs": "acceptor standby leader sidecar_restart",
+  "volatile.leading": "standby leader sidecar_restart state",
   "volatile.lease": "leader sidecar_restart status",
   "volatile.nextOp": "state",
   "volatile.pending": "sidecar_restart step",
@@ -98,10 +98,10 @@ test("each state field is written only by its owner and the listed exceptions", 
 test("detects a write by another module", () => {
   const planted = {
     path: "src/core/view/planted.ts",
-    text: "ctx.set({ lease: null }); updateLeading(ctx, { mark });",
+    text: "ctx.set({ lease: null }); updateLeading(ctx, { decidedMarker });",
   };
   expect([...stateWrites([planted])]).toEqual([
     ["volatile.lease", new Set(["view"])],
-    ["leading.mark", new Set(["view"])],
+    ["leading.decidedMarker", new Set(["view"])],
   ]);
 });

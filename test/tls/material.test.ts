@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { CertificatePair } from "../../src/tls/authority.js";
+import { CertificateReloader } from "../../src/tls/certificate_reloader.js";
 import { describeUpcomingExpiry, readMaterial, type TlsMaterial, type TlsPaths } from "../../src/tls/material.js";
-import { CertificateReloader } from "../../src/tls/reloaded.js";
 import { tempDir } from "../temp_dir.js";
 import { ADMIN, authority, DAY_MS, material, node } from "../transport/certificates.js";
-import { until } from "../transport/cluster_of_transports.js";
+import { until } from "../transport/test_peers.js";
 
 let ca: CertificatePair;
 beforeAll(async () => {

@@ -1,6 +1,17 @@
 import fc from "fast-check";
-import type { History } from "../../src/core/log/history.js";
-import { POSITION_EMPTY, TERM_MAX } from "../../src/core/log/position.js";
+import type {
+  AdminRefusal,
+  AdoptResult,
+  CancelResult,
+  ChangeResult,
+  HandoverRequest,
+  HandoverResult,
+  MembershipRequest,
+  ReloadResult,
+  RestartRequest,
+  RestartResult,
+  RulesetChangeRequest,
+} from "../../src/core/messages/admin_requests.js";
 import { type Findings, NO_FINDINGS } from "../../src/core/messages/informational.js";
 import type {
   Attempt,
@@ -17,22 +28,11 @@ import type {
   Refusal,
   Sender,
 } from "../../src/core/messages/nodes.js";
-import type {
-  AdminRefusal,
-  AdoptResult,
-  CancelResult,
-  ChangeResult,
-  HandoverRequest,
-  HandoverResult,
-  MembershipRequest,
-  ReloadResult,
-  RestartRequest,
-  RestartResult,
-  RulesetChangeRequest,
-} from "../../src/core/messages/operators.js";
-import type { UnmanagedPostgres } from "../../src/core/messages/unadopted.js";
+import type { UnmanagedPostgres } from "../../src/core/messages/unmanaged.js";
 import type { Policy } from "../../src/core/ruleset/policy.js";
 import type { Member, Ruleset, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
+import type { History } from "../../src/core/wal/history.js";
+import { POSITION_EMPTY, TERM_MAX } from "../../src/core/wal/position.js";
 import type { Credentials } from "../../src/runtime/ports.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import type { WatchingNode } from "../../src/transport/wire/nodes.js";

@@ -4,13 +4,13 @@ import type { CertificatePair } from "../../src/tls/authority.js";
 import type { Identity } from "../../src/tls/identity.js";
 import type { TlsMaterial } from "../../src/tls/material.js";
 import { fetchReport, fetchStatus } from "../../src/transport/admin_client.js";
-import type { Membership } from "../../src/transport/callers.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
+import type { Membership } from "../../src/transport/authorizer.js";
 import { RouteClient, type RouteClientOptions } from "../../src/transport/route_client.js";
-import { WIRE_LIMITS } from "../../src/transport/wire/edge_limits.js";
-import { fakeSidecar as deskOnly } from "../pooler/sidecar.js";
+import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
+import { fakeSidecar as deskOnly } from "../pooler/fake_sidecar.js";
 import { ADMIN, authority, material, node, source } from "./certificates.js";
-import { address, closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./cluster_of_transports.js";
+import { address, closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./test_peers.js";
 
 const POOLER: Identity = { kind: "pooler" };
 const SERVES = { state: "serves", term: 1n, askedMs: null, port: 5432 } as const;

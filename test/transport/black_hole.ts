@@ -1,6 +1,6 @@
 import type { Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
-import { HOST } from "./cluster_of_transports.js";
+import { HOST } from "./test_peers.js";
 
 /** A TCP proxy that can drop all traffic while connections stay open, as in a network partition. */
 export interface BlackHole {

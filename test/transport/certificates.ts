@@ -1,7 +1,7 @@
 import { type CertificatePair, issue, newAuthority } from "../../src/tls/authority.js";
+import type { TlsSource } from "../../src/tls/certificate_reloader.js";
 import type { Identity } from "../../src/tls/identity.js";
 import type { TlsMaterial } from "../../src/tls/material.js";
-import type { TlsSource } from "../../src/tls/reloaded.js";
 
 export const DAY_MS = 86_400_000;
 

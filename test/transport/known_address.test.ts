@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { parsePeerIp } from "../../src/transport/channel.js";
-import { closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./cluster_of_transports.js";
+import { closeAll, createPeer, freePort, HOST, sampleStatus, until } from "./test_peers.js";
 
 afterEach(closeAll);
 

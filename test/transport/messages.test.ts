@@ -3,16 +3,16 @@ import { describe, expect, it } from "vitest";
 import { type FollowRequest, NEVER_PAUSED, type NodeStatus } from "../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import type { Envelope } from "../../src/transport/envelope.js";
+import * as orders from "../../src/transport/wire/admin_requests.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
-import { WIRE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
 import type { MalformedCode } from "../../src/transport/wire/malformed.js";
 import * as codecs from "../../src/transport/wire/nodes.js";
-import * as orders from "../../src/transport/wire/orders.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
 import * as any from "./arbitraries.js";
-import { sampleStatus } from "./cluster_of_transports.js";
 import { type AnyCodec, expectNoInternalError } from "./decoding.js";
 import { readByProto, writeByProto } from "./proto_files.js";
+import { sampleStatus } from "./test_peers.js";
 
 const ENVELOPE: Envelope = {
   cluster: "shop",

@@ -1,5 +1,5 @@
 import { fetchStatus } from "../../src/transport/admin_client.js";
-import { address, createPeer, freePort, HOST, recruit, sampleStatus, until } from "./cluster_of_transports.js";
+import { address, createPeer, freePort, HOST, recruit, sampleStatus, until } from "./test_peers.js";
 
 /**
  * Run by close.test.ts as a separate process. Opens two transports, configured with each other and with an absent third

@@ -7,7 +7,7 @@ import { ADMIN_CALLS } from "../../src/transport/calls.js";
 import { PROTOCOL } from "../../src/transport/envelope.js";
 import { ANOTHER_USER, listenAsAnotherUser } from "../another_user.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
-import { address, closeAll, createPeer, freePort, HOST, recruit } from "./cluster_of_transports.js";
+import { address, closeAll, createPeer, freePort, HOST, recruit } from "./test_peers.js";
 
 /** Sends its standard input and resets the connection at once. The kernel keeps the data already received. */
 const SEND_AND_RESET = `

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { checkCompatibility, checkRecipient, PROTOCOL } from "../../src/transport/envelope.js";
 import { listenError } from "../../src/transport/listening.js";
 import { describeUntrustedPeer } from "../../src/transport/tls.js";
-import { senderOf } from "./cluster_of_transports.js";
+import { senderOf } from "./test_peers.js";
 
 test.each([
   ["certificate has expired", /^not trusted: its certificate has expired; renew it$/],

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import { soleRecipient } from "../../src/transport/watchers.js";
 import type { StatusUpdate } from "../../src/transport/wire/nodes.js";
-import { sampleStatus } from "./cluster_of_transports.js";
+import { sampleStatus } from "./test_peers.js";
 
 const grant = (stampMs: number, leader = "n1") => ({ leader, term: 2n, stampMs, leaseMs: 1178 });
 const follower = sampleStatus("n2", { leaseGrant: grant(1000) });

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { LSN_ZERO } from "../../src/core/log/lsn.js";
+import { LSN_ZERO } from "../../src/core/wal/lsn.js";
 import type { BlackHole } from "./black_hole.js";
 import { blackHole } from "./black_hole.js";
-import type { TestPeer } from "./cluster_of_transports.js";
+import type { TestPeer } from "./test_peers.js";
 import {
   address,
   closeAll,
@@ -13,7 +13,7 @@ import {
   sampleStatus,
   TIMINGS,
   until,
-} from "./cluster_of_transports.js";
+} from "./test_peers.js";
 
 let hole: BlackHole | undefined;
 

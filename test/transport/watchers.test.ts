@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { Watchers } from "../../src/transport/watchers.js";
-import { WIRE_LIMITS } from "../../src/transport/wire/edge_limits.js";
+import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
 
 let watchers: Watchers;
 afterEach(() => watchers.close());

@@ -12,9 +12,9 @@ import {
   WATCH,
 } from "../../src/transport/calls.js";
 import type { Envelope } from "../../src/transport/envelope.js";
+import * as orders from "../../src/transport/wire/admin_requests.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import * as nodes from "../../src/transport/wire/nodes.js";
-import * as orders from "../../src/transport/wire/orders.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
 import * as any from "./arbitraries.js";
 import { declaredFields, declaredPaths, fieldsIn, readByProto, writeByProto } from "./proto_files.js";

@@ -1,4 +1,4 @@
-import type { Lsn } from "../../src/core/log/lsn.js";
+import type { Lsn } from "../../src/core/wal/lsn.js";
 import { crc32c } from "../../src/postgres/data_directory/crc32c.js";
 
 const PAGE = 8192;

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { OsUser } from "../../src/platform/os_user.js";
 import { errorResponse, FrameReader, frame, singleRowResult } from "../../src/witness/frames.js";
 import { Receiver } from "../../src/witness/receiver.js";
-import { WalStore } from "../../src/witness/wal_log.js";
+import { WalStore } from "../../src/witness/wal_store.js";
 import { tempDir } from "../temp_dir.js";
 
 const CURRENT_USER: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import type { PostgresReport } from "../../src/core/messages/postgres.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import type { OsUser } from "../../src/platform/os_user.js";
-import { WalStore } from "../../src/witness/wal_log.js";
+import { WalStore } from "../../src/witness/wal_store.js";
 import { Witness } from "../../src/witness/witness.js";
 import { tempDir } from "../temp_dir.js";
 import { NoopRecords } from "./noop_records.js";

@@ -6,8 +6,8 @@ import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { chownToUser } from "../../src/platform/os_user.js";
 import { testUser } from "../pg/harness/instance.js";
-import { StandalonePostgres } from "./plain.js";
-import { registerCleanup } from "./standing.js";
+import { registerCleanup } from "./cleanup.js";
+import { StandalonePostgres } from "./standalone.js";
 
 const CONNECT_MS = 20_000;
 

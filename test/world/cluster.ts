@@ -7,15 +7,15 @@ import { isOnlyWarning } from "../../src/core/status/cluster_state.js";
 import { type ClusterPlan, configText, HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { chownToUser } from "../../src/platform/os_user.js";
 import { cli } from "../cli/cli_run.js";
+import { recommendedCommand } from "../pg/cluster/backup_restore.js";
 import { TestCluster } from "../pg/cluster/cluster.js";
 import { type CommandResult, quorate } from "../pg/cluster/command.js";
-import { recommendedCommand } from "../pg/cluster/restored.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import { testUser } from "../pg/harness/instance.js";
-import { type Behavior, probeBehavior } from "./answers.js";
 import { Application } from "./application.js";
+import { type Behavior, probeBehavior } from "./behavior.js";
 import { type Statement, tableOf, type World } from "./part.js";
-import { runAll } from "./plain.js";
+import { runAll } from "./standalone.js";
 
 /** Far longer than any step takes on a busy machine. The deadline detects hangs and is not a performance limit. */
 export const SETTLE_TIMEOUT_MS = 120_000;

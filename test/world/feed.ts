@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { waitFor } from "../pg/cluster/waiting.js";
 import { SETTLE_TIMEOUT_MS } from "./cluster.js";
-import type { OperationContext } from "./deeds.js";
+import type { OperationContext } from "./operations.js";
 import { tableOf } from "./part.js";
 
 const PUBLICATION = "world_rows";
@@ -18,7 +18,7 @@ interface Line {
 export async function verifyFeed({ cluster, application, leader }: OperationContext): Promise<void> {
   const { names } = cluster.world;
   const create = `drop publication if exists ${PUBLICATION}; create publication ${PUBLICATION} for table ${tableOf(names)}`;
-  // Marks the DDL as a migration, in case an event trigger rejects other DDL (parts/habits.ts).
+  // Marks the DDL as a migration, in case an event trigger rejects other DDL (parts/customizations.ts).
   const migration = `do $do$ begin perform set_config('app.migration', 'on', true); ${create}; end $do$`;
   await cluster.sql(leader, [{ sql: migration }]);
   const args = [

@@ -1,10 +1,10 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { HOST } from "../../src/local_cluster/plan.js";
+import { backUp, queryRestored } from "../pg/cluster/backup_restore.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
-import { backUp, queryRestored } from "../pg/cluster/restored.js";
 import { waitFor } from "../pg/cluster/waiting.js";
-import type { OperationContext } from "./deeds.js";
+import type { OperationContext } from "./operations.js";
 import { tableOf } from "./part.js";
 
 /** Recovery requires these settings to be at least as high as on the primary. */

@@ -3,10 +3,10 @@
  * with a failover after each scenario. docs/development/testing.md lists the options. The last line of output is `N
  * passed, N failed`.
  */
-import { ALL_SCENARIOS, QUICK } from "./calendar.js";
+import { ALL_SCENARIOS, QUICK } from "./all_scenarios.js";
 import { messageOf } from "./deadline.js";
-import type { ScenarioResult } from "./entry.js";
 import { readOptions, type YearOptions } from "./options.js";
+import type { ScenarioResult } from "./result.js";
 import { planYear } from "./schedule.js";
 import { renderYear } from "./table.js";
 import { Year } from "./year.js";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import type { Scenario } from "./act.js";
+import type { Scenario } from "./scenario.js";
 
 export interface YearOptions {
   readonly seed: number;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ALL_SCENARIOS, QUICK } from "./calendar.js";
+import { ALL_SCENARIOS, QUICK } from "./all_scenarios.js";
 import { readOptions } from "./options.js";
 import { planYear } from "./schedule.js";
 

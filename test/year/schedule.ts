@@ -1,6 +1,6 @@
 import { Rng } from "../sim/world/prng.js";
-import type { Scenario } from "./act.js";
 import { drawFault, type LeaderFault } from "./failovers.js";
+import type { Scenario } from "./scenario.js";
 
 export interface PlannedScenario {
   readonly scenario: Scenario;

@@ -1,5 +1,5 @@
-import type { ScenarioResult } from "./entry.js";
-import type { BaselineFailovers } from "./plain.js";
+import type { BaselineFailovers } from "./baseline.js";
+import type { ScenarioResult } from "./result.js";
 
 const HEAD = ["scenario", "kind", "downtime", "status", "fault", "failover", "baseline", "recovery", ""] as const;
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ALL_SCENARIOS } from "./calendar.js";
+import { ALL_SCENARIOS } from "./all_scenarios.js";
 import { planYear } from "./schedule.js";
 import { Year } from "./year.js";
 

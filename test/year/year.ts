@@ -1,16 +1,16 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { expectReplayed } from "../pg/cluster/records.js";
-import type { Expectation, ScenarioContext } from "./act.js";
+import { expectReplayed } from "../pg/cluster/recordings.js";
+import { BaselineFailovers } from "./baseline.js";
+import { bootstrap, createYearCluster } from "./bootstrap.js";
 import type { YearCluster } from "./cluster.js";
 import { messageOf, withDeadline } from "./deadline.js";
-import type { ScenarioResult } from "./entry.js";
 import { failOver } from "./failovers.js";
-import { bootstrap, createYearCluster } from "./founding.js";
-import { keepPostgresLogs } from "./kept_logs.js";
 import { YearLoad } from "./load.js";
-import { BaselineFailovers } from "./plain.js";
+import { keepPostgresLogs } from "./postgres_logs.js";
+import type { ScenarioResult } from "./result.js";
+import type { Expectation, ScenarioContext } from "./scenario.js";
 import type { PlannedScenario } from "./schedule.js";
-import { UndoStack } from "./undos.js";
+import { UndoStack } from "./undo_stack.js";
 
 const SCENARIO_TIMEOUT_MS = 240_000;
 /** `status` must report a problem caused by a scenario within this time. */

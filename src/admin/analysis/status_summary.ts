@@ -1,8 +1,8 @@
 /** Lines shared by `status` and `explain`: the copies of the data, and the requests in progress. */
 
 import type { StatusJson } from "../../api/schemas.js";
-import { parseLsn } from "../../core/log/lsn.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
+import { parseLsn } from "../../core/wal/lsn.js";
 
 /** Describes which nodes hold the data. Returns null if the cluster has no witness. */
 /** A witness counts for commits and elections like any member, so it is easily mistaken for a copy of the data. */

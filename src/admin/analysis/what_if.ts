@@ -2,7 +2,7 @@
 
 import type { WhatIfJson } from "../../api/inspection_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
-import { lookUp } from "../../core/look_up.js";
+import { lookUp } from "../../core/lookup.js";
 import { satisfiedAll } from "../../core/quorum/policy.js";
 import { missingFor, suffices } from "../../core/quorum/sufficiency.js";
 import { allowsLeader } from "../../core/ruleset/policy.js";

@@ -9,7 +9,7 @@ import { isOnThisHost } from "../../config/hosts.js";
 import type { Problem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
-import { describeMemberDifferences, formatPolicyYaml } from "../../core/status/configured.js";
+import { describeMemberDifferences, formatPolicyYaml } from "../../core/status/config_drift.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { AdminContext } from "../context.js";
 import { writeLines } from "../context.js";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { PASSWORD_NOT_KNOWN } from "../../core/messages/unadopted.js";
+import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
 import { type AdminContext, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { parseJson } from "../sidecars/requests.js";

@@ -2,9 +2,9 @@
 
 import type { AdoptJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { AdoptionPlan, AdoptRequest, AdoptResult } from "../../core/messages/operators.js";
+import type { AdoptionPlan, AdoptRequest, AdoptResult } from "../../core/messages/admin_requests.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/order_client.js";
+import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { type AdminContext, type Cluster, type Prompter, type UserTerminal, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";

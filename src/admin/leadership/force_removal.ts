@@ -3,7 +3,7 @@
 import type { ForceRemovalJson } from "../../api/operation_schemas.js";
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
 import type { Policy } from "../../core/ruleset/policy.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { AdminContext, Cluster, Interrupts, TextPrompter } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { requireKnownNodes } from "../ruleset/membership.js";

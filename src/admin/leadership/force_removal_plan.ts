@@ -2,14 +2,14 @@
 
 import type { ForceRemovalJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
-import { parseLsn } from "../../core/log/lsn.js";
-import { buildRemainingRuleset } from "../../core/proposal/give_up.js";
-import { equivalenceClasses, findExtremalSets } from "../../core/quorum/alike.js";
+import { buildRemainingRuleset } from "../../core/proposal/force_remove.js";
+import { equivalenceClasses, findExtremalSets } from "../../core/quorum/equivalence_classes.js";
 import { satisfied } from "../../core/quorum/policy.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import type { NodeId, Ruleset } from "../../core/ruleset/ruleset.js";
-import { formatPolicyYaml } from "../../core/status/configured.js";
-import { describeFaultTolerance } from "../../core/status/outlook.js";
+import { formatPolicyYaml } from "../../core/status/config_drift.js";
+import { describeFaultTolerance } from "../../core/status/fault_tolerance_summary.js";
+import { parseLsn } from "../../core/wal/lsn.js";
 import { describeSets, rulesetsFromStatus } from "../analysis/what_if.js";
 import type { StatusResponse } from "../sidecars/status_query.js";
 

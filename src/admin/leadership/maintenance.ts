@@ -2,8 +2,8 @@
 
 import type { StatusJson } from "../../api/schemas.js";
 import { membersOf, type NodeConfig } from "../../config/cluster_config.js";
-import type { RulesetChangeRequest } from "../../core/messages/operators.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import type { RulesetChangeRequest } from "../../core/messages/admin_requests.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { whatIf } from "../analysis/what_if.js";
 import type { AdminContext, Cluster, UserTerminal } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";

@@ -5,7 +5,7 @@ import type { PauseJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { requireClientTls } from "../sidecars/certificates.js";

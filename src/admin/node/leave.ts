@@ -2,8 +2,8 @@
 
 import type { LeaveJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { parseLsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import type { AdminContext } from "../context.js";
 import { type Prompter, writeLines } from "../context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../errors.js";

@@ -3,7 +3,7 @@ import { access, mkdir, readdir } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { shellQuote } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_quote.js";
 
 /**
  * Other users may traverse but not list the directory, because PostgreSQL runs as another user if the sidecar is root.

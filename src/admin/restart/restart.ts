@@ -2,10 +2,10 @@
 
 import type { RestartJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { RestartResult } from "../../core/messages/operators.js";
+import type { RestartResult } from "../../core/messages/admin_requests.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { formatPendingSettings, pendingSettings } from "../analysis/pending_settings.js";
 import type { AdminContext, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";

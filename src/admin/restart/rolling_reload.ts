@@ -4,7 +4,7 @@ import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { pendingSettings, unavailableMembers } from "../analysis/pending_settings.js";
 import { diffConfigs } from "../configuration/differences.js";
 import { fetchRunningConfig } from "../configuration/running_config.js";

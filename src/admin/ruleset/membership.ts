@@ -3,10 +3,10 @@
 import type { MembershipJson } from "../../api/ruleset_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import { validateRuleset } from "../../core/quorum/fault_of_rules.js";
+import { validateRuleset } from "../../core/quorum/validate_ruleset.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
-import { describeFaultTolerance, rulesetFromStatus } from "../../core/status/outlook.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import { describeFaultTolerance, rulesetFromStatus } from "../../core/status/fault_tolerance_summary.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { BOOTSTRAPPED_HINT } from "../analysis/warnings.js";
 import type { AdminContext, Cluster, Interrupts, UserTerminal } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";

@@ -4,8 +4,8 @@
  */
 
 import type { StatusJson } from "../../api/schemas.js";
-import type { RulesetChangeRequest } from "../../core/messages/operators.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import type { RulesetChangeRequest } from "../../core/messages/admin_requests.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { AdminContext, Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { requestCause } from "../sidecars/requests.js";

@@ -1,8 +1,8 @@
 /** Changes the durability policy, optionally together with the members. */
 
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
-import type { MemberUpdate, RulesetChangePlan, RulesetChangeRequest } from "../../core/messages/operators.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../transport/order_client.js";
+import type { MemberUpdate, RulesetChangePlan, RulesetChangeRequest } from "../../core/messages/admin_requests.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../context.js";
 import { requestCause } from "../sidecars/requests.js";
 import { findLeader, type Outcome, type RulesetChangeOptions, requestRulesetChange } from "./change.js";

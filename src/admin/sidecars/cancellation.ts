@@ -1,14 +1,14 @@
 /** Cancels requests in progress, on Ctrl-C or with `quorate cancel`. */
 
 import type { CancelJson } from "../../api/operation_schemas.js";
-import type { CancelResult } from "../../core/messages/operators.js";
+import type { CancelResult } from "../../core/messages/admin_requests.js";
 import { withTimeout } from "../../platform/polling.js";
 import {
   ADMIN_CALLS,
   type AdminRequestReply,
   type AdminRequestTarget,
   sendAdminRequest,
-} from "../../transport/order_client.js";
+} from "../../transport/admin_request_client.js";
 import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { requestTarget } from "./requests.js";

@@ -3,9 +3,9 @@
 import { hostname } from "node:os";
 import type { Refusal } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import type { AdminRefusal } from "../../core/messages/operators.js";
+import type { AdminRefusal } from "../../core/messages/admin_requests.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import type { AdminRequestTarget } from "../../transport/order_client.js";
+import type { AdminRequestTarget } from "../../transport/admin_request_client.js";
 import type { AdminContext } from "../context.js";
 import { EXIT, type ExitCode } from "../errors.js";
 

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { nearestWord } from "../../core/nearest_word.js";
-import { shellQuote } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_quote.js";
 
 /** The cluster and node names from the configuration; null and empty without one. */
 export interface KnownNames {

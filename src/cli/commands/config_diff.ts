@@ -7,7 +7,7 @@ import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import type { ConfigDiffJson } from "../../api/inspection_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
-import { shellQuote } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_quote.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";

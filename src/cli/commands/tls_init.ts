@@ -6,7 +6,7 @@ import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
 import { errorMessage } from "../../platform/errors.js";
-import type { CertificateDirResult, IssuedCertificate } from "../../tls/folder.js";
+import type { CertificateDirResult, IssuedCertificate } from "../../tls/certificate_dir.js";
 import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { renderTable, writeJson } from "../output/render.js";
@@ -71,7 +71,7 @@ async function tlsInit(context: CliContext, options: InitOptions): Promise<void>
   const nodes = options.node ?? (options.pooler === true ? [] : undefined);
   const members = [...certificateSubjects(context, config, nodes), ...pooler];
   // Imported lazily, because the module is large and no other command needs it.
-  const { writeCertificateDir } = await import("../../tls/folder.js");
+  const { writeCertificateDir } = await import("../../tls/certificate_dir.js");
   const { cluster } = config;
   const { renew = false, days } = options;
   const result = await writeCertificateDir({ dir, cluster, members, renew, days, nowMs: Date.now() }).catch(

@@ -2,7 +2,7 @@
 
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
-import { operatorReason } from "../../core/messages/operators.js";
+import { operatorReason } from "../../core/messages/admin_requests.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 

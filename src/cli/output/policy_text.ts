@@ -1,16 +1,16 @@
 /** The plan of a ruleset change: the required replicas and tolerated failures before, during and after it. */
 
 import type { PolicyJson } from "../../api/ruleset_schemas.js";
+import type { RulesetChangePlan } from "../../core/messages/admin_requests.js";
 import type { EnforcedSetting } from "../../core/messages/informational.js";
-import type { RulesetChangePlan } from "../../core/messages/operators.js";
 import {
   type FailureScenario,
   failureScenarios,
   faultToleranceOf,
   jointToleratedFailures,
-} from "../../core/quorum/survival.js";
+} from "../../core/quorum/fault_tolerance.js";
 import { type Member, type NodeId, priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";
-import { formatMemberSettings, formatPolicyYaml } from "../../core/status/configured.js";
+import { formatMemberSettings, formatPolicyYaml } from "../../core/status/config_drift.js";
 import { renderFields, renderTable } from "./render.js";
 
 type PlanJson = NonNullable<PolicyJson["plan"]>;

@@ -7,7 +7,7 @@ import type { StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
-import { formatPolicyYaml } from "../../core/status/configured.js";
+import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";

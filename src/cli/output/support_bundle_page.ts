@@ -14,9 +14,9 @@ import {
   HATCH_PATTERNS,
   PAGE_STYLE,
 } from "../../drawing/markup.js";
-import { buildTimeline, earliestMs, recentSpan } from "../../drawing/past.js";
 import { describeFaultTolerance, drawPolicy } from "../../drawing/policy.js";
-import type { HostInfo } from "../../telemetry/machine.js";
+import { buildTimeline, earliestMs, recentSpan } from "../../drawing/timeline.js";
+import type { HostInfo } from "../../telemetry/host_info.js";
 
 /** The other contents of the bundle, as text. */
 export interface Texts {

@@ -11,10 +11,7 @@
  */
 
 import { PENDING_CALLS_MAX, TERM_REAL_MAX } from "../limits.js";
-import { contains } from "../log/history.js";
-import { formatLsn } from "../log/lsn.js";
-import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE, type Term } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import {
   type FollowRequest,
   type NodeStatus,
@@ -25,20 +22,23 @@ import {
   type Sender,
   sameAttempt,
 } from "../messages/nodes.js";
-import { effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { StepContext } from "../state/step_context.js";
+import { becomeLeader, stepDown } from "../term/leadership.js";
 import { unexpiredGrants } from "../term/lease_granted.js";
 import { beginLease } from "../term/lease_held.js";
-import { becomeLeader, stepDown } from "../term/office.js";
 import { takeoverBlocker } from "../view/adoption.js";
-import { isRelocating } from "../view/copied.js";
 import { isExcessiveTerm } from "../view/leaders.js";
+import { isAbstaining } from "../view/leadership.js";
 import { isForceRemovedIn, isMember, mayLeadTerm } from "../view/membership.js";
-import { isAbstaining } from "../view/office.js";
 import { allPeerRecords } from "../view/peers.js";
 import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
+import { isRelocating } from "../view/relocation.js";
 import { bootstrapText, hasLostData, hasVote, isBootstrapDisabled, systemIdMismatch } from "../view/self.js";
-import { startRelocation } from "./copied.js";
+import { contains } from "../wal/history.js";
+import { formatLsn } from "../wal/lsn.js";
+import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE, type Term } from "../wal/position.js";
+import { startRelocation } from "./relocation.js";
 
 const DUPLICATE_INSTANCE_REASON = "data_dir was copied, and another instance of the node may still be able to vote";
 

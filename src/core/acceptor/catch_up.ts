@@ -8,13 +8,13 @@
  */
 
 import { PENDING_CALLS_MAX } from "../limits.js";
-import { comparePositions, formatPosition } from "../log/position.js";
 import type { CatchUpRequest, RefusalCode, Sender } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
-import { restartReasonForRecruitment } from "../view/end_of_log.js";
 import { finalPositionOf } from "../view/postgres.js";
 import { hasVote, systemIdMismatch } from "../view/self.js";
+import { restartReasonForRecruitment } from "../view/wal_end.js";
+import { comparePositions, formatPosition } from "../wal/position.js";
 import { refuse } from "./acceptor.js";
 
 export function onCatchUp(ctx: StepContext, call: string, from: Sender, request: CatchUpRequest): void {

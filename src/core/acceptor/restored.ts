@@ -11,15 +11,15 @@
  */
 
 import { TERM_REAL_MAX } from "../limits.js";
-import { formatLsn } from "../log/lsn.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { PeerRecord } from "../messages/nodes.js";
 import { hasLostPromise, LOCATION_SUPERSEDED, withPromise } from "../state/durable.js";
 import type { StepContext } from "../state/step_context.js";
-import { stepDown } from "../term/office.js";
-import { isNewerRelocation, isRelocating, relocationOf } from "../view/copied.js";
+import { stepDown } from "../term/leadership.js";
 import { isVoteUnsafe, peersHaveLeader } from "../view/electability.js";
 import { isFresh } from "../view/peers.js";
+import { isNewerRelocation, isRelocating, relocationOf } from "../view/relocation.js";
+import { formatLsn } from "../wal/lsn.js";
 import { cancelClone, failPendingRecruits } from "./acceptor.js";
 
 /** Handles a peer's record of this node's promise. If this node has no such promise, it runs on an older snapshot. */

@@ -1,15 +1,15 @@
 /** Handles `Recruit` replies from nodes with replay lag (docs/development/protocol.md#replay-lag). */
 
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
-import { comparePositions } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import { isReplayed } from "../proposal/decide.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
-import { decideOnReplies } from "./answers.js";
+import { comparePositions } from "../wal/position.js";
+import { decideOnReplies } from "./election.js";
 
 /**
  * Whether the next reply of node `id` may be unreplayed. A forced removal reads the rulesets of every remaining member.

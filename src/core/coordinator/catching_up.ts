@@ -3,17 +3,17 @@
  * the newest WAL from a node that cannot or should not lead, or that has replay lag.
  */
 
-import { formatPosition } from "../log/position.js";
 import type { Unreachable } from "../messages/events.js";
 import type { CatchUpRequest, CatchUpResult } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
-import { candidateRule, candidateRuleEndsMs } from "../orders/failover.js";
+import { candidateRule, candidateRuleEndsMs } from "../operations/failover.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { CatchingUp, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
-import { abandonElection, decideOnReplies, isElectionSuperseded } from "./answers.js";
+import { formatPosition } from "../wal/position.js";
 import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesetsAtPosition } from "./awaiting_replay.js";
+import { abandonElection, decideOnReplies, isElectionSuperseded } from "./election.js";
 import { sendPromote } from "./promoting.js";
 
 /** Promotes the candidate, after it has replayed its WAL and caught up if necessary. */

@@ -7,24 +7,30 @@
  * its attempt, or when `Promote` has been sent.
  */
 
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
-import { findAdoptionBlocker } from "../orders/adopt.js";
-import { candidateRule, requestedElection } from "../orders/failover.js";
-import { decideCached } from "../proposal/decide_again.js";
-import { predictReplies, rankOf } from "../proposal/from_statuses.js";
+import { findAdoptionBlocker } from "../operations/adopt.js";
+import { candidateRule, requestedElection } from "../operations/failover.js";
+import { decideCached } from "../proposal/decision_cache.js";
+import { predictReplies, rankOf } from "../proposal/pre_vote.js";
 import { hasPassed, leaderlessSinceMs } from "../state/clock.js";
 import type { Election } from "../state/election.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { stepDown } from "../term/office.js";
+import { stepDown } from "../term/leadership.js";
 import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } from "../view/blocked.js";
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
+import { waitsForQuorum } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
-import { waitsForQuorum } from "../view/office.js";
-import { electionDelayFactor, electionsKeepFailing, isAwaited, mayBeBusy, timeoutFactor } from "../view/patience.js";
 import { hasVote } from "../view/self.js";
+import {
+  electionDelayFactor,
+  electionsKeepFailing,
+  isAwaited,
+  mayBeBusy,
+  timeoutFactor,
+} from "../view/timeout_scaling.js";
+import { TERM_NONE } from "../wal/position.js";
 import { advanceCatchingUp } from "./catching_up.js";
 import { reasonToEndOwnTerm } from "./own_term.js";
 import { advancePromoting } from "./promoting.js";

@@ -1,11 +1,11 @@
 /** Determines which leases of earlier leaders a new leader must wait for (docs/development/protocol.md#leases). */
 
-import { TERM_NONE, type Term } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { RecruitReply, RemainingLease } from "../messages/nodes.js";
-import { effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Recruiting } from "../state/election.js";
+import { TERM_NONE, type Term } from "../wal/position.js";
 
 /**
  * The leases that recruited nodes granted to earlier leaders. Each is measured from the arrival of the reply, which

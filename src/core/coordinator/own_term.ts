@@ -11,9 +11,9 @@ import type { Leading } from "../state/leading.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { leaseWaitMs } from "../term/lease_held.js";
-import { waitsForQuorum } from "../view/office.js";
-import { timeoutFactor } from "../view/patience.js";
+import { waitsForQuorum } from "../view/leadership.js";
 import { isFresh } from "../view/peers.js";
+import { timeoutFactor } from "../view/timeout_scaling.js";
 
 export function reasonToEndOwnTerm(ctx: StepContext): Suspicion | null {
   const { leading } = ctx.volatile;

@@ -1,9 +1,7 @@
 /** The promotion stage: the coordinator sends `Promote`, and waits until the candidate is established or has failed. */
 
 import { establishWithinMs } from "../lease_bounds.js";
-import { formatLsn } from "../log/lsn.js";
-import { comparePositions, TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Unreachable } from "../messages/events.js";
 import type { ElectionPhases } from "../messages/informational.js";
 import { type PromoteRequest, type PromoteResult, type RecruitReply, sameAttempt } from "../messages/nodes.js";
@@ -11,10 +9,12 @@ import { memberAmong, memberOf, type NodeId, priorityOf } from "../ruleset/rules
 import { hasPassed } from "../state/clock.js";
 import type { Promoting, Proposal, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
-import { earlyConnectPosition } from "../term/office.js";
+import { earlyConnectPosition } from "../term/leadership.js";
 import { knownLeader } from "../view/leaders.js";
-import { mayBeBusy, timeoutFactor } from "../view/patience.js";
-import { abandonElection, electorate } from "./answers.js";
+import { mayBeBusy, timeoutFactor } from "../view/timeout_scaling.js";
+import { formatLsn } from "../wal/lsn.js";
+import { comparePositions, TERM_NONE } from "../wal/position.js";
+import { abandonElection, electorate } from "./election.js";
 import { leasesToAwait } from "./leases_to_await.js";
 
 export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Proposal): void {

@@ -1,12 +1,11 @@
 /** The recruitment stage: one attempt at a term, until the replies are sufficient or another attempt outbids it. */
 
-import { comparePositions, TERM_FIRST, TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Unreachable } from "../messages/events.js";
 import { type RecruitRequest, type RecruitResult, type Refusal, sameAttempt } from "../messages/nodes.js";
-import { canElectWithoutSelf } from "../orders/failover.js";
+import { canElectWithoutSelf } from "../operations/failover.js";
 import { isReplayed } from "../proposal/decide.js";
-import { isUp } from "../proposal/from_statuses.js";
+import { isUp } from "../proposal/pre_vote.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Recruiting } from "../state/election.js";
@@ -15,9 +14,10 @@ import type { StepContext } from "../state/step_context.js";
 import { canOutbid, highestTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
 import { isFresh, peerRecordOf } from "../view/peers.js";
-import { abandonElection, decideOnReplies, electorate, isElectionSuperseded } from "./answers.js";
+import { comparePositions, TERM_FIRST, TERM_NONE } from "../wal/position.js";
 import { acceptsUnreplayed, anyNodeHasReplayLag, hasReplayed, withRecruitDue } from "./awaiting_replay.js";
 import { executeProposal } from "./catching_up.js";
+import { abandonElection, decideOnReplies, electorate, isElectionSuperseded } from "./election.js";
 
 export function startElection(ctx: StepContext, reason: Suspicion, failedAttempts: number): void {
   const { timings } = ctx.config;

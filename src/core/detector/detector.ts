@@ -8,16 +8,16 @@
  */
 
 import { establishWithinMs } from "../lease_bounds.js";
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, isLeaderlessFor, isUnresponsiveFor, lastContactMsOf, leaderlessSinceMs } from "../state/clock.js";
 import type { Peer, State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { hasActiveLeader, isExpectedBack, type KnownLeader, knownLeader } from "../view/leaders.js";
 import { membersWithStatus } from "../view/membership.js";
-import { busyPeerTimeoutMs, timeoutFactor } from "../view/patience.js";
 import { isFresh } from "../view/peers.js";
+import { busyPeerTimeoutMs, timeoutFactor } from "../view/timeout_scaling.js";
+import { TERM_NONE } from "../wal/position.js";
 
 /** Tracks whether an active leader is observed, and when one was last observed. */
 export function trackLeader(ctx: StepContext): void {

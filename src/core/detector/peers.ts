@@ -4,8 +4,7 @@
  */
 
 import { TERM_REAL_MAX } from "../limits.js";
-import { TERM_NONE } from "../log/position.js";
-import { lookUp, withEntry } from "../look_up.js";
+import { lookUp, withEntry } from "../lookup.js";
 import {
   type NodeStatus,
   type PeerRecord,
@@ -14,13 +13,14 @@ import {
   SIDECAR_START_UNKNOWN,
 } from "../messages/nodes.js";
 import { type Incarnation, memberOf, type NodeId } from "../ruleset/ruleset.js";
-import { sameFields } from "../same_items.js";
+import { sameFields } from "../shallow_equal.js";
 import { hasLostPromise } from "../state/durable.js";
 import type { Peer } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isNewerRelocation, relocationOf } from "../view/copied.js";
 import { mayCoordinate, newestTrustedRulesets } from "../view/membership.js";
-import { isAwaited } from "../view/patience.js";
+import { isNewerRelocation, relocationOf } from "../view/relocation.js";
+import { isAwaited } from "../view/timeout_scaling.js";
+import { TERM_NONE } from "../wal/position.js";
 
 /**
  * Tracks and logs whether this node is a member. A node in no ruleset in effect is an observer or was removed. It

@@ -4,7 +4,7 @@ import { withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { sameRuleset } from "../ruleset/ruleset.js";
 import type { Leading } from "../state/leading.js";
-import { requiredSyncStandbyNames } from "../view/office.js";
+import { requiredSyncStandbyNames } from "../view/leadership.js";
 
 /**
  * Asserts the part of I7 that a leader can observe (docs/development/protocol.md#i7): a ruleset is decided only under

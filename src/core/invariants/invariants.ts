@@ -2,7 +2,7 @@ import { assert } from "../assert.js";
 import type { Durable } from "../state/durable.js";
 import type { State } from "../state/state.js";
 import { awaitedLeases } from "../term/lease_held.js";
-import { isRelocating } from "../view/copied.js";
+import { isRelocating } from "../view/relocation.js";
 import { checkChange } from "./change.js";
 
 /**

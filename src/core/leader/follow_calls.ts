@@ -1,6 +1,6 @@
 /** The leader's `Follow` calls. */
 
-import { lookUp, withEntry } from "../look_up.js";
+import { lookUp, withEntry } from "../lookup.js";
 import type { Unreachable } from "../messages/events.js";
 import type { FollowRequest, FollowResult } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
@@ -8,8 +8,8 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
-import { earlyConnectPosition } from "../term/office.js";
-import { isStaleInstance } from "../view/copied.js";
+import { earlyConnectPosition } from "../term/leadership.js";
+import { isStaleInstance } from "../view/relocation.js";
 import { followersToServe } from "./followers.js";
 import { servedIncarnation } from "./slots.js";
 

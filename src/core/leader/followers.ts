@@ -4,7 +4,7 @@
  */
 
 import { OBSERVERS_MAX } from "../limits.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import { followersOf } from "../ruleset/members.js";
 import { findConflictingName } from "../ruleset/node_names.js";
 import type { NodeId } from "../ruleset/ruleset.js";

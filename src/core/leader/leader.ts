@@ -8,29 +8,29 @@
  */
 
 import { assert } from "../assert.js";
-import { type Lsn, maxLsn } from "../log/lsn.js";
-import { isEmptyPosition, TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Observation, OpId } from "../messages/postgres.js";
-import { stepDownGracefully } from "../orders/switchover.js";
+import { stepDownGracefully } from "../operations/switchover.js";
 import { quorumLsn } from "../quorum/policy.js";
 import { followerName } from "../quorum/sync_standby_names.js";
-import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { compareNumbers, type NodeId, type RulesetRecord, sameRuleset } from "../ruleset/ruleset.js";
-import { reuseIfEqual } from "../same_items.js";
+import { reuseIfEqual } from "../shallow_equal.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading, SenderState } from "../state/leading.js";
 import { type StepContext, updateLeading } from "../state/step_context.js";
 import { mayBeEstablished } from "../term/lease_held.js";
 import { canOutbid } from "../view/leaders.js";
-import { isSwitchingOver, requiredSyncStandbyNames } from "../view/office.js";
+import { isSwitchingOver, requiredSyncStandbyNames } from "../view/leadership.js";
 import { isFresh } from "../view/peers.js";
+import { type Lsn, maxLsn } from "../wal/lsn.js";
+import { isEmptyPosition, TERM_NONE } from "../wal/position.js";
 import { advanceChange, onChangeRecord } from "./change/change.js";
-import { countedFollowers, updateSenderState } from "./counted.js";
 import { sendFollow } from "./follow_calls.js";
 import { followersToServe } from "./followers.js";
 import { replaceWiped } from "./replace_wiped.js";
 import { admitNewIncarnations, reconcileSlots } from "./slots.js";
+import { countedFollowers, updateSenderState } from "./sync_standbys.js";
 
 /** The first checkpoint after the promotion is complete, so other nodes may now rewind from this leader. */
 export function onCheckpointed(ctx: StepContext, op: OpId): void {

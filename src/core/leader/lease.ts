@@ -13,9 +13,9 @@ import type { Leading } from "../state/leading.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
+import { stepDown } from "../term/leadership.js";
+import { servesUntilMs } from "../term/lease_deadlines.js";
 import { awaitedLeases, holdsLease, leaseRulesets, missingGrantors, mustFenceAtMs } from "../term/lease_held.js";
-import { servesUntilMs } from "../term/lease_limits.js";
-import { stepDown } from "../term/office.js";
 import { hasActiveLeader, knownLeader } from "../view/leaders.js";
 
 /** Steps down if the lease has expired. */

@@ -7,11 +7,10 @@
  * and then leaves the election to them for a while.
  */
 
-import { formatLsn } from "../log/lsn.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { ProbeKind, ProbeReport } from "../messages/probes.js";
 import { decide } from "../proposal/decide.js";
-import { byRank, predictReplies } from "../proposal/from_statuses.js";
+import { byRank, predictReplies } from "../proposal/pre_vote.js";
 import { satisfiedAll } from "../quorum/policy.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId } from "../ruleset/ruleset.js";
@@ -20,9 +19,10 @@ import { hasPassed } from "../state/clock.js";
 import type { NodeReply } from "../state/election.js";
 import type { Leading, ProbeFailure } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
-import { stepDown } from "../term/office.js";
+import { stepDown } from "../term/leadership.js";
 import { PROBE_KINDS, probedAs, probeProblem, refusesConnections } from "../view/health.js";
-import { isConnected } from "../view/office.js";
+import { isConnected } from "../view/leadership.js";
+import { formatLsn } from "../wal/lsn.js";
 import { rollBackChange } from "./lease.js";
 
 const NEW_LEADER_STALL_FACTOR = 4;

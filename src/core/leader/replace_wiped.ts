@@ -1,5 +1,5 @@
 import { LAG_CAUGHT_UP_BYTES } from "../limits.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Member } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";

@@ -6,7 +6,7 @@
  * it has its own slot.
  */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";

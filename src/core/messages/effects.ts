@@ -1,4 +1,5 @@
 import type { NodeId } from "../ruleset/ruleset.js";
+import type { AdoptResult, CancelResult, ChangeResult, PauseResult, RestartResult } from "./admin_requests.js";
 import type {
   CatchUpRequest,
   CatchUpResult,
@@ -10,7 +11,6 @@ import type {
   RecruitRequest,
   RecruitResult,
 } from "./nodes.js";
-import type { AdoptResult, CancelResult, ChangeResult, PauseResult, RestartResult } from "./operators.js";
 import type { OpId, PostgresAction } from "./postgres.js";
 
 /**

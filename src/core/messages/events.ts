@@ -1,5 +1,12 @@
 import type { NodeId } from "../ruleset/ruleset.js";
 import type {
+  AdoptRequest,
+  CancelRequest,
+  HandoverRequest,
+  RestartRequest,
+  RulesetChangeRequest,
+} from "./admin_requests.js";
+import type {
   CatchUpRequest,
   CatchUpResult,
   FollowRequest,
@@ -11,13 +18,6 @@ import type {
   RecruitResult,
   Sender,
 } from "./nodes.js";
-import type {
-  AdoptRequest,
-  CancelRequest,
-  HandoverRequest,
-  RestartRequest,
-  RulesetChangeRequest,
-} from "./operators.js";
 import type { Pooler } from "./poolers.js";
 import type { PostgresReport, RunningPostgres } from "./postgres.js";
 import type { ProbeReport } from "./probes.js";

@@ -1,7 +1,7 @@
 /** The parts of a status that are for display only and affect no decision. */
 
-import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
+import type { Term } from "../wal/position.js";
 
 /** A ruleset change in progress. */
 export interface ChangeSummary {

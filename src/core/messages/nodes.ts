@@ -3,13 +3,13 @@
  * messages, other clusters and other protocol versions.
  */
 
-import type { History } from "../log/history.js";
-import type { Lsn } from "../log/lsn.js";
-import type { Position, Term } from "../log/position.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
+import type { History } from "../wal/history.js";
+import type { Lsn } from "../wal/lsn.js";
+import type { Position, Term } from "../wal/position.js";
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, Findings } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem, RejoinFacts } from "./postgres_facts.js";
-import type { UnmanagedPostgres } from "./unadopted.js";
+import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /**
  * One coordinator's try at a term. Each attempt has a new nonce, so a restarted coordinator cannot continue an earlier

@@ -1,8 +1,8 @@
-import type { History } from "../log/history.js";
-import type { Lsn } from "../log/lsn.js";
-import type { Position, Term } from "../log/position.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
+import type { History } from "../wal/history.js";
+import type { Lsn } from "../wal/lsn.js";
+import type { Position, Term } from "../wal/position.js";
 import type { Findings } from "./informational.js";
 import type {
   CopyProgress,
@@ -13,7 +13,7 @@ import type {
   RestartRecord,
   WalDamage,
 } from "./postgres_facts.js";
-import type { UnmanagedPostgres } from "./unadopted.js";
+import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** Identifies an operation on the local PostgreSQL server. The operation's report carries the same number. */
 export type OpId = number;

@@ -2,9 +2,9 @@
  * What the PostgreSQL adapter reports besides WAL positions, such as rejoin progress and settings pending a restart.
  */
 
-import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
-import type { UnmanagedPostgres } from "./unadopted.js";
+import type { Term } from "../wal/position.js";
+import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** How this node rejoined, or is rejoining. For display only. */
 export interface RejoinFacts {

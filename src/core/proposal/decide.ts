@@ -9,10 +9,9 @@
  * n2.
  */
 
-import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../log/position.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { meetsCandidacy, missingFor, revokes } from "../quorum/sufficiency.js";
-import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import {
   BOOTSTRAP_DISABLED,
   type InitialRuleset,
@@ -23,6 +22,7 @@ import {
   type RulesetNumber,
 } from "../ruleset/ruleset.js";
 import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
+import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
 /**

@@ -5,10 +5,11 @@
  * term that any reachable node has promised, and the unreachable nodes are too few to have acknowledged a commit on
  * their own.
  */
-import { comparePositions, formatPosition, type Position, type Term } from "../log/position.js";
+
 import { revokes } from "../quorum/sufficiency.js";
-import { effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
+import { comparePositions, formatPosition, type Position, type Term } from "../wal/position.js";
 
 /** What another node's sidecar reports. */
 export interface ReachableNode {

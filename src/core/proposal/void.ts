@@ -1,5 +1,5 @@
-import type { EffectiveRulesets } from "../ruleset/in_force.js";
-import { effectiveRulesetsOf } from "../ruleset/in_force.js";
+import type { EffectiveRulesets } from "../ruleset/effective_rulesets.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { compareNumbers, memberOf, sameRuleset } from "../ruleset/ruleset.js";
 import type { NodeReply } from "../state/election.js";

@@ -10,10 +10,10 @@
 
 import { followersOf, type LiveIncarnations, withLiveIncarnations } from "../ruleset/members.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
-import { countCombinations, countsUpTo, equivalenceClasses } from "./alike.js";
-import { requiredAcks } from "./copies_needed.js";
+import { countCombinations, countsUpTo, equivalenceClasses } from "./equivalence_classes.js";
+import { binomial, greedySetting, isBetter, rankSetting, type SettingRank } from "./greedy_setting.js";
 import { satisfiedAll } from "./policy.js";
-import { binomial, greedySetting, isBetter, rankSetting, type SettingRank } from "./setting_by_steps.js";
+import { requiredAcks } from "./required_acks.js";
 
 /** `ANY need (followers)`: a commit returns once any `need` of these followers have flushed it. */
 export interface SyncStandbyRule {

@@ -1,8 +1,8 @@
-import { LSN_ZERO, type Lsn } from "../log/lsn.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import { type LiveIncarnations, withLiveIncarnations } from "../ruleset/members.js";
 import { type Rule, ruleFor, type Selector } from "../ruleset/policy.js";
 import { type Member, memberOf, type NodeId, type Ruleset } from "../ruleset/ruleset.js";
+import { LSN_ZERO, type Lsn } from "../wal/lsn.js";
 
 /**
  * The only definition of durability: whether copies on `holders` are sufficient under this leader. Commits, the quorum

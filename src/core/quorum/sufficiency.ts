@@ -1,7 +1,7 @@
 /** Whether a recruitment is sufficient for an election (docs/development/protocol.md#sufficient-recruitments). */
 
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
-import { equivalenceClasses, findExtremalSets } from "./alike.js";
+import { equivalenceClasses, findExtremalSets } from "./equivalence_classes.js";
 import { satisfied } from "./policy.js";
 
 /**

@@ -1,7 +1,7 @@
 /** Formats and parses `synchronous_standby_names` (docs/development/protocol.md#commits). */
 
-import type { Term } from "../log/position.js";
 import type { NodeId } from "../ruleset/ruleset.js";
+import type { Term } from "../wal/position.js";
 import type { SyncStandbyRule } from "./enforcement.js";
 
 /**

@@ -4,7 +4,7 @@
  * incarnation.
  */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset } from "./ruleset.js";
 import { memberAmong } from "./ruleset.js";
 

@@ -1,6 +1,6 @@
 /** The durability policy, in the format shared by configuration files, messages, the WAL and `quorate status`. */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeId } from "./node_names.js";
 
 /**

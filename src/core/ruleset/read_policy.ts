@@ -1,11 +1,11 @@
 /** Parses a policy from a configuration file, message or WAL record, and expands presets. */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import { nearestWord } from "../nearest_word.js";
 import { isNodeName, NODE_NAME_HINT } from "./node_names.js";
-import { type PolicySuggestion, suggestForKey, suggestForWord } from "./policies_elsewhere.js";
 import type { Path, Policy, Rule, Selector } from "./policy.js";
 import { withSecondCopy } from "./policy.js";
+import { type PolicySuggestion, suggestForKey, suggestForWord } from "./policy_suggestions.js";
 
 export type PolicyParseResult =
   | { readonly ok: true; readonly policy: Policy }

@@ -1,5 +1,5 @@
-import type { Term } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
+import type { Term } from "../wal/position.js";
 import type { NodeId } from "./node_names.js";
 import { type Policy, policyText } from "./policy.js";
 

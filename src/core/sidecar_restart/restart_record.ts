@@ -5,12 +5,12 @@
  * the sidecar dies during an effect, the record already shows whether the next sidecar may resume the term.
  */
 
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { RestartRecord } from "../messages/postgres_facts.js";
 import type { State } from "../state/state.js";
-import { mustFenceWithinMs, watchdogTimeoutMs } from "../term/lease_limits.js";
-import { isSwitchingOver } from "../view/office.js";
+import { mustFenceWithinMs, watchdogTimeoutMs } from "../term/lease_deadlines.js";
+import { isSwitchingOver } from "../view/leadership.js";
+import { TERM_NONE } from "../wal/position.js";
 
 /** Null on a node that is not the leader, and for a term that the next sidecar must not resume. */
 export function restartRecordOf(state: State, untilMs: number): RestartRecord | null {

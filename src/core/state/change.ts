@@ -1,8 +1,8 @@
-import type { Lsn } from "../log/lsn.js";
-import type { AdminRefusal } from "../messages/operators.js";
+import type { AdminRefusal } from "../messages/admin_requests.js";
 import type { LiveIncarnations, NodeIdentity } from "../ruleset/members.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
+import type { Lsn } from "../wal/lsn.js";
 
 /** The requested ruleset, after the leader has resolved the request against the current one. */
 export interface RequestedRuleset {

@@ -1,6 +1,6 @@
 /** Timeout checks against the clock of the current step. */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Peer, State, Volatile } from "./state.js";
 

@@ -1,9 +1,9 @@
 import { PROMISES_KEPT, TERM_REAL_MAX } from "../limits.js";
-import type { Term } from "../log/position.js";
-import { TERM_NONE } from "../log/position.js";
 import type { Attempt, Pause, PromiseRecord, Relocation } from "../messages/nodes.js";
 import { NEVER_PAUSED, SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
+import type { Term } from "../wal/position.js";
+import { TERM_NONE } from "../wal/position.js";
 
 /** The contents of the state file: everything that must survive a crash. */
 export interface Durable {

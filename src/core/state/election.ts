@@ -1,8 +1,8 @@
-import type { Lsn } from "../log/lsn.js";
-import type { Position, Term } from "../log/position.js";
 import type { Attempt, Blocked, CatchUpRequest, PromoteRequest, RecruitReply, Refusal } from "../messages/nodes.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
+import type { Lsn } from "../wal/lsn.js";
+import type { Position, Term } from "../wal/position.js";
 
 /** The election that this node is coordinating, or the delay before the next one. */
 export type Election =

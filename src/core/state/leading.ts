@@ -1,12 +1,12 @@
-import type { History } from "../log/history.js";
-import type { Lsn } from "../log/lsn.js";
-import { LSN_ZERO } from "../log/lsn.js";
-import type { Term } from "../log/position.js";
-import { TERM_NONE } from "../log/position.js";
 import type { CatchUpEnd, PromoteRequest } from "../messages/nodes.js";
 import type { OpId, WalSenderInfo } from "../messages/postgres.js";
 import type { ProbeKind } from "../messages/probes.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
+import type { History } from "../wal/history.js";
+import type { Lsn } from "../wal/lsn.js";
+import { LSN_ZERO } from "../wal/lsn.js";
+import type { Term } from "../wal/position.js";
+import { TERM_NONE } from "../wal/position.js";
 import type { LeaderRulesetState } from "./change.js";
 
 /** The state of a leader in its term. */

@@ -1,8 +1,8 @@
 import { holdMs } from "../lease_bounds.js";
-import type { Term } from "../log/position.js";
-import { TERM_NONE } from "../log/position.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 import type { Timings } from "../timings.js";
+import type { Term } from "../wal/position.js";
+import { TERM_NONE } from "../wal/position.js";
 import type { Durable } from "./durable.js";
 
 /**

@@ -1,6 +1,3 @@
-import type { Lsn } from "../log/lsn.js";
-import type { Position, Term } from "../log/position.js";
-import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { OpId } from "../messages/postgres.js";
 import type {
@@ -11,8 +8,11 @@ import type {
   StartupData,
   WalDamage,
 } from "../messages/postgres_facts.js";
-import type { UnmanagedPostgres } from "../messages/unadopted.js";
+import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
+import type { Lsn } from "../wal/lsn.js";
+import type { Position, Term } from "../wal/position.js";
+import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 
 export interface Receiver {
   readonly leader: NodeId;
@@ -66,7 +66,7 @@ export interface LocalPostgres {
   readonly clientAccess: "shut" | "open";
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
   readonly retryAtMs: number;
-  /** The latest time at which a failed primary is restarted. See `delaysRestart` in `keeper/keeper.ts`. */
+  /** The latest time at which a failed primary is restarted. See `delaysRestart` in `keeper/standby_manager.ts`. */
   readonly restartAtMs: number;
   readonly failures: number;
   readonly fault: string | null;

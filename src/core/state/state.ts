@@ -1,5 +1,3 @@
-import type { History } from "../log/history.js";
-import type { Position, Term } from "../log/position.js";
 import type { ElectionPhases } from "../messages/informational.js";
 import type { Attempt, Blocked, NodeStatus, PeerRecord } from "../messages/nodes.js";
 import { SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
@@ -8,6 +6,8 @@ import type { OpId } from "../messages/postgres.js";
 import type { RejoinFacts, StartupData } from "../messages/postgres_facts.js";
 import type { InitialRuleset, NodeId } from "../ruleset/ruleset.js";
 import type { Timings } from "../timings.js";
+import type { History } from "../wal/history.js";
+import type { Position, Term } from "../wal/position.js";
 import type { Durable } from "./durable.js";
 import { dropImpossiblePromise } from "./durable.js";
 import type { Election } from "./election.js";
@@ -15,7 +15,7 @@ import type { Leading, Progress } from "./leading.js";
 import { NO_PROGRESS } from "./leading.js";
 import type { LeaseState } from "./lease.js";
 import { initialLeaseState } from "./lease.js";
-import type { CatchUp, LeaderTransfer, RestartOperation } from "./orders.js";
+import type { CatchUp, LeaderTransfer, RestartOperation } from "./operations.js";
 import type { LocalPostgres } from "./postgres.js";
 import { initialPostgresState } from "./postgres.js";
 

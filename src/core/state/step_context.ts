@@ -1,11 +1,11 @@
 import { assert } from "../assert.js";
-import type { Term } from "../log/position.js";
 import type { Effect, LogEvent } from "../messages/effects.js";
 import type { PostgresAction } from "../messages/postgres.js";
-import { sameFields } from "../same_items.js";
-import { copyLeading, copyPostgres, copyVolatile } from "./copies.js";
+import { sameFields } from "../shallow_equal.js";
+import type { Term } from "../wal/position.js";
 import type { Durable } from "./durable.js";
 import { withPromise } from "./durable.js";
+import { copyLeading, copyPostgres, copyVolatile } from "./fast_copy.js";
 import type { Leading } from "./leading.js";
 import type { LocalPostgres } from "./postgres.js";
 import type { State, Volatile } from "./state.js";

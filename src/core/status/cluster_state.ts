@@ -1,5 +1,5 @@
-import { faultToleranceOf, largestToleratedFailure } from "../quorum/survival.js";
-import { describeFaultTolerance, type RulesetOutput, rulesetFromStatus } from "./outlook.js";
+import { faultToleranceOf, largestToleratedFailure } from "../quorum/fault_tolerance.js";
+import { describeFaultTolerance, type RulesetOutput, rulesetFromStatus } from "./fault_tolerance_summary.js";
 
 /** The overall health of a cluster, shared by `quorate status`, `quorate explain` and the web page. */
 export type ClusterState = "healthy" | "degraded" | "no_leader";

@@ -4,12 +4,12 @@
  * decision depends on these slots: a missing or lost one only causes a clone.
  */
 
-import type { Lsn } from "../log/lsn.js";
-import { lookUp } from "../look_up.js";
-import { effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { lookUp } from "../lookup.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeIdentity } from "../ruleset/members.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "../view/peers.js";
+import type { Lsn } from "../wal/lsn.js";
 
 export interface KeptSlot {
   readonly node: NodeIdentity;

@@ -1,9 +1,9 @@
 /** The leader history, derived from one node's ruleset records. Shared by the CLI and the HTTP API. */
 
-import type { History } from "../log/history.js";
-import type { Lsn } from "../log/lsn.js";
-import type { Term } from "../log/position.js";
 import type { NodeId, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
+import type { History } from "../wal/history.js";
+import type { Lsn } from "../wal/lsn.js";
+import type { Term } from "../wal/position.js";
 import type { TermEvidence } from "./term_evidence.js";
 
 /** A row of the ruleset history, without the ruleset. */

@@ -6,7 +6,7 @@ import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isLeaseRenewalDue } from "../term/lease_held.js";
 import { buildStatus, leaseParts } from "./status.js";
-import { diffStatus, type StatusDiff } from "./told_when.js";
+import { diffStatus, type StatusDiff } from "./status_diff.js";
 
 /**
  * Publishes a changed status: immediately if other nodes act on the change, and at the heartbeat interval if only

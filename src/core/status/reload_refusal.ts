@@ -1,4 +1,4 @@
-import type { AdminRefusal } from "../messages/operators.js";
+import type { AdminRefusal } from "../messages/admin_requests.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 
 /** The part of `quorate status` that determines whether a sidecar can safely restart. */

@@ -1,28 +1,28 @@
 /** Builds the status that a node publishes. Peers act on some fields, and the rest are for display. */
 
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import { type ChangeSummary, type EnforcedSetting, type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../messages/nodes.js";
 import type { Problem, WalDamage } from "../messages/postgres_facts.js";
-import type { UnmanagedPostgres } from "../messages/unadopted.js";
+import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { sameFields } from "../same_items.js";
+import { sameFields } from "../shallow_equal.js";
 import { LOCATION_SUPERSEDED } from "../state/durable.js";
 import type { Leading } from "../state/leading.js";
 import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
-import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/copied.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
+import { knownQuorumLsn } from "../view/leadership.js";
 import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
-import { knownQuorumLsn } from "../view/office.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
+import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
 import { bootstrapText, hasLostData, hasLostRulesets, hasVote, isBootstrapDisabled } from "../view/self.js";
-import { configDriftProblems } from "./configured.js";
+import { TERM_NONE } from "../wal/position.js";
+import { configDriftProblems } from "./config_drift.js";
 
 /** The ruleset change in progress, for display. */
 export function summarizeChange({ change, ruleset }: Leading): ChangeSummary | null {

@@ -1,10 +1,10 @@
 /** Why a term began and how long each election phase took, as recorded by its established leader. For display only. */
 
-import { isEmptyPosition, type Term } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { ElectionPhases } from "../messages/informational.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
+import { isEmptyPosition, type Term } from "../wal/position.js";
 
 export interface TermEvidence {
   readonly term: Term;

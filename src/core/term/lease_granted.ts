@@ -1,7 +1,7 @@
 /** The follower's side of a lease: granting it, and reporting its grants when recruited. */
 
 import { holdMs } from "../lease_bounds.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { LeaseGrant, NodeStatus, RemainingLease } from "../messages/nodes.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { GrantedLease } from "../state/lease.js";

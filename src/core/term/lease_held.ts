@@ -4,14 +4,13 @@
  * the leases of earlier leaders have expired.
  */
 
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { LeaseRequest, NodeStatus, RemainingLease } from "../messages/nodes.js";
 import { blocks } from "../quorum/sufficiency.js";
 import { followersOf } from "../ruleset/members.js";
 import type { Incarnation, NodeId, Ruleset } from "../ruleset/ruleset.js";
 import { memberOf } from "../ruleset/ruleset.js";
-import { sameItems } from "../same_items.js";
+import { sameItems } from "../shallow_equal.js";
 import { isRollingBack } from "../state/change.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
@@ -19,6 +18,7 @@ import type { AwaitedLease, LeaseState, ReceivedLease } from "../state/lease.js"
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isNonVoter } from "../view/peers.js";
+import { TERM_NONE } from "../wal/position.js";
 
 export interface Holder {
   readonly id: NodeId;

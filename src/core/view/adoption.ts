@@ -3,9 +3,9 @@
  * (docs/development/protocol.md#bootstrap-from-existing-data).
  */
 
-import { lookUp } from "../look_up.js";
-import type { UnmanagedPostgres } from "../messages/unadopted.js";
-import { UNLOGGED } from "../messages/unadopted.js";
+import { lookUp } from "../lookup.js";
+import type { UnmanagedPostgres } from "../messages/unmanaged.js";
+import { UNLOGGED } from "../messages/unmanaged.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { isFresh } from "./peers.js";

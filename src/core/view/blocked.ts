@@ -4,12 +4,12 @@
  * cloning or failing, or it may reach a leader that this node cannot.
  */
 
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
+import { TERM_NONE } from "../wal/position.js";
 import { unmanagedNodes } from "./adoption.js";
 import { isFresh } from "./peers.js";
 import { postgresState } from "./postgres.js";

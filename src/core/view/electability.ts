@@ -1,9 +1,9 @@
 /** Whether another node could be elected, and whether it is safe for a node that may lack acknowledged WAL to vote. */
 
-import { lookUp } from "../look_up.js";
-import { anySubset, equivalenceClasses } from "../quorum/alike.js";
+import { lookUp } from "../lookup.js";
+import { anySubset, equivalenceClasses } from "../quorum/equivalence_classes.js";
 import { revokes, suffices, sufficesForAny } from "../quorum/sufficiency.js";
-import { effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import { membersWithStatus, newestTrustedRulesets } from "./membership.js";

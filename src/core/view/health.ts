@@ -1,12 +1,12 @@
 /** Which health probes this node runs, and what their results mean for clients: docs/development/protocol.md#health-probes */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem } from "../messages/postgres_facts.js";
 import type { ProbeKind } from "../messages/probes.js";
 import type { ProbeFailure } from "../state/leading.js";
 import type { State } from "../state/state.js";
-import { isSwitchingOver } from "./office.js";
+import { isSwitchingOver } from "./leadership.js";
 
 export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
 

@@ -1,16 +1,16 @@
 /** The highest term, the known leader and its state, and which peers confirm a suspicion. */
 
 import { TERM_LEAP_MAX, TERM_REAL_MAX } from "../limits.js";
-import type { Term } from "../log/position.js";
-import { TERM_NONE } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
-import type { UnmanagedPostgres } from "../messages/unadopted.js";
+import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { isUnresponsiveFor, lastContactMsOf } from "../state/clock.js";
-import { memoizeByState } from "../state/remembered.js";
+import { memoizeByState } from "../state/memoize.js";
 import type { State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import type { Term } from "../wal/position.js";
+import { TERM_NONE } from "../wal/position.js";
 import { mayLeadTerm, membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
 

@@ -6,17 +6,17 @@
  * be lagging, it also trusts newer rulesets that a member reports, and their members.
  */
 
-import type { Term } from "../log/position.js";
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeStatus, Sender } from "../messages/nodes.js";
 import { revokes } from "../quorum/sufficiency.js";
-import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/in_force.js";
+import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { compareNumbers, type Incarnation, memberOf, type NodeId, type NodeIdentity } from "../ruleset/ruleset.js";
-import { sameItems } from "../same_items.js";
+import { sameItems } from "../shallow_equal.js";
 import { hasPassed } from "../state/clock.js";
-import { memoizeByState } from "../state/remembered.js";
+import { memoizeByState } from "../state/memoize.js";
 import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import type { Term } from "../wal/position.js";
 import { isFresh } from "./peers.js";
 
 interface PeerWithStatus extends Peer {

@@ -1,9 +1,9 @@
 /** Which peers are reachable, and which have lost a promise or have no vote. */
 
-import { lookUp } from "../look_up.js";
+import { lookUp } from "../lookup.js";
 import type { NodeStatus, PeerRecord, RecruitReply } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
-import { sameFields } from "../same_items.js";
+import { sameFields } from "../shallow_equal.js";
 import { isUnresponsiveFor } from "../state/clock.js";
 import { hasLostPromise } from "../state/durable.js";
 import type { Peer, State } from "../state/state.js";

@@ -1,11 +1,11 @@
 /** What this node reports about its PostgreSQL server: position, state and settings pending a restart. */
 
-import type { Position, Term } from "../log/position.js";
-import { POSITION_EMPTY, TERM_NONE } from "../log/position.js";
 import type { NodeStatus, PostgresState } from "../messages/nodes.js";
 import type { FinalPosition, LocalPostgres } from "../state/postgres.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import type { Position, Term } from "../wal/position.js";
+import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { hasLostData } from "./self.js";
 
 const NO_WAL: FinalPosition = Object.freeze({

@@ -1,11 +1,11 @@
-import type { Term } from "../log/position.js";
-import { TERM_NONE } from "../log/position.js";
 import type { MigrationStatus } from "../messages/postgres_facts.js";
 import { hasNoLoadBalanceLabel, memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
+import type { Term } from "../wal/position.js";
+import { TERM_NONE } from "../wal/position.js";
 import { refusesConnections } from "./health.js";
+import { isSwitchingOver } from "./leadership.js";
 import { newestTrustedRulesets } from "./membership.js";
-import { isSwitchingOver } from "./office.js";
 
 /** The state that a pooler needs in order to route clients to a node. */
 export interface Route {

@@ -6,7 +6,7 @@ import type { Sender } from "../messages/nodes.js";
 import { BOOTSTRAP_DISABLED, initialRulesetText } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { isRelocating } from "./copied.js";
+import { isRelocating } from "./relocation.js";
 
 /** Whether data that may have counted toward a quorum is missing. The node then neither votes nor follows. */
 export function hasLostData(state: Pick<State, "durable" | "volatile">): boolean {

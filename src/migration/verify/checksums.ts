@@ -3,7 +3,7 @@
  * collation, needs no key, and counts duplicates. A table that differs is read again to find the key ranges.
  */
 import { escapeIdentifier } from "pg";
-import { lookUp } from "../../core/look_up.js";
+import { lookUp } from "../../core/lookup.js";
 import type { Reader } from "./reader.js";
 import type { Table } from "./tables.js";
 

@@ -6,7 +6,7 @@ import { checkSetting, rejectionReason } from "../managed_settings.js";
 import { isRaised } from "../server/settings.js";
 import { passwordFileOf } from "../session/conninfo.js";
 import { setDatabaseFromUri } from "../session/database_of_uri.js";
-import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../session/entrance.js";
+import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../session/local_connector.js";
 import { foreignOptions } from "../session/startup_options.js";
 import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "../sql/adoption.js";
 import { readStoppedServerConfig } from "./plan_stopped.js";

@@ -4,15 +4,15 @@ import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode } from "../../platform/errors.js";
 import { chooseOsUser } from "../../platform/os_user.js";
+import { type ConfigSource, readSetting } from "../binaries/read_setting.js";
+import { readDataMajorVersion, selectBinariesFor } from "../binaries/selection.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
 import { hasData } from "../data_directory/data_dir.js";
-import { readDataMajorVersion, selectBinariesFor } from "../programs/fitting.js";
-import { type ConfigSource, readSetting } from "../programs/shown_setting.js";
 import type { PlanFactsRow, PlanSettingRow } from "../sql/adoption.js";
-import { readConfigParts, settingValue } from "../trial/parts.js";
-import { hasLogicalSlot } from "./files_seen.js";
+import { readConfigParts, settingValue } from "../validation/parts.js";
+import { configLocationOf, findConfigLocation } from "./config_location.js";
+import { hasLogicalSlot } from "./file_blockers.js";
 import { readLastCommandLine } from "./last_command_line.js";
-import { configLocationOf, findConfigLocation } from "./usual_config.js";
 
 export interface StoppedServerConfig {
   readonly facts: PlanFactsRow;

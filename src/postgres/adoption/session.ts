@@ -1,4 +1,4 @@
-import type { WalSample } from "../../core/messages/unadopted.js";
+import type { WalSample } from "../../core/messages/unmanaged.js";
 import type { NodeId, Ruleset } from "../../core/ruleset/ruleset.js";
 import type { PostmasterPid } from "../data_directory/postmaster_pid.js";
 import type { SafeStartOptions } from "../server/start_options.js";

@@ -17,7 +17,7 @@ import { stopFast } from "../server/fence.js";
 import { wasStartedHere } from "../server/postmaster_record.js";
 import { oneRow } from "../session/runner.js";
 import { IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
-import { validateFirstRecord } from "./first_record_trial.js";
+import { validateFirstRecord } from "./first_record_validation.js";
 import type { AdoptionOptions } from "./session.js";
 import { openUnmanagedSession } from "./session.js";
 

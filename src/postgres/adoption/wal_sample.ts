@@ -5,9 +5,9 @@
 import { createHash, type Hash } from "node:crypto";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Lsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
-import type { SampleComparison, WalSample } from "../../core/messages/unadopted.js";
+import type { SampleComparison, WalSample } from "../../core/messages/unmanaged.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { segmentName } from "../data_directory/segment_name.js";

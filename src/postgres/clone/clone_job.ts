@@ -5,7 +5,7 @@ import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import type { Source } from "../session/sources.js";
 import { baseBackup, CloneFailed, discardClone } from "./base_backup.js";
-import { ProgressTracker } from "./copy_pace.js";
+import { ProgressTracker } from "./progress_tracker.js";
 
 export interface CloneJobOptions {
   readonly dir: string;

@@ -1,9 +1,9 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DiskSpaceError } from "../../platform/disk_room.js";
+import { DiskSpaceError } from "../../platform/disk_space.js";
 import { hasCode } from "../../platform/errors.js";
-import { WAL_LINK } from "../data_directory/outside_parts.js";
+import { WAL_LINK } from "../data_directory/external_dirs.js";
 import { TarDamaged, type TarSink } from "./tar.js";
 
 const DIRECTORY_MODE = 0o700;

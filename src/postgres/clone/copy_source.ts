@@ -1,17 +1,17 @@
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { checkDiskSpace } from "../../platform/disk_room.js";
+import { checkDiskSpace } from "../../platform/disk_space.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
-import { WAL_LINK } from "../data_directory/outside_parts.js";
+import { WAL_LINK } from "../data_directory/external_dirs.js";
 import { replicationClient } from "../replication/connection.js";
 import { backupOptions } from "../server/timeouts.js";
-import { connectRemote } from "../session/reach.js";
+import { connectRemote } from "../session/connect_remote.js";
 import { BackupNotices } from "./backup_notices.js";
 import { BackupQuery, type BackupTablespace } from "./backup_query.js";
 import type { ChildMessage, CopyResult, StartBackup } from "./base_backup_protocol.js";
+import { type CloneLocation, createCloneLocations } from "./clone_locations.js";
 import { type BackupRange, formatBackupRange } from "./clone_marker.js";
-import { type CloneLocation, createCloneLocations } from "./clone_places.js";
 import { CloneRefused } from "./clone_refused.js";
 import { syncAll } from "./clone_writer.js";
 

@@ -6,9 +6,9 @@ import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Problem, WalDamage } from "../../core/messages/postgres_facts.js";
 import { exists } from "../../platform/exists.js";
-import { shellQuote } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_quote.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { listExternalDirs } from "../data_directory/outside_parts.js";
+import { listExternalDirs } from "../data_directory/external_dirs.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
 /** The subdirectory of a tablespace or linked pg_wal that holds the old contents. */

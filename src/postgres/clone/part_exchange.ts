@@ -11,8 +11,8 @@ import { basename, dirname, join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
+import { type ExternalDir, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
-import { type ExternalDir, listExternalDirs, WAL_LINK } from "../data_directory/outside_parts.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
 const STAGED = "quorate_clone.";

@@ -10,7 +10,7 @@ import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { shellQuote } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_quote.js";
 import { clearRewindMarker } from "../data_directory/data_dir.js";
 import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import {

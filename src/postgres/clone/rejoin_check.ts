@@ -1,9 +1,9 @@
 import { constants } from "node:fs";
 import { access, lstat, readdir, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { Position } from "../../core/log/position.js";
 import type { RejoinOptions } from "../../core/messages/postgres_facts.js";
-import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_room.js";
+import type { Position } from "../../core/wal/position.js";
+import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SafeStartOptions } from "../server/start_options.js";

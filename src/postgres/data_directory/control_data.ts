@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Lsn } from "../../core/log/lsn.js";
-import type { Term } from "../../core/log/position.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { crc32c } from "./crc32c.js";
 

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { linkTarget, WAL_LINK } from "./outside_parts.js";
+import { linkTarget, WAL_LINK } from "./external_dirs.js";
 
 /** Whether a directory is a PostgreSQL data directory. */
 export async function hasData(dataDir: string): Promise<boolean> {

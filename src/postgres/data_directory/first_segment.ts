@@ -1,8 +1,8 @@
 import { constants } from "node:fs";
 import { link, open, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import type { Lsn } from "../../core/log/lsn.js";
-import type { Term } from "../../core/log/position.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";

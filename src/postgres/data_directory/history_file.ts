@@ -1,9 +1,9 @@
 /** Reads and writes timeline history files, which record where each timeline forked from its parent. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Ancestor, type History, validateHistory } from "../../core/log/history.js";
-import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
-import { TERM_MAX, type Term } from "../../core/log/position.js";
+import { type Ancestor, type History, validateHistory } from "../../core/wal/history.js";
+import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
+import { TERM_MAX, type Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
 
 /** The contents of a timeline history file. Invalid contents yield `refused`, never an exception. */

@@ -7,8 +7,8 @@ import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "
 import { join } from "node:path";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
-import { shellQuote } from "../../platform/shell_word.js";
-import { type ExternalDir, listExternalDirs, WAL_LINK } from "./outside_parts.js";
+import { shellQuote } from "../../platform/shell_quote.js";
+import { type ExternalDir, listExternalDirs, WAL_LINK } from "./external_dirs.js";
 
 /** PostgreSQL stores a tablespace in a subdirectory named after its version. */
 export function isTablespaceVersionDir(name: string): boolean {

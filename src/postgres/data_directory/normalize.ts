@@ -1,9 +1,9 @@
 import { open, readdir, readFile, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import type { Ancestor } from "../../core/log/history.js";
-import type { Lsn } from "../../core/log/lsn.js";
-import { parseLsn } from "../../core/log/lsn.js";
-import type { Term } from "../../core/log/position.js";
+import type { Ancestor } from "../../core/wal/history.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";

@@ -8,8 +8,8 @@
 import { constants } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Lsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";

@@ -1,7 +1,7 @@
 import { link, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../core/assert.js";
-import type { Term } from "../../core/log/position.js";
+import type { Term } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";

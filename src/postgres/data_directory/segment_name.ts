@@ -1,4 +1,4 @@
-import type { Term } from "../../core/log/position.js";
+import type { Term } from "../../core/wal/position.js";
 
 /** The name of a complete segment in pg_wal. */
 const SEGMENT = /^([0-9A-F]{8})([0-9A-F]{8})([0-9A-F]{8})$/;

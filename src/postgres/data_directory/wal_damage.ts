@@ -5,10 +5,10 @@
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { formatLsn, type Lsn } from "../../core/log/lsn.js";
+import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import { exists } from "../../platform/exists.js";
 import { readControlData } from "./control_data.js";
-import { WAL_LINK } from "./outside_parts.js";
+import { WAL_LINK } from "./external_dirs.js";
 import { parseSegmentName } from "./segment_name.js";
 import { endOfRecordAt, PAGE_BYTES, pageHeader } from "./wal_records.js";
 

@@ -1,4 +1,4 @@
-import type { Lsn } from "../../core/log/lsn.js";
+import type { Lsn } from "../../core/wal/lsn.js";
 import { crc32c } from "./crc32c.js";
 
 /**

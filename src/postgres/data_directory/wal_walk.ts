@@ -2,7 +2,7 @@
  * An incremental WAL parser. It tracks the end of the last complete record and reports records that affect rulesets.
  * See `wal_records.ts` for the format.
  */
-import type { Lsn } from "../../core/log/lsn.js";
+import type { Lsn } from "../../core/wal/lsn.js";
 import { crc32c } from "./crc32c.js";
 import { PAGE_BYTES, RECORD_HEADER_BYTES } from "./wal_records.js";
 

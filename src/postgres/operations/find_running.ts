@@ -4,19 +4,20 @@
  * safe start.
  */
 
-import type { History } from "../../core/log/history.js";
-import { parseLsn } from "../../core/log/lsn.js";
-import type { Term } from "../../core/log/position.js";
 import type { RunningPostgres, RunningPrimary, RunningStandby } from "../../core/messages/postgres.js";
 import type { RestartRecord } from "../../core/messages/postgres_facts.js";
 import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
+import type { History } from "../../core/wal/history.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter, withTimeout } from "../../platform/polling.js";
 import { readHistory } from "../data_directory/history_file.js";
-import { watchPreviousWatchdog } from "../fuse/fuse.js";
-import { takeRestartRecord } from "../fuse/restart_record.js";
+import { watchPreviousWatchdog } from "../fencing_watchdog/fencing_watchdog.js";
+import { takeRestartRecord } from "../fencing_watchdog/restart_record.js";
 import type { LocalPostgresOptions } from "../local_options.js";
-import { createPostgresControl } from "../replication/connections.js";
+import { sendersOf, standbyFlushLsn } from "../monitoring/observer.js";
+import { createPostgresControl } from "../replication/local_control.js";
 import { observeLeader, observeStandby } from "../replication/observe.js";
 import type { Identity } from "../replication/revoke.js";
 import { localTransaction, readRulesets } from "../rulesets/ruleset_table.js";
@@ -24,11 +25,10 @@ import { archiveCommandOf } from "../server/archiving.js";
 import { Instance } from "../server/instance.js";
 import { findAdoptablePostmaster } from "../server/postmaster_record.js";
 import { conninfoValue } from "../session/conninfo.js";
-import { firstHost } from "../session/place.js";
 import { oneRow } from "../session/runner.js";
+import { firstHost } from "../session/server_address.js";
 import { FLUSH_LSN, type FlushLsnRow, IN_RECOVERY, type InRecoveryRow } from "../sql/replication.js";
 import { RULESET_LOCK } from "../sql/ruleset_schema.js";
-import { sendersOf, standbyFlushLsn } from "../watch/observer.js";
 
 /** A server started by an earlier sidecar of this node. It is left untouched until the core has decided on it. */
 export interface FoundInstance {

@@ -1,12 +1,12 @@
 /** Runs a follower's interim receiver until its walreceiver can take over: docs/development/postgres.md#replay-lag */
 import { setTimeout as delay } from "node:timers/promises";
-import { formatLsn, type Lsn, maxLsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
 import type { Observation } from "../../core/messages/postgres.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { formatLsn, type Lsn, maxLsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
-import { findWalEnd } from "../data_directory/log_end.js";
+import { findWalEnd } from "../data_directory/wal_end.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { observeStandby, type StandbyView } from "../replication/observe.js";
 import { retryOnRecoveryConflict, WAIT_END_OF_WAL } from "../replication/revoke.js";

@@ -9,7 +9,7 @@ import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
-import type { ServerLifecycle } from "./lifetime.js";
+import type { ServerLifecycle } from "./lifecycle.js";
 
 /** How long a node reports corrupt pages that its clone found on another node. */
 const CORRUPTION_WARNING_MS = 24 * 3_600_000;

@@ -2,17 +2,18 @@
  * Background work for a standby with replay lag: waiting for replay to finish during an election, and running the
  * interim receiver afterwards (docs/development/postgres.md#replay-lag).
  */
-import { type Lsn, maxLsn } from "../../core/log/lsn.js";
+
 import type { Observation } from "../../core/messages/postgres.js";
+import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { LocalPostgresOptions } from "../local_options.js";
+import type { Serializer } from "../monitoring/settings_monitor.js";
 import { replayUntil } from "../replication/revoke.js";
 import type { Instance } from "../server/instance.js";
 import type { SqlRunner } from "../session/runner.js";
-import type { Serializer } from "../watch/settings_look.js";
 import { type InterimOutcome, type InterimStart, InterimStreaming } from "./interim.js";
-import type { ServerLifecycle } from "./lifetime.js";
+import type { ServerLifecycle } from "./lifecycle.js";
 
 const POLL_MS = 10;
 

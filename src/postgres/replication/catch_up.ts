@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Lsn } from "../../core/log/lsn.js";
-import { maxLsn } from "../../core/log/lsn.js";
-import type { Position } from "../../core/log/position.js";
-import { formatPosition } from "../../core/log/position.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { maxLsn } from "../../core/wal/lsn.js";
+import type { Position } from "../../core/wal/position.js";
+import { formatPosition } from "../../core/wal/position.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { Credentials } from "../../runtime/ports.js";
 import type { Instance } from "../server/instance.js";
 import { walsenderOptions } from "../server/timeouts.js";
 import { conninfo } from "../session/conninfo.js";
-import { libpqTarget, type ServerAddress } from "../session/place.js";
-import { createPostgresControl } from "./connections.js";
+import { libpqTarget, type ServerAddress } from "../session/server_address.js";
+import { createPostgresControl } from "./local_control.js";
 import { observeStandby } from "./observe.js";
 import { ReplayConflicts } from "./replay_conflicts.js";
 

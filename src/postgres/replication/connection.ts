@@ -1,6 +1,6 @@
 import type { Client, ClientConfig } from "pg";
-import { parseLsn } from "../../core/log/lsn.js";
-import type { Target } from "../session/reach.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import type { Target } from "../session/connect_remote.js";
 import { ScramClient } from "../session/scram_client.js";
 import type { Identity } from "./revoke.js";
 

@@ -1,7 +1,7 @@
 /** Reads the replication state of a primary or a standby, each in one query. `observer.ts` polls these functions. */
-import type { Lsn } from "../../core/log/lsn.js";
-import { parseLsn } from "../../core/log/lsn.js";
-import type { Term } from "../../core/log/position.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import type { Term } from "../../core/wal/position.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import {
   IN_RECOVERY,

@@ -1,12 +1,12 @@
 /** Promotes a revoked standby to the timeline of its term, and verifies the result: docs/development/postgres.md#promotion */
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { History } from "../../core/log/history.js";
-import type { Lsn } from "../../core/log/lsn.js";
-import { formatLsn, parseLsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
-import { formatPosition } from "../../core/log/position.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
+import type { History } from "../../core/wal/history.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
+import { formatPosition } from "../../core/wal/position.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";

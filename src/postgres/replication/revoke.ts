@@ -2,10 +2,10 @@
  * Stops a standby from receiving WAL and determines its final position:
  * docs/development/postgres.md#stopping-replication and docs/development/postgres.md#the-final-position
  */
-import type { History } from "../../core/log/history.js";
-import type { Lsn } from "../../core/log/lsn.js";
-import { formatLsn, parseLsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
+import type { History } from "../../core/wal/history.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
 import { type Deadline, deadlineAfter, poll } from "../../platform/polling.js";
 import { readHistory } from "../data_directory/history_file.js";

@@ -2,10 +2,11 @@
  * Manages the followers' physical slots. A slot allows one connection, so no follower counts twice. It also retains WAL
  * for a follower that is down: docs/development/postgres.md#replication-slots
  */
-import { formatLsn, type Lsn } from "../../core/log/lsn.js";
+
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import { nameInPostgres } from "../../core/ruleset/node_names.js";
 import type { KeptSlot } from "../../core/status/kept_slots.js";
+import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import { hasCode } from "../../platform/errors.js";
 import { deadlineAfter, poll } from "../../platform/polling.js";
 import type { SqlRunner } from "../session/runner.js";

@@ -1,9 +1,9 @@
 /** Determines the final position of a revoked standby with replay lag: docs/development/postgres.md#replay-lag */
-import type { Lsn } from "../../core/log/lsn.js";
-import type { Position } from "../../core/log/position.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { Position } from "../../core/wal/position.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { findWalEnd } from "../data_directory/log_end.js";
+import { findWalEnd } from "../data_directory/wal_end.js";
 import { PAGE_BYTES } from "../data_directory/wal_records.js";
 import { oneRow } from "../session/runner.js";
 import { observeStandby } from "./observe.js";

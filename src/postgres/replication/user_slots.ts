@@ -3,7 +3,7 @@
  * Each follower copies the leader's physical slots, and a former leader drops the slots that it had:
  * docs/development/postgres.md#user-slots
  */
-import { parseLsn } from "../../core/log/lsn.js";
+import { parseLsn } from "../../core/wal/lsn.js";
 import type { SqlRunner } from "../session/runner.js";
 import type { UserSlot } from "../sql/slots.js";
 import { SLOT_CREATE, SLOT_DROP, SLOTS_ADVANCE } from "../sql/slots.js";

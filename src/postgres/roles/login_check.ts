@@ -4,7 +4,7 @@
  */
 
 import { BlockList, isIP } from "node:net";
-import { lookUp } from "../../core/look_up.js";
+import { lookUp } from "../../core/lookup.js";
 import type { HbaRule, PasswordKind, RoleLogin } from "../sql/authentication.js";
 
 /** One rule under which a role can currently log in. */

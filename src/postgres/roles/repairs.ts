@@ -1,4 +1,4 @@
-import { SIDECAR_ROLE } from "../session/entrance.js";
+import { SIDECAR_ROLE } from "../session/local_connector.js";
 import { ITERATIONS, ITERATIONS_RANDOM, passwordMatches, scramVerifier } from "../session/scram_verifier.js";
 import type { RoleFactsRow } from "../sql/roles.js";
 import {

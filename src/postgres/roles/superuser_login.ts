@@ -2,7 +2,7 @@
  * Checks and restores the superuser password that the sidecars store. It can be changed by SQL, which a dump of another
  * cluster does in its first lines: docs/security/roles.md#restoring-a-dump
  */
-import { LocalConnector } from "../session/entrance.js";
+import { LocalConnector } from "../session/local_connector.js";
 import { ITERATIONS, passwordCertainlyWrong, scramVerifier } from "../session/scram_verifier.js";
 import { alterRolePassword, type FactsRow, neverExpire, permitLogin, ROLE_FACTS } from "../sql/roles.js";
 

@@ -3,7 +3,7 @@
  * ruleset numbers, and an election would then require that cluster's nodes:
  * docs/development/postgres.md#rulesets-in-the-wal
  */
-import { compact } from "../../core/ruleset/in_force.js";
+import { compact } from "../../core/ruleset/effective_rulesets.js";
 import { compareNumbers, type RulesetRecord, sameRuleset } from "../../core/ruleset/ruleset.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 

@@ -1,6 +1,6 @@
 /** Diagnoses which user object or setting made the sidecar's setup statements fail, and suggests a fix. */
 import { basename } from "node:path";
-import { lookUp } from "../../core/look_up.js";
+import { lookUp } from "../../core/lookup.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { SqlRunner } from "../session/runner.js";
 

@@ -2,17 +2,18 @@
  * The ruleset table, which the leader writes and every node reads. Each function handles users locking, dropping or
  * modifying it: docs/development/postgres.md#rulesets-in-the-wal
  */
-import type { Lsn } from "../../core/log/lsn.js";
-import { parseLsn } from "../../core/log/lsn.js";
+
 import { compareNumbers, type NodeId, type Ruleset, type RulesetRecord } from "../../core/ruleset/ruleset.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import { parseLsn } from "../../core/wal/lsn.js";
 import { hasCode } from "../../platform/errors.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { ITERATIONS, ITERATIONS_RANDOM, scramVerifier } from "../session/scram_verifier.js";
 import { FLUSH_LSN, type FlushLsnRow, TERMINATE_BACKENDS } from "../sql/replication.js";
 import { alterRolePassword, createReplicationRole } from "../sql/roles.js";
 import { RULESET_LOCK } from "../sql/ruleset_schema.js";
+import { insertForceRemoved, withForceRemoved } from "./force_removed_table.js";
 import { isConsistentWith, lastForeignRow, removeUpTo } from "./foreign_rows.js";
-import { insertForceRemoved, withForceRemoved } from "./given_up_table.js";
 import { formatRuleset, parseRuleset } from "./ruleset_json.js";
 import { ensureSchema, mayReadSchema, schemaState } from "./schema_owner.js";
 import { notifyWitnesses } from "./wal_message.js";

@@ -3,8 +3,8 @@
  */
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { History } from "../../core/log/history.js";
-import type { Lsn } from "../../core/log/lsn.js";
+import type { History } from "../../core/wal/history.js";
+import type { Lsn } from "../../core/wal/lsn.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";

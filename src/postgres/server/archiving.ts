@@ -5,7 +5,7 @@
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { History } from "../../core/log/history.js";
+import type { History } from "../../core/wal/history.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";

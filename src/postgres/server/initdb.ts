@@ -2,15 +2,15 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { childEnvironment } from "../../platform/child_environment.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { chownToUser, findInaccessibleDirectory, spawnIdentity } from "../../platform/os_user.js";
-import { childEnvironment } from "../../platform/program_environment.js";
-import type { Binaries } from "../programs/binaries.js";
+import type { Binaries } from "../binaries/binaries.js";
 import { fence, releaseSharedMemory } from "./fence.js";
-import { recordInitialSettings } from "./first_settings.js";
-import { chooseLocale, LOCALE_UNCONFIRMED, localeArguments } from "./letters.js";
+import { recordInitialSettings } from "./initial_settings.js";
+import { chooseLocale, LOCALE_UNCONFIRMED, localeArguments } from "./locale.js";
 
 export interface InitdbOptions {
   readonly binaries: Binaries;

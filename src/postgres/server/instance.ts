@@ -6,7 +6,7 @@ import { deadlineAfter } from "../../platform/polling.js";
 import { isDying, isRunning, type ProcessId } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
-import { LocalConnector, MAIN_DATABASE } from "../session/entrance.js";
+import { LocalConnector, MAIN_DATABASE } from "../session/local_connector.js";
 import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { fence, stopFast } from "./fence.js";

@@ -3,10 +3,10 @@ import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { postgresEnvironment } from "../../platform/child_environment.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
-import { postgresEnvironment } from "../../platform/program_environment.js";
-import type { Binaries } from "../programs/binaries.js";
+import type { Binaries } from "../binaries/binaries.js";
 
 export interface SpawnPostgresOptions {
   readonly binaries: Binaries;

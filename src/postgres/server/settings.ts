@@ -4,7 +4,7 @@
  */
 
 import { release } from "node:os";
-import { lookUp } from "../../core/look_up.js";
+import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
 import { checkSetting } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";

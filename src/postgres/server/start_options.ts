@@ -1,9 +1,9 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
-import type { Binaries } from "../programs/binaries.js";
+import type { Binaries } from "../binaries/binaries.js";
 import { socketDirFor } from "../session/socket_dir.js";
-import type { HbaOptions } from "./doors.js";
+import type { HbaOptions } from "./client_access.js";
 
 export interface SafeStartOptions {
   readonly binaries: Binaries;

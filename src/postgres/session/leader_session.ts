@@ -1,7 +1,7 @@
 import type { Credentials } from "../../runtime/ports.js";
-import { type ServerAddress, sameServerAddress } from "./place.js";
-import { connectRemote } from "./reach.js";
+import { connectRemote } from "./connect_remote.js";
 import { ScramClient } from "./scram_client.js";
+import { type ServerAddress, sameServerAddress } from "./server_address.js";
 import { roleOptions } from "./startup_options.js";
 
 export interface LeaderSessionOptions {

@@ -1,6 +1,6 @@
 /** START_REPLICATION as a `pg` query. https://www.postgresql.org/docs/current/protocol-replication.html */
 import type { Connection, Submittable } from "pg";
-import type { Lsn } from "../../core/log/lsn.js";
+import type { Lsn } from "../../core/wal/lsn.js";
 
 /** Microseconds from the Unix epoch to PostgreSQL's epoch, the year 2000. */
 const EPOCH_US = 946_684_800_000_000n;

@@ -4,8 +4,8 @@ import type { Client } from "pg";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { replicationClient } from "../replication/connection.js";
 import { walsenderOptions } from "../server/timeouts.js";
-import type { ServerAddress } from "../session/place.js";
-import { connectRemote } from "../session/reach.js";
+import { connectRemote } from "../session/connect_remote.js";
+import type { ServerAddress } from "../session/server_address.js";
 
 const CONNECT_TIMEOUT_MS = 3_000;
 

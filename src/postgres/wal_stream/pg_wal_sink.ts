@@ -5,9 +5,9 @@
 import { constants } from "node:fs";
 import { copyFile, type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { History } from "../../core/log/history.js";
-import type { Lsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
+import type { History } from "../../core/wal/history.js";
+import type { Lsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";

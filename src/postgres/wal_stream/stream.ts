@@ -3,9 +3,9 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Client } from "pg";
-import type { History } from "../../core/log/history.js";
-import { formatLsn, type Lsn, parseLsn } from "../../core/log/lsn.js";
-import type { Position, Term } from "../../core/log/position.js";
+import type { History } from "../../core/wal/history.js";
+import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
+import type { Position, Term } from "../../core/wal/position.js";
 import { parseHistoryFile } from "../data_directory/history_file.js";
 import { CopyBothQuery } from "./copy_both.js";
 

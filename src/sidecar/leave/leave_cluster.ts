@@ -18,19 +18,19 @@ import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { readControlData } from "../../postgres/data_directory/control_data.js";
 import { hasData } from "../../postgres/data_directory/data_dir.js";
 import { findPostmaster } from "../../postgres/data_directory/postmaster_pid.js";
-import { watchPreviousWatchdog } from "../../postgres/fuse/fuse.js";
-import { type StandaloneFiles, writeStandaloneFiles } from "../../postgres/leaving/plain_files.js";
-import {
-  type FinalState,
-  finalizeAsPrimary,
-  finalizeAsStandby,
-  startForUninstall,
-} from "../../postgres/leaving/settle_data.js";
+import { watchPreviousWatchdog } from "../../postgres/fencing_watchdog/fencing_watchdog.js";
 import { fence } from "../../postgres/server/fence.js";
 import { wasStartedHere } from "../../postgres/server/postmaster_record.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import { checkPasswordFile, passwordFileOf } from "../../postgres/session/conninfo.js";
 import { removeSocketDir } from "../../postgres/session/socket_dir.js";
+import {
+  type FinalState,
+  finalizeAsPrimary,
+  finalizeAsStandby,
+  startForUninstall,
+} from "../../postgres/uninstall/finalize_data.js";
+import { type StandaloneFiles, writeStandaloneFiles } from "../../postgres/uninstall/standalone_files.js";
 import { durableCodec } from "../../store/durable_codec.js";
 import { lockDirectory } from "../../store/lock.js";
 import { STATE_FILE_NAME, StateFile } from "../../store/state_file.js";

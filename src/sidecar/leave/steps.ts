@@ -3,12 +3,12 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { LeaveRefusal, ReachableNode } from "../../core/proposal/last_leader.js";
-import { shellQuote } from "../../platform/shell_word.js";
-import { findConfigLocation } from "../../postgres/adoption/usual_config.js";
-import type { StandaloneFiles } from "../../postgres/leaving/plain_files.js";
-import { allowsReplication } from "../../postgres/leaving/plain_text.js";
-import type { FinalizeResult } from "../../postgres/leaving/settle_data.js";
+import { shellQuote } from "../../platform/shell_quote.js";
+import { findConfigLocation } from "../../postgres/adoption/config_location.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
+import type { FinalizeResult } from "../../postgres/uninstall/finalize_data.js";
+import { allowsReplication } from "../../postgres/uninstall/standalone_config.js";
+import type { StandaloneFiles } from "../../postgres/uninstall/standalone_files.js";
 
 export interface LeaveRequest {
   readonly config: ClusterConfig;

@@ -5,10 +5,10 @@
 import { closeSync, constants, openSync, readFileSync } from "node:fs";
 import { lstat, readFile } from "node:fs/promises";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { asUser, switchUserPermanently } from "../../platform/become_user.js";
 import { chooseOsUser, type OsUser } from "../../platform/os_user.js";
-import type { Binaries } from "../../postgres/programs/binaries.js";
-import type { BinarySelection } from "../../postgres/programs/fitting.js";
+import { asUser, switchUserPermanently } from "../../platform/switch_user.js";
+import type { Binaries } from "../../postgres/binaries/binaries.js";
+import type { BinarySelection } from "../../postgres/binaries/selection.js";
 import { findNodeBinaries, resolveNodeUser } from "./node_user.js";
 
 const isRoot = () => process.geteuid?.() === 0;

@@ -5,8 +5,8 @@
 import { statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { dataDirectoryIn, debianRoot } from "../../postgres/adoption/usual_config.js";
-import { findUnsafeComponent } from "./out_of_reach.js";
+import { dataDirectoryIn, debianRoot } from "../../postgres/adoption/config_location.js";
+import { findUnsafeComponent } from "./path_safety.js";
 
 const FILES = ["postgresql.conf", "pg_hba.conf", "start.conf"];
 

@@ -15,11 +15,11 @@ import {
   readSync,
 } from "node:fs";
 import { join } from "node:path";
-import { asUser } from "../../platform/become_user.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { asUser } from "../../platform/switch_user.js";
 import { STATE_FILE_NAME } from "../../store/state_file.js";
-import { isProtectedFrom, type UnprivilegedUser } from "./out_of_reach.js";
+import { isProtectedFrom, type UnprivilegedUser } from "./path_safety.js";
 
 export interface NodeDirectories {
   readonly dataDir: string;

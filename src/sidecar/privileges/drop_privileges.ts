@@ -6,19 +6,19 @@
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
-import { asUser, switchUserPermanently } from "../../platform/become_user.js";
 import { findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
-import { shellQuote } from "../../platform/shell_word.js";
-import type { BinarySelection } from "../../postgres/programs/fitting.js";
+import { shellQuote } from "../../platform/shell_quote.js";
+import { asUser, switchUserPermanently } from "../../platform/switch_user.js";
+import type { BinarySelection } from "../../postgres/binaries/selection.js";
 import type { TlsFiles } from "../../tls/files.js";
 import type { TlsPaths } from "../../tls/material.js";
-import { PrivilegedTlsFiles } from "../../tls/root_files.js";
+import { PrivilegedTlsFiles } from "../../tls/privileged_files.js";
 import { httpHost } from "../endpoints.js";
 import { StartRefused } from "../state.js";
 import { prepareNodeDirectories } from "./directories.js";
 import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
-import { FIRST_UNPRIVILEGED_PORT, type OpenPorts, openPorts } from "./open_ports.js";
-import { findUnsafeComponent, isProtectedFrom } from "./out_of_reach.js";
+import { findUnsafeComponent, isProtectedFrom } from "./path_safety.js";
+import { FIRST_UNPRIVILEGED_PORT, type OpenPorts, openPorts } from "./privileged_ports.js";
 
 /** Resources acquired before dropping root privileges. */
 export interface PrivilegedResources {

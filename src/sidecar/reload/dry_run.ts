@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
-import { type Refusal, validateConfiguration } from "../../postgres/trial/try_configuration.js";
+import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
 import { resolveUserAndBinaries } from "../privileges/command.js";
 import { findUnreadableFiles, resolveNodeUser } from "../privileges/node_user.js";
 import { buildStartOptions } from "../start_options.js";

@@ -4,12 +4,12 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
-import type { AdminRefusal, AdminRefusalCode } from "../../core/messages/operators.js";
+import type { AdminRefusal, AdminRefusalCode } from "../../core/messages/admin_requests.js";
 import { checkReloadSafety, type ReloadClusterStatus } from "../../core/status/reload_refusal.js";
-import { shellQuote } from "../../platform/shell_word.js";
+import { shellQuote } from "../../platform/shell_quote.js";
 import type { PrivilegedResources } from "../privileges/drop_privileges.js";
 import { reasonReloadNeedsRoot } from "../privileges/drop_privileges.js";
-import { checkNewPort } from "../privileges/open_ports.js";
+import { checkNewPort } from "../privileges/privileged_ports.js";
 import { postgresRestartReason, validateNode } from "./dry_run.js";
 
 export interface NodeConfiguration {

@@ -7,7 +7,7 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ClusterConfig } from "../../config/cluster_config.js";
-import type { AdminRefusal, ReloadRequest, ReloadResult } from "../../core/messages/operators.js";
+import type { AdminRefusal, ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { ReloadClusterStatus } from "../../core/status/reload_refusal.js";
 import { errorMessage } from "../../platform/errors.js";
 import { redactText } from "../../telemetry/redact.js";

@@ -2,7 +2,7 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import * as admin from "../gen/quorate/v1/admin.js";
 import * as cluster from "../gen/quorate/v1/cluster.js";
 import * as consensus from "../gen/quorate/v1/consensus.js";
-import { WIRE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./limits.js";
 import { Malformed } from "./malformed.js";
 
 // Generated decoders accept a nested message that ends before or after its declared length, and ts-proto has no option to

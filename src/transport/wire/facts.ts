@@ -2,9 +2,8 @@
 import type { ChangeSummary, ElectionPhases, EnforcedSetting } from "../../core/messages/informational.js";
 import type { NodeFacts, NodeStatus } from "../../core/messages/nodes.js";
 import type { Problem, RejoinFacts, RejoinWork } from "../../core/messages/postgres_facts.js";
-import type { UnmanagedPostgres } from "../../core/messages/unadopted.js";
+import type { UnmanagedPostgres } from "../../core/messages/unmanaged.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { WIRE_LIMITS } from "./edge_limits.js";
 import {
   bytes,
   checked,
@@ -24,7 +23,8 @@ import {
   word,
   wordOf,
 } from "./kinds.js";
-import { labels, rulesetNumber } from "./rules.js";
+import { WIRE_LIMITS } from "./limits.js";
+import { labels, rulesetNumber } from "./rulesets.js";
 import { type Field, firstOf, type Kind, listOf, message, named, orAbsent, orEmpty, orNull } from "./table.js";
 
 const phases = message<ElectionPhases, pb.ElectionPhases>({

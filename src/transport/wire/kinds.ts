@@ -1,8 +1,9 @@
 /** The value types used in messages, each with its validation. */
-import { isEmptyPosition, type Position, TERM_FIRST, TERM_MAX } from "../../core/log/position.js";
+
 import { isNodeName } from "../../core/ruleset/node_names.js";
+import { isEmptyPosition, type Position, TERM_FIRST, TERM_MAX } from "../../core/wal/position.js";
 import type * as pb from "../gen/quorate/v1/cluster.js";
-import { WIRE_LIMITS } from "./edge_limits.js";
+import { WIRE_LIMITS } from "./limits.js";
 import { Malformed, type MalformedCode } from "./malformed.js";
 import { type Kind, message } from "./table.js";
 

@@ -20,7 +20,6 @@ import * as admin from "../gen/quorate/v1/admin.js";
 import type * as cluster from "../gen/quorate/v1/cluster.js";
 import * as pb from "../gen/quorate/v1/consensus.js";
 import { codec } from "./codec.js";
-import { WIRE_LIMITS } from "./edge_limits.js";
 import {
   checked,
   count,
@@ -38,8 +37,9 @@ import {
   token,
   trueOrAbsent,
 } from "./kinds.js";
-import { allSeen, leases, promises, seen } from "./memory.js";
-import { empty, givenUp, history, records, ruleset, rulesetNumber } from "./rules.js";
+import { WIRE_LIMITS } from "./limits.js";
+import { allSeen, leases, promises, seen } from "./promises.js";
+import { empty, givenUp, history, records, ruleset, rulesetNumber } from "./rulesets.js";
 import { status } from "./status.js";
 import { arranged, type Case, listOf, type Message, message, named, oneOf, orAbsent, orNull, when } from "./table.js";
 

@@ -3,7 +3,6 @@ import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWa
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { WIRE_LIMITS } from "./edge_limits.js";
 import { change, enforced, facts, settings, troubles, unadopted } from "./facts.js";
 import {
   bytes,
@@ -24,8 +23,9 @@ import {
   token,
   trueOrAbsent,
 } from "./kinds.js";
-import { allSeen, leaseAsk, leaseGrant, missingNodes, move, promises } from "./memory.js";
-import { records } from "./rules.js";
+import { WIRE_LIMITS } from "./limits.js";
+import { allSeen, leaseAsk, leaseGrant, missingNodes, move, promises } from "./promises.js";
+import { records } from "./rulesets.js";
 import { arranged, type Kind, listOf, message, named, orAbsent, orEmpty, orNull } from "./table.js";
 
 const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing: missingNodes, nextStep: text });

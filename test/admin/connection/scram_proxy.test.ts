@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createPsqlRunner } from "../../../src/admin/connection/psql_process.js";
 import { login, startScramProxy } from "../../../src/admin/connection/scram_proxy.js";
 import { startupPacket } from "../../../src/postgres/session/startup_probe.js";
-import { PASSWORD_REQUESTS, recordingServer } from "../../nosy_server.js";
+import { PASSWORD_REQUESTS, recordingServer } from "../../recording_server.js";
 import { tempDir } from "../../temp_dir.js";
 
 const AUTHENTICATION_OK = Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 0]);

@@ -5,8 +5,8 @@ import { dataRemovalBlocker, type NodeDataPorts } from "../../../src/admin/node/
 import type { NodeConfig } from "../../../src/config/cluster_config.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { durableCodec } from "../../../src/store/durable_codec.js";
-import { readSystemIdentifier } from "../../../src/store/known_system.js";
 import { StateFile } from "../../../src/store/state_file.js";
+import { readSystemIdentifier } from "../../../src/store/system_identifier.js";
 import { tempDir } from "../../temp_dir.js";
 
 const ports: NodeDataPorts = {

@@ -7,7 +7,7 @@ import { loadConfig } from "../../../src/config/load.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { configurationText } from "../../../src/sidecar/reload/reloadable.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli } from "../cli_run.js";
 
 afterEach(closeAll);

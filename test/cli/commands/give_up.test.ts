@@ -6,10 +6,10 @@ import { formatForceRemovalPlan, planForceRemoval } from "../../../src/admin/lea
 import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
 import { registerGiveUp } from "../../../src/cli/commands/give_up.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
-import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/operators.js";
+import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli, errorCode } from "../cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 

@@ -11,10 +11,10 @@ import { registerExplain } from "../../../src/cli/commands/explain.js";
 import { registerJoin, registerRemove } from "../../../src/cli/commands/membership.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
 import type { CliContext, RegisterCommand } from "../../../src/cli/context.js";
-import type { ChangeResult, MembershipRequest } from "../../../src/core/messages/operators.js";
+import type { ChangeResult, MembershipRequest } from "../../../src/core/messages/admin_requests.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 

@@ -5,11 +5,11 @@ import { afterEach, expect, test } from "vitest";
 import { policyShape } from "../../../src/api/ruleset_schemas.js";
 import { registerPolicy } from "../../../src/cli/commands/policy.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
-import type { AdminRefusal, ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/operators.js";
+import type { AdminRefusal, ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/admin_requests.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 

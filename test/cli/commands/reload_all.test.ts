@@ -2,7 +2,7 @@ import { Server, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
 import { reloadAllShape } from "../../../src/api/operation_schemas.js";
 import { registerReload } from "../../../src/cli/commands/reload.js";
-import type { ReloadResult } from "../../../src/core/messages/operators.js";
+import type { ReloadResult } from "../../../src/core/messages/admin_requests.js";
 import { ADMIN_QUERIES } from "../../../src/transport/calls.js";
 import { PROTOCOL } from "../../../src/transport/envelope.js";
 import { cli, errorCode } from "../cli_run.js";

@@ -6,13 +6,13 @@ import { reportShape } from "../../../src/api/support_bundle_schemas.js";
 import { registerReport } from "../../../src/cli/commands/report.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { RecentHistory } from "../../../src/sidecar/lately.js";
 import { buildNodeReport } from "../../../src/sidecar/node_report.js";
+import { RecentHistory } from "../../../src/sidecar/recent_history.js";
 import { configurationText } from "../../../src/sidecar/reload/reloadable.js";
 import { RecentLines } from "../../../src/telemetry/recent_lines.js";
-import { term } from "../../drawing/pictures.js";
+import { term } from "../../drawing/fixtures.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli, errorCode } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 

@@ -9,10 +9,10 @@ import { statusShape } from "../../../src/api/schemas.js";
 import { registerExplain } from "../../../src/cli/commands/explain.js";
 import { registerRestart } from "../../../src/cli/commands/restart.js";
 import { registerStatus } from "../../../src/cli/commands/status.js";
-import type { RestartRequest, RestartResult } from "../../../src/core/messages/operators.js";
+import type { RestartRequest, RestartResult } from "../../../src/core/messages/admin_requests.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli } from "../cli_run.js";
 import { statusOf } from "../statuses.js";
 

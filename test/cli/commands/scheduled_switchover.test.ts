@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { describe, expect, test } from "vitest";
-import { parseWallTime, registerSwitchover, untilWallTime } from "../../../src/cli/commands/handover.js";
-import { createPeer } from "../../transport/cluster_of_transports.js";
+import { parseWallTime, registerSwitchover, untilWallTime } from "../../../src/cli/commands/switchover.js";
+import { createPeer } from "../../transport/test_peers.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
 import { statusOf } from "../statuses.js";

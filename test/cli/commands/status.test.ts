@@ -10,7 +10,7 @@ import type { ClusterConfig } from "../../../src/config/cluster_config.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { tempDir } from "../../temp_dir.js";
 import { ADMIN, authority, material, node, source } from "../../transport/certificates.js";
-import { closeAll, createPeer } from "../../transport/cluster_of_transports.js";
+import { closeAll, createPeer } from "../../transport/test_peers.js";
 import { cli, errorCode } from "../cli_run.js";
 import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 

@@ -1,7 +1,7 @@
 /** @module-tag wording */
 import { expect, test } from "vitest";
 import { lossLines } from "../../../src/cli/output/policy_text.js";
-import { failureScenarios } from "../../../src/core/quorum/survival.js";
+import { failureScenarios } from "../../../src/core/quorum/fault_tolerance.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { member } from "../../core/rulesets.js";
 

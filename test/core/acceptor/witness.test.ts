@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { decide } from "../../../src/core/proposal/decide.js";
-import { buildRemainingRuleset } from "../../../src/core/proposal/give_up.js";
+import { buildRemainingRuleset } from "../../../src/core/proposal/force_remove.js";
 import type { InitialRuleset } from "../../../src/core/ruleset/ruleset.js";
 import { initialRulesetText } from "../../../src/core/ruleset/ruleset.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
 import { timingsFrom } from "../../../src/core/timings.js";
+import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 
 const NODES = ["n1", "n2", "n3"].map((id) => ({ id, labels: {}, ...(id === "n1" ? { witness: true as const } : {}) }));
 const INITIAL: InitialRuleset = { policy: "majority", nodes: NODES };

@@ -1,7 +1,7 @@
 import type { SyncStandbyRule } from "../../../src/core/quorum/enforcement.js";
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { bitsOf, everyMembership, everyPolicy, idsOf, ZONE_POLICIES } from "./every_cohort.js";
+import { bitsOf, everyMembership, everyPolicy, idsOf, ZONE_POLICIES } from "./memberships.js";
 import { count, Oracle, subsets } from "./oracle.js";
 
 /** `synchronous_standby_names` as one walsender has loaded it. */

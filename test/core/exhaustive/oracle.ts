@@ -1,6 +1,6 @@
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { satisfiesPolicy } from "../policy_oracle.js";
-import { bitsOf } from "./every_cohort.js";
+import { bitsOf } from "./memberships.js";
 
 /**
  * A literal implementation of the definitions in docs/development/protocol.md#sufficient-recruitments, with cached

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { Lsn } from "../../../src/core/log/lsn.js";
 import { quorumLsn, satisfied } from "../../../src/core/quorum/policy.js";
 import { meetsCandidacy, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
+import type { Lsn } from "../../../src/core/wal/lsn.js";
 import { byDepth } from "../../depth.js";
 import {
   bitsOf,
@@ -12,7 +12,7 @@ import {
   idsOf,
   memberNamed,
   ZONE_POLICIES,
-} from "./every_cohort.js";
+} from "./memberships.js";
 import { has, Oracle, subsets } from "./oracle.js";
 
 const NODES_MAX = byDepth(5, 6);

@@ -1,11 +1,11 @@
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
-import { validateRuleset } from "../../../src/core/quorum/fault_of_rules.js";
 import { satisfied } from "../../../src/core/quorum/policy.js";
 import { suffices } from "../../../src/core/quorum/sufficiency.js";
+import { validateRuleset } from "../../../src/core/quorum/validate_ruleset.js";
 import type { Member, Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import { Rng } from "../../sim/world/prng.js";
 import { drawPolicy, isEnforceable } from "../draw_policy.js";
-import { bitsOf, idsOf, memberNamed } from "./every_cohort.js";
+import { bitsOf, idsOf, memberNamed } from "./memberships.js";
 import { Oracle, released, subsets } from "./oracle.js";
 
 export interface DrawOptions {

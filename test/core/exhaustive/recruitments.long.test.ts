@@ -7,7 +7,7 @@ import { policyText } from "../../../src/core/ruleset/policy.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { sameRuleset } from "../../../src/core/ruleset/ruleset.js";
 import type { NodeReply } from "../../../src/core/state/election.js";
-import { bitsOf, everyRulesetOver, idsOf } from "./every_cohort.js";
+import { bitsOf, everyRulesetOver, idsOf } from "./memberships.js";
 import { has, Oracle, subsets } from "./oracle.js";
 
 const ORACLES = new Map<Ruleset, Oracle>();

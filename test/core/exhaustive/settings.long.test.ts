@@ -9,7 +9,7 @@ import {
   everyRulesetOver,
   memberNamed,
   ZONE_POLICIES,
-} from "./every_cohort.js";
+} from "./memberships.js";
 import { count, Oracle, released, subsets } from "./oracle.js";
 
 /**

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { comparePositions, isEmptyPosition, POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { decide } from "../../../src/core/proposal/decide.js";
 import { enforcementFor } from "../../../src/core/quorum/enforcement.js";
-import { effectiveRulesetsOf } from "../../../src/core/ruleset/in_force.js";
+import { effectiveRulesetsOf } from "../../../src/core/ruleset/effective_rulesets.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { initialRulesetText } from "../../../src/core/ruleset/ruleset.js";
 import type { NodeReply } from "../../../src/core/state/election.js";
+import { comparePositions, isEmptyPosition, POSITION_EMPTY } from "../../../src/core/wal/position.js";
 import { anyRuleset, everySubset, ids, satisfiesRuleset } from "../rulesets.js";
 
 const INITIAL: InitialRuleset = {

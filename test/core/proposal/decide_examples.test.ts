@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { POSITION_EMPTY } from "../../../src/core/log/position.js";
 import { decide } from "../../../src/core/proposal/decide.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { BOOTSTRAP_DISABLED, initialRulesetText, parseBootstrapNodes } from "../../../src/core/ruleset/ruleset.js";
 import type { NodeReply } from "../../../src/core/state/election.js";
+import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 import { everySubset } from "../rulesets.js";
 
 const INITIAL: InitialRuleset = {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { subsetsOfSize } from "../../../src/core/quorum/alike.js";
+import { subsetsOfSize } from "../../../src/core/quorum/equivalence_classes.js";
 import { quorumLsn, satisfied } from "../../../src/core/quorum/policy.js";
 import { meetsCandidacy, missingFor, revokes, suffices } from "../../../src/core/quorum/sufficiency.js";
 import { followersOf } from "../../../src/core/ruleset/members.js";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../../../src/core/ruleset/in_force.js";
+import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../../../src/core/ruleset/effective_rulesets.js";
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 
 function ruleset(copies: number): Ruleset {

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import type { History } from "../../../src/core/log/history.js";
 import type { ElectionPhases } from "../../../src/core/messages/informational.js";
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { Election } from "../../../src/core/state/election.js";
@@ -8,6 +7,7 @@ import type { Peer, Volatile } from "../../../src/core/state/state.js";
 import { type LeadershipLog, type LoggedRecord, leaderships } from "../../../src/core/status/leaderships.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import { type TermEvidence, termEvidence } from "../../../src/core/status/term_evidence.js";
+import type { History } from "../../../src/core/wal/history.js";
 import { nodeAt } from "../term/lease_nodes.js";
 
 function record(term: bigint, writtenBy: string, change: Partial<LoggedRecord> = {}): LoggedRecord {

@@ -3,12 +3,13 @@ import { describe, expect, it } from "vitest";
 import { CLOCK_LAG_MAX_MS, CLOCK_RATIO_MAX, holdMs } from "../../../src/core/lease_bounds.js";
 import type { NodeStatus } from "../../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
-import { copyVolatile } from "../../../src/core/state/copies.js";
 import { initialDurable } from "../../../src/core/state/durable.js";
+import { copyVolatile } from "../../../src/core/state/fast_copy.js";
 import type { Leading } from "../../../src/core/state/leading.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { StepContext } from "../../../src/core/state/step_context.js";
 import { statusOf } from "../../../src/core/status/status.js";
+import { leaseOf } from "../../../src/core/term/lease_deadlines.js";
 import { grantLease, unexpiredGrants } from "../../../src/core/term/lease_granted.js";
 import {
   awaitedLeases,
@@ -17,7 +18,6 @@ import {
   mustFenceAtMs,
   recordGrant,
 } from "../../../src/core/term/lease_held.js";
-import { leaseOf } from "../../../src/core/term/lease_limits.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import { everyRuleset } from "../rulesets.js";
 import { leaseRequestStatus, makeFollower, makeLeader, nodeAt } from "./lease_nodes.js";

@@ -2,16 +2,16 @@ import { existsSync } from "node:fs";
 import { cp, readdir, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect } from "vitest";
+import { destroyLocalCluster } from "../../../src/local_cluster/cleanup.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
+import { type ClusterPaths, createClusterDir } from "../../../src/local_cluster/cluster_dir.js";
 import {
   describeProblem,
   fetchClusterStatus,
   isHealthy,
   type LocalStatus,
 } from "../../../src/local_cluster/cluster_status.js";
-import { destroyLocalCluster } from "../../../src/local_cluster/ending.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
-import { type ClusterPaths, createClusterDir } from "../../../src/local_cluster/home.js";
 import {
   type ClusterPlan,
   configText,

@@ -9,7 +9,7 @@ import { chownToUser } from "../../../src/platform/os_user.js";
 import { testUser } from "../harness/instance.js";
 import { clusterBinaries } from "./binaries.js";
 import type { TestCluster } from "./cluster.js";
-import { createUnmanaged, startUnmanaged, unmanagedDataDir } from "./plain.js";
+import { createUnmanaged, startUnmanaged, unmanagedDataDir } from "./unmanaged.js";
 
 const run = promisify(execFile);
 const PG_CTLCLUSTER = "/usr/bin/pg_ctlcluster";

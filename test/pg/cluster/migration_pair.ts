@@ -10,7 +10,7 @@ import { migration } from "../../../src/migration/index.js";
 import { tempDir } from "../../temp_dir.js";
 import { clusterBinaries } from "./binaries.js";
 import { HEAL_MS } from "./cluster.js";
-import { StandaloneServer } from "./old_side.js";
+import { StandaloneServer } from "./standalone_server.js";
 import { waitFor } from "./waiting.js";
 
 /** Makes a failed worker restart immediately instead of after 5 s. */

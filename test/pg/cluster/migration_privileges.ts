@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS } from "./cluster.js";
 import type { MigrationPair } from "./migration_pair.js";
-import type { StandaloneServer } from "./old_side.js";
+import type { StandaloneServer } from "./standalone_server.js";
 import { waitFor } from "./waiting.js";
 
 /** The prefix of the password. It needs no escaping, so it can be searched for in any output. */

@@ -19,12 +19,12 @@ import { HOST } from "../../../src/local_cluster/plan.js";
 import { Agent, type AgentOptions, isPostgresReachable } from "../../../src/pooler/agent.js";
 import { type CheckOptions, checkPgBouncer } from "../../../src/pooler/check.js";
 import { Console } from "../../../src/pooler/console.js";
-import { fakeSidecar } from "../../pooler/sidecar.js";
+import { fakeSidecar } from "../../pooler/fake_sidecar.js";
 import { tempDir } from "../../temp_dir.js";
 import { testUser } from "../harness/instance.js";
 import { PGBOUNCER } from "./bouncer.js";
 import { HEAL_MS } from "./cluster.js";
-import { StandaloneServer } from "./old_side.js";
+import { StandaloneServer } from "./standalone_server.js";
 import { waitFor } from "./waiting.js";
 
 type Node = "n1" | "n2";

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, onTestFinished, type TestContext } fro
 import type { ClusterPlan } from "../../../src/local_cluster/plan.js";
 import { type CustomizeNodes, TestCluster } from "./cluster.js";
 import { Load, type LoadRate } from "./load.js";
-import { expectReplayed } from "./records.js";
+import { expectReplayed } from "./recordings.js";
 
 /** A cluster for one test, removed afterwards. If the test fails, the sidecar logs are printed. */
 export async function dedicatedCluster(

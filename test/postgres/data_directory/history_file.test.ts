@@ -4,8 +4,8 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { InvariantBroken } from "../../../src/core/assert.js";
-import type { History } from "../../../src/core/log/history.js";
-import { formatLsn } from "../../../src/core/log/lsn.js";
+import type { History } from "../../../src/core/wal/history.js";
+import { formatLsn } from "../../../src/core/wal/lsn.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import {
   formatHistoryFile,

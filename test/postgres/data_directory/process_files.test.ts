@@ -3,12 +3,12 @@ import {
   childEnvironment,
   postgresEnvironment,
   removeClientSettings,
-} from "../../../src/platform/program_environment.js";
+} from "../../../src/platform/child_environment.js";
 import { applyChanges, commentOutRejected, parseAutoConf } from "../../../src/postgres/data_directory/auto_conf.js";
 import { parseControlData } from "../../../src/postgres/data_directory/control_data.js";
 import { crc32c } from "../../../src/postgres/data_directory/crc32c.js";
 import { parsePostmasterPid } from "../../../src/postgres/data_directory/postmaster_pid.js";
-import { hbaContent } from "../../../src/postgres/server/doors.js";
+import { hbaContent } from "../../../src/postgres/server/client_access.js";
 import { parseProbeResponse } from "../../../src/postgres/session/startup_probe.js";
 
 describe("postgresql.auto.conf", () => {

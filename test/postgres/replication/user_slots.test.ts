@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
 import type { WalsenderRow } from "../../../src/postgres/replication/observe.js";
-import { followerSlotProblems, leaderSlotProblems } from "../../../src/postgres/replication/slot_troubles.js";
+import { followerSlotProblems, leaderSlotProblems } from "../../../src/postgres/replication/slot_problems.js";
 import { slotsToWaitFor } from "../../../src/postgres/replication/synchronized_slots.js";
 import { findSlotsMissingWal, planSlots } from "../../../src/postgres/replication/user_slots.js";
 import type { UserSlot } from "../../../src/postgres/sql/slots.js";

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { parseHistoryFile, timelineFiles } from "../../../src/postgres/data_directory/history_file.js";
+import { extractArchiveError } from "../../../src/postgres/monitoring/archive_command.js";
 import { markDone, mayFollowerArchive, oldestUnarchivedLsn } from "../../../src/postgres/server/archive_status.js";
-import { extractArchiveError } from "../../../src/postgres/watch/archive_command.js";
 import { tempDir } from "../../temp_dir.js";
 
 const MB = 1n << 20n;

@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { drain } from "../../../src/postgres/operations/door.js";
+import { drain } from "../../../src/postgres/operations/client_access.js";
 import { tempDir } from "../../temp_dir.js";
 
 test("drain fails at once and leaves client access open if the socket was removed", async () => {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ScramClient, ScramRequired } from "../../../src/postgres/session/scram_client.js";
 import { Session } from "../../../src/postgres/session/session.js";
-import { PASSWORD_REQUESTS, recordingServer } from "../../nosy_server.js";
+import { PASSWORD_REQUESTS, recordingServer } from "../../recording_server.js";
 import { tempDir } from "../../temp_dir.js";
 
 const LEAKED = /sesame|md5/;

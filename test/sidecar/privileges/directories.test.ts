@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { prepareNodeDirectories } from "../../../src/sidecar/privileges/directories.js";
-import { isProtectedFrom } from "../../../src/sidecar/privileges/out_of_reach.js";
+import { isProtectedFrom } from "../../../src/sidecar/privileges/path_safety.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const USER = { name: "nobody", uid: 65_534, gid: 65_534, drop: true };

@@ -12,7 +12,7 @@ import type { Branch, Tip } from "../world/wal.js";
 import { findRecord, formatTip, holds, positionOf, rulesetsOf, truncateAt } from "../world/wal.js";
 import type { World } from "../world/world.js";
 import { Durability } from "./durability.js";
-import { markLeasesAwaited } from "./lease_marks.js";
+import { markLeasesAwaited } from "./lease_coverage.js";
 import { rulesetKey, rulesetsInEffect } from "./oracle.js";
 
 interface ObservedLeadership {

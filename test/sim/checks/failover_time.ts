@@ -6,8 +6,8 @@ import { timingsFrom } from "../../../src/core/timings.js";
 import type { LeaderFault } from "../schedule/config.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
-import { mustElectLeader } from "./core.js";
-import { describeMachine, isSettled, leaderOf } from "./rest.js";
+import { describeMachine, isSettled, leaderOf } from "./convergence.js";
+import { mustElectLeader } from "./sufficient_sets.js";
 
 /** Interval between client writes. */
 const WRITE_EVERY_US = 100_000;

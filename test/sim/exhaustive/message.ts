@@ -1,7 +1,7 @@
 import type { FollowRequest, PromoteRequest, RecruitReply, RecruitRequest } from "../../../src/core/messages/nodes.js";
 import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import { serialize } from "./canonical.js";
-import type { NodeState } from "./node_table.js";
+import type { NodeState } from "./node_state.js";
 
 /**
  * A sent request stays in the network, so it can arrive in any order, repeatedly, or never. A response arrives

@@ -4,10 +4,10 @@ import { initialState } from "../../../src/core/state/state.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import { step } from "../../../src/core/step.js";
 import { NEVER, NOW, STAMP, serialize } from "./canonical.js";
-import { type Wal, WalTree } from "./log_tree.js";
 import { type Message, MessageTable } from "./message.js";
-import { crashed, type NodeState } from "./node_table.js";
-import { type Change, callOf, NodeStep } from "./turn_of_a_node.js";
+import { crashed, type NodeState } from "./node_state.js";
+import { type Change, callOf, NodeStep } from "./node_step.js";
+import { type Wal, WalTree } from "./wal_tree.js";
 
 /** A node after an action, or the invariant violation that the core reported. */
 export type Result = { readonly local: NodeState; readonly sent: readonly number[] } | { readonly broken: string };

@@ -3,10 +3,10 @@ import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/r
 import { initialDurable } from "../../../src/core/state/durable.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { timingsFrom } from "../../../src/core/timings.js";
-import type { Wal } from "./log_tree.js";
-import { NO_DATA } from "./node_table.js";
+import { NO_DATA } from "./node_state.js";
+import { NodeStep } from "./node_step.js";
 import type { Nodes } from "./nodes.js";
-import { NodeStep } from "./turn_of_a_node.js";
+import type { Wal } from "./wal_tree.js";
 import type { World } from "./world.js";
 
 /** One bounded search: the nodes, their initial WAL, and the limits on events. */

@@ -2,7 +2,7 @@ import { Frontier, Uint32List } from "./frontier.js";
 import { Nodes } from "./nodes.js";
 import type { Scenario } from "./scenario.js";
 import { start } from "./scenario.js";
-import { VisitedSet } from "./seen.js";
+import { VisitedSet } from "./visited_set.js";
 import type { World } from "./world.js";
 import { keyOf, Successors } from "./world.js";
 

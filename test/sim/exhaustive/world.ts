@@ -1,11 +1,11 @@
-import { InvariantChecker } from "./judge.js";
-import { containsWal, nextAfter } from "./log_tree.js";
+import { InvariantChecker } from "./invariant_checker.js";
 import type { Message } from "./message.js";
 import { isObsolete } from "./message.js";
-import type { NodeState } from "./node_table.js";
+import type { NodeState } from "./node_state.js";
 import type { Nodes, Result } from "./nodes.js";
 import type { Scenario } from "./scenario.js";
-import type { Key } from "./seen.js";
+import type { Key } from "./visited_set.js";
+import { containsWal, nextAfter } from "./wal_tree.js";
 
 /** The cluster state between two steps, encoded as integers so that millions of worlds fit in memory. */
 export interface World {

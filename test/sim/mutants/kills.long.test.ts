@@ -11,7 +11,7 @@ const TIMEOUT_MS = 2 * DEADLINE_MS;
 function inserting(name: string, statement: string): Mutant {
   const find = "answerOnLeaving(ctx, leading, why);";
   const replace = `${statement} ${find}`;
-  return { name, file: "src/core/term/office.ts", find, replace, why: "", script: "leader_postgres_dies.txt" };
+  return { name, file: "src/core/term/leadership.ts", find, replace, why: "", script: "leader_postgres_dies.txt" };
 }
 
 it(

@@ -1,20 +1,20 @@
 import { ACCEPTOR_MUTANTS } from "./list_acceptor.js";
+import { ADMIN_REQUEST_MUTANTS } from "./list_admin_requests.js";
 import { ADOPT_MUTANTS } from "./list_adopt.js";
 import { CATCH_UP_MUTANTS } from "./list_catch_up.js";
 import { CHANGE_MUTANTS } from "./list_change.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
-import { SYNC_STANDBY_MUTANTS } from "./list_counted.js";
-import { FORCE_REMOVE_MUTANTS } from "./list_give_up.js";
-import { STANDBY_MUTANTS } from "./list_keeper.js";
+import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
-import { RELOCATION_MUTANTS } from "./list_moves.js";
-import { ADMIN_REQUEST_MUTANTS } from "./list_orders.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
+import { RELOCATION_MUTANTS } from "./list_relocation.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
-import { UNKNOWN_NODE_MUTANTS } from "./list_strangers.js";
+import { STANDBY_MUTANTS } from "./list_standby.js";
+import { SYNC_STANDBY_MUTANTS } from "./list_sync_standbys.js";
+import { UNKNOWN_NODE_MUTANTS } from "./list_unknown_nodes.js";
 import { WITNESS_MUTANTS } from "./list_witness.js";
 import type { Mutant } from "./mutant.js";
 

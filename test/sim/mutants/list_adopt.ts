@@ -20,7 +20,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "adopted-data-counts-as-empty",
-    file: "src/core/keeper/reports.ts",
+    file: "src/core/standby/reports.ts",
     find: "const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = (hadData && adopting == null) || hasRuleset ? report.position : POSITION_EMPTY;",
     why: "Adopted data counts even though its WAL has no ruleset, or initdb would replace it (docs/development/protocol.md#bootstrap-from-existing-data)",
@@ -28,7 +28,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "adopted-data-replaced",
-    file: "src/core/keeper/keeper.ts",
+    file: "src/core/standby/standby_manager.ts",
     find: "if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))\n      return reportDivergedAdoption(ctx, following.leader);",
     replace: "",
     why: "Adopted data that diverges from the leader's is never replaced by a clone (docs/development/protocol.md#bootstrap-from-existing-data)",

@@ -21,8 +21,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "written-before-joint-setting",
     file: "src/core/leader/change/change.ts",
-    find: "if (enforced && !aborted) return writeChangeRecord(ctx, change, \"writing\");\n",
-    replace: "if (change !== null) return writeChangeRecord(ctx, change, \"writing\");\n",
+    find: 'if (enforced && !aborted) return writeChangeRecord(ctx, change, "writing");\n',
+    replace: 'if (change !== null) return writeChangeRecord(ctx, change, "writing");\n',
     why: "The new ruleset is written only after the joint synchronous_standby_names is in effect (docs/development/protocol.md#joint-consensus)",
     script: "change_of_policy.txt",
   },
@@ -53,25 +53,26 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "voided-after-marker-requested",
     file: "src/core/leader/change/change.ts",
-    find: "      return enforced ? writeChangeRecord(ctx, change, \"marking\") : undefined;\n",
+    find: '      return enforced ? writeChangeRecord(ctx, change, "marking") : undefined;\n',
     replace:
-      "      return mustRollBack ? writeChangeRecord(ctx, change, \"voiding\") : enforced ? writeChangeRecord(ctx, change, \"marking\") : undefined;\n",
+      '      return mustRollBack ? writeChangeRecord(ctx, change, "voiding") : enforced ? writeChangeRecord(ctx, change, "marking") : undefined;\n',
     why: "A change is not voided once its marker write has started, because a follower may already have the marker (docs/development/protocol.md#voiding-a-change)",
     script: "change_record_fails.txt",
   },
   {
     name: "change-never-voided",
     file: "src/core/leader/change/change.ts",
-    find: "        return writeChangeRecord(ctx, change, \"marking\");\n      return mustRollBack ? writeChangeRecord(ctx, change, \"voiding\") : undefined;\n",
-    replace: "        return writeChangeRecord(ctx, change, \"marking\");\n      return undefined;\n",
+    find: '        return writeChangeRecord(ctx, change, "marking");\n      return mustRollBack ? writeChangeRecord(ctx, change, "voiding") : undefined;\n',
+    replace: '        return writeChangeRecord(ctx, change, "marking");\n      return undefined;\n',
     why: "A leader voids a change that does not become durable, or writes would block forever (docs/development/protocol.md#voiding-a-change)",
     script: "change_interrupted_record_on_leader_only.txt",
   },
   {
     name: "rolled-back-without-void",
     file: "src/core/leader/change/change.ts",
-    find: "      return mustRollBack\n        ? writeChangeRecord(ctx, change, \"voiding\")\n        : enforced\n          ? writeChangeRecord(ctx, change, \"writing\")\n          : undefined;\n",
-    replace: "      return mustRollBack ? abandon(ctx, change) : enforced ? writeChangeRecord(ctx, change, \"writing\") : undefined;\n",
+    find: '      return mustRollBack\n        ? writeChangeRecord(ctx, change, "voiding")\n        : enforced\n          ? writeChangeRecord(ctx, change, "writing")\n          : undefined;\n',
+    replace:
+      '      return mustRollBack ? abandon(ctx, change) : enforced ? writeChangeRecord(ctx, change, "writing") : undefined;\n',
     why: "Rolling back a change requires a void record, because its proposal may already be in the WAL (docs/development/protocol.md#voiding-a-change)",
     script: "change_record_fails.txt",
   },
@@ -94,7 +95,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "change-before-own-ruleset-decided",
     file: "src/core/leader/change/change.ts",
-    find: "  if (leading.decidedMarker !== \"durable\")\n    return change.stage === \"waiting\" ? refuseAfterDeadline(ctx, leading, change) : undefined;\n",
+    find: '  if (leading.decidedMarker !== "durable")\n    return change.stage === "waiting" ? refuseAfterDeadline(ctx, leading, change) : undefined;\n',
     replace: "",
     why: "A new leader completes the ruleset that it inherited before starting another change (docs/development/protocol.md#ruleset-changes)",
     script: "change_of_policy.txt",
@@ -109,7 +110,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "unenforceable-ruleset-accepted",
-    file: "src/core/quorum/fault_of_rules.ts",
+    file: "src/core/quorum/validate_ruleset.ts",
     find: "if (satisfied(ruleset, id, new Set([id])))",
     replace: "if (false)",
     why: "A ruleset that a leader satisfies alone is rejected (docs/development/protocol.md#preconditions)",
@@ -117,7 +118,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joins-with-old-incarnation",
-    file: "src/core/leader/change/wanted.ts",
+    file: "src/core/leader/change/target_ruleset.ts",
     find: "requested.readmit ? reported : (old?.incarnation ?? reported)",
     replace: "old?.incarnation ?? reported",
     why: "A wiped member joins under the incarnation that it reports (docs/development/protocol.md#h8)",
@@ -167,8 +168,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "marker-applied-in-same-step",
     file: "src/core/leader/leader.ts",
-    find: "if (\n    typeof decidedMarker === \"bigint\" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {",
-    replace: "if (typeof leading.decidedMarker === \"bigint\" && leading.quorumLsn >= leading.decidedMarker) {",
+    find: 'if (\n    typeof decidedMarker === "bigint" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {',
+    replace: 'if (typeof leading.decidedMarker === "bigint" && leading.quorumLsn >= leading.decidedMarker) {',
     why: "The leader drops the old ruleset one step after the marker is reported, so that the core can check it (docs/development/protocol.md#i7)",
     script: "mark_heard_of_late.txt",
   },
@@ -214,7 +215,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joins-with-conflicting-name",
-    file: "src/core/leader/change/cohort.ts",
+    file: "src/core/leader/change/membership.ts",
     find: "    if (other !== undefined)\n",
     replace: "    if (other === null)\n",
     why: "PostgreSQL would count one node's acks for the other (docs/installation/configuration.md#node-names)",
@@ -222,7 +223,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "joins-with-name-conflicting-with-observer",
-    file: "src/core/leader/change/cohort.ts",
+    file: "src/core/leader/change/membership.ts",
     find: "[...members, ...join, ...served]",
     replace: "[...members, ...join]",
     why: "PostgreSQL would count the acks of an observer that is already streaming (docs/installation/configuration.md#node-names)",
@@ -247,8 +248,9 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: "lost-records-not-rewritten",
     file: "src/core/leader/leader.ts",
-    find: "if (hasRecord(\"proposed\") && hasRecord(\"decided\") && matchesOwnRuleset(records, leading)) return",
-    replace: "if (Boolean(1) || (hasRecord(\"proposed\") && hasRecord(\"decided\") && matchesOwnRuleset(records, leading))) return",
+    find: 'if (hasRecord("proposed") && hasRecord("decided") && matchesOwnRuleset(records, leading)) return',
+    replace:
+      'if (Boolean(1) || (hasRecord("proposed") && hasRecord("decided") && matchesOwnRuleset(records, leading))) return',
     why: "If the table was dropped, the leader rewrites its rulesets (docs/development/protocol.md#restored-and-foreign-data)",
     script: "rulesets_dropped.txt",
   },
@@ -262,10 +264,10 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "void-reported-after-step-down",
-    file: "src/core/term/change_answer.ts",
+    file: "src/core/term/change_reply.ts",
     find: 'if (change.stage === "enforcing")',
     replace:
-      "if (change.stage === \"voided\" && Boolean(1)) return replyToChange(ctx, change.call, { kind: \"voided\", refusal: change.refusal });\n  if (change.stage === \"enforcing\")",
+      'if (change.stage === "voided" && Boolean(1)) return replyToChange(ctx, change.call, { kind: "voided", refusal: change.refusal });\n  if (change.stage === "enforcing")',
     why: "A leader that steps down before its void is durable reports an unknown outcome (docs/development/protocol.md#voiding-a-change)",
     script: "change_voided_once_the_void_is_durable.txt",
   },

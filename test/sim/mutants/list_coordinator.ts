@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-const ANSWERS = "src/core/coordinator/answers.ts";
+const ANSWERS = "src/core/coordinator/election.ts";
 const RECRUITING = "src/core/coordinator/recruiting.ts";
 const PROMOTING = "src/core/coordinator/promoting.ts";
 
@@ -8,7 +8,7 @@ const PROMOTING = "src/core/coordinator/promoting.ts";
 export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
     name: "elects-during-replay",
-    file: "src/core/view/patience.ts",
+    file: "src/core/view/timeout_scaling.ts",
     find: "(pending?.calls.length ?? 0) > 0 || ",
     replace: "",
     why: "A node that still owes a response to a coordinator starts no election of its own (docs/development/protocol.md#pre-vote)",
@@ -179,7 +179,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "suspicion-not-corroborated",
-    file: "src/core/proposal/from_statuses.ts",
+    file: "src/core/proposal/pre_vote.ts",
     find: "    if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;\n",
     replace: "",
     why: "An unresponsive leader is replaced only if enough nodes for an election cannot reach it (docs/development/protocol.md#failure-detection)",
@@ -187,7 +187,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "recruits-only-configured-nodes",
-    file: "src/core/coordinator/answers.ts",
+    file: "src/core/coordinator/election.ts",
     find: "for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);",
     replace: "void record;",
     why: "Recruit is sent to the members of all known rulesets, not only to the configured nodes (docs/development/protocol.md#recruitment)",

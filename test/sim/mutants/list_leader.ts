@@ -22,7 +22,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "removed-node-still-served",
-    file: "src/core/leader/change/cohort.ts",
+    file: "src/core/leader/change/membership.ts",
     find: "leading.invited.filter((id) => !remove.includes(id))",
     replace: "leading.invited",
     why: "A removed node receives no more data until a request lists it again (docs/development/protocol.md#adding-nodes)",
@@ -56,7 +56,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "established-under-newest-ruleset-only",
-    file: "src/core/term/office.ts",
+    file: "src/core/term/leadership.ts",
     find: "const rulesInForce = [...request.rulesInForce];",
     replace: "const rulesInForce = [request.ruleset];",
     why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/development/protocol.md#establishing-a-leader)",
@@ -64,7 +64,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "setting-for-newest-ruleset-only",
-    file: "src/core/term/office.ts",
+    file: "src/core/term/leadership.ts",
     find: "enforcementFor(rulesInForce, ctx.self, undefined, counted)",
     replace: "enforcementFor([request.ruleset], ctx.self, undefined, counted)",
     why: "A new leader's synchronous_standby_names satisfies every ruleset that its recruitment had to satisfy (docs/development/protocol.md#promotion)",
@@ -73,25 +73,25 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "old-rulesets-dropped-before-marker-durable",
     file: LEADER,
-    find: "if (\n    typeof decidedMarker === \"bigint\" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {",
-    replace: "if (typeof decidedMarker === \"bigint\") {",
+    find: 'if (\n    typeof decidedMarker === "bigint" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {',
+    replace: 'if (typeof decidedMarker === "bigint") {',
     why: "A new leader drops the earlier rulesets only when its decided marker is durable (docs/development/protocol.md#establishing-a-leader)",
     script: "mark_must_be_durable_before_the_old_rules_go.txt",
   },
   {
     name: "marker-before-established",
     file: LEADER,
-    find: "  if (leading.stage !== \"established\") return;\n  if (postgres.clientAccess === \"shut\") {",
+    find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "shut") {',
     replace:
-      "  if (leading.stage !== \"established\" && leading.stage !== \"establishing\") return;\n  if (postgres.clientAccess === \"shut\" && leading.stage === \"established\") {",
+      '  if (leading.stage !== "established" && leading.stage !== "establishing") return;\n  if (postgres.clientAccess === "shut" && leading.stage === "established") {',
     why: "A leader marks its ruleset as decided only once it is established (docs/development/protocol.md#establishing-a-leader)",
     script: "all_restarted_at_once.txt",
   },
   {
     name: "client-access-before-established",
     file: LEADER,
-    find: "  if (leading.stage !== \"established\") return;\n  if (postgres.clientAccess === \"shut\") {",
-    replace: "  if (postgres.clientAccess === \"shut\") {",
+    find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "shut") {',
+    replace: '  if (postgres.clientAccess === "shut") {',
     why: "A leader accepts clients only once it is established (docs/development/protocol.md#i10)",
     script: "all_restarted_at_once.txt",
   },
@@ -122,16 +122,16 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "emptied-setting-restored",
     file: LEADER,
-    find: "if (actual === \"\")",
-    replace: "if (Boolean(0) && actual === \"\")",
+    find: 'if (actual === "")',
+    replace: 'if (Boolean(0) && actual === "")',
     why: "A leader whose synchronous_standby_names was emptied steps down, because a new value would take effect too late (docs/development/postgres.md#trap-16)",
     script: "names_set_by_hand.txt",
   },
   {
     name: "external-setting-kept",
     file: LEADER,
-    find: "if (leading.syncStandbyNames === \"\" || actual === leading.syncStandbyNames) return",
-    replace: "if (Boolean(1) || (leading.syncStandbyNames === \"\" || actual === leading.syncStandbyNames)) return",
+    find: 'if (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames) return',
+    replace: 'if (Boolean(1) || (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames)) return',
     why: "The leader reverts external changes to synchronous_standby_names (docs/development/protocol.md#i6)",
     script: "names_set_by_hand.txt",
   },
@@ -161,7 +161,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "failed-promotion-retried",
-    file: "src/core/keeper/reports.ts",
+    file: "src/core/standby/reports.ts",
     find: 'if (leading.stage === "promoting")',
     replace:
       'if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], founding: false }, leading.term);\n  if (Boolean(0))',
@@ -170,7 +170,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "fencing-queued",
-    file: "src/core/term/office.ts",
+    file: "src/core/term/leadership.ts",
     find: 'if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });',
     replace: "",
     why: "Fencing does not wait for another PostgreSQL operation (docs/development/protocol.md#fencing)",
@@ -194,7 +194,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "leader-stays-after-postgres-exit",
-    file: "src/core/keeper/reports.ts",
+    file: "src/core/standby/reports.ts",
     find: 'stepDown(ctx, "postgres_exited",',
     replace: 'if (Boolean(0)) stepDown(ctx, "postgres_exited",',
     why: "A leader whose postmaster has exited steps down immediately (docs/development/protocol.md#failure-detection)",

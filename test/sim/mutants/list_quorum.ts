@@ -63,7 +63,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "intermediate-rulesets-ignored",
-    file: "src/core/ruleset/in_force.ts",
+    file: "src/core/ruleset/effective_rulesets.ts",
     find: "effectiveRulesets: distinct([decided, ...pending].map((p) => p.ruleset)),",
     replace: "effectiveRulesets: distinct([decided, newest].map((p) => p.ruleset)),",
     why: "All rulesets since the last decided one are in effect, including intermediate ones (docs/development/protocol.md#h2)",
@@ -71,7 +71,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "undecided-ruleset-ignored",
-    file: "src/core/ruleset/in_force.ts",
+    file: "src/core/ruleset/effective_rulesets.ts",
     find: "const newest = pending.at(-1) ?? decided;",
     replace: "pending = [];\n  const newest = decided;",
     why: "A new leader completes an undecided ruleset (docs/development/protocol.md#ruleset-changes)",
@@ -79,7 +79,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "decided-marker-ignored",
-    file: "src/core/ruleset/in_force.ts",
+    file: "src/core/ruleset/effective_rulesets.ts",
     find: "        if (marked !== undefined) {",
     replace: "        if (false) {",
     why: "A decided marker supersedes the earlier rulesets (docs/development/protocol.md#the-decided-mark)",
@@ -87,7 +87,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "void-ignored",
-    file: "src/core/ruleset/in_force.ts",
+    file: "src/core/ruleset/effective_rulesets.ts",
     find: "pending = laterThan(record.number, pending);",
     replace: "",
     why: "A void ruleset is not in effect (docs/development/protocol.md#voiding-a-change)",
@@ -95,7 +95,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "compaction-drops-undecided",
-    file: "src/core/ruleset/in_force.ts",
+    file: "src/core/ruleset/effective_rulesets.ts",
     find: "const binding = [base, ...pending].map(asProposed);",
     replace: "const binding = [base].map(asProposed);",
     why: "Nodes report every effective ruleset to each other (docs/development/protocol.md#recruitment)",
@@ -103,7 +103,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "lsn-compared-before-timeline",
-    file: "src/core/log/position.ts",
+    file: "src/core/wal/position.ts",
     find: "  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;\n  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;",
     replace:
       "  if (a.lsn !== b.lsn) return a.lsn < b.lsn ? -1 : 1;\n  if (a.timeline !== b.timeline) return a.timeline < b.timeline ? -1 : 1;",
@@ -112,7 +112,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "containment-by-timeline-only",
-    file: "src/core/log/history.ts",
+    file: "src/core/wal/history.ts",
     find: "return ancestor !== undefined && position.lsn <= ancestor.end;",
     replace: "return ancestor !== undefined;",
     why: "A position beyond the end of an ancestor is not contained in the history (docs/development/protocol.md#terms-and-timelines)",

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-const STANDBY_MANAGER = "src/core/keeper/keeper.ts";
+const STANDBY_MANAGER = "src/core/standby/standby_manager.ts";
 const CATCHING_UP = "src/core/coordinator/catching_up.ts";
 
 /** Guards for nodes that vote before they have replayed their WAL (docs/development/protocol.md#replay-lag). */

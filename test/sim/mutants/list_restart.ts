@@ -5,14 +5,14 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   {
     name: "restart-record-while-undecided",
     file: "src/core/sidecar_restart/restart_record.ts",
-    find: "leading.decidedMarker !== \"durable\" || ",
+    find: 'leading.decidedMarker !== "durable" || ',
     replace: "",
     why: "A leader with an undecided ruleset leaves no restart record, because the next sidecar would treat it as decided (docs/development/protocol.md#sidecar-restarts)",
     script: "adopted_after_a_change.txt",
   },
   {
     name: "reattaches-with-external-setting",
-    file: "src/core/sidecar_restart/adopt.ts",
+    file: "src/core/sidecar_restart/reattach.ts",
     find: "if (fault !== null) return fault;",
     replace: "",
     why: "A sidecar reattaches to a primary only if synchronous_standby_names matches its ruleset (docs/development/protocol.md#sidecar-restarts)",
@@ -20,7 +20,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "reattaches-during-change",
-    file: "src/core/sidecar_restart/adopt.ts",
+    file: "src/core/sidecar_restart/reattach.ts",
     find: "|| compareNumbers(rules.newestNumber, settled) !== 0)",
     replace: ")",
     why: "A sidecar reattaches to a primary only if the newest ruleset was decided (docs/development/protocol.md#sidecar-restarts)",
@@ -28,7 +28,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "reattaches-below-promise",
-    file: "src/core/sidecar_restart/adopt.ts",
+    file: "src/core/sidecar_restart/reattach.ts",
     find: "if (serverTerm !== promise.term || server.history.timeline !== serverTerm)",
     replace: "if (serverTerm > promise.term)",
     why: "A sidecar reattaches to PostgreSQL only in the term that the node has promised (docs/development/protocol.md#sidecar-restarts)",
@@ -36,7 +36,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "reattaches-without-lease",
-    file: "src/core/sidecar_restart/adopt.ts",
+    file: "src/core/sidecar_restart/reattach.ts",
     find: "untilMs <= ctx.nowMs)\n    return",
     replace: "untilMs < 0) return",
     why: "A sidecar reattaches to a primary only while its lease has not expired (docs/development/protocol.md#sidecar-restarts)",

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.js";
 
-const REWIND = "src/core/keeper/rewind.ts";
-const DAMAGED_WAL = "src/core/keeper/damaged_wal.ts";
+const REWIND = "src/core/standby/rewind.ts";
+const DAMAGED_WAL = "src/core/standby/damaged_wal.ts";
 
 /** Guards of a rewind: the loss of the vote, the preconditions, and the data that an interrupted rewind leaves. */
 export const REWIND_MUTANTS: readonly Mutant[] = [
@@ -25,8 +25,8 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "rewinds-before-checkpoint",
     file: REWIND,
-    find: "if (facts.others === \"suffice\" && facts.checkpointed) return { method: \"rewind\" };",
-    replace: "if (facts.others === \"suffice\") return { method: \"rewind\" };",
+    find: 'if (facts.others === "suffice" && facts.checkpointed) return { method: "rewind" };',
+    replace: 'if (facts.others === "suffice") return { method: "rewind" };',
     why: "A rewind waits for the new leader's first checkpoint, before which pg_rewind does nothing (docs/development/postgres.md#trap-8)",
     script: "rewind_before_the_checkpoint.txt",
   },
@@ -41,7 +41,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "rewinds-while-vote-needed",
     file: REWIND,
-    find: "  return suffice(streaming) ? \"suffice\" : suffice(reachable) ? \"not_yet\" : \"too_few\";",
+    find: '  return suffice(streaming) ? "suffice" : suffice(reachable) ? "not_yet" : "too_few";',
     replace: '  return suffice(streaming) || true ? "suffice" : "too_few";',
     why: "A node whose vote is needed clones instead of rewinding (docs/development/protocol.md#rejoining)",
     script: "clone_since_the_vote_is_needed.txt",
@@ -65,7 +65,7 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
   {
     name: "failed-rewind-counts-as-data",
     file: REWIND,
-    find: "  return remaining === \"present\" && (before === \"rewind_incomplete\" || failed === \"rewind\")\n    ? \"rewind_incomplete\"\n    : remaining;",
+    find: '  return remaining === "present" && (before === "rewind_incomplete" || failed === "rewind")\n    ? "rewind_incomplete"\n    : remaining;',
     replace: "  return remaining;",
     why: "Data left by a failed rewind has no valid position (docs/development/protocol.md#rejoining)",
     script: "rewind_crashes.txt",

@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.js";
 export const WITNESS_MUTANTS: readonly Mutant[] = [
   {
     name: "witness-joins-as-eligible",
-    file: "src/core/leader/change/wanted.ts",
+    file: "src/core/leader/change/target_ruleset.ts",
     find: "      eligible: !witness && (",
     replace: "      eligible: (",
     why: "A joining witness has no PostgreSQL server and is never eligible",
@@ -20,7 +20,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "witness-joins-without-flag",
-    file: "src/core/leader/change/wanted.ts",
+    file: "src/core/leader/change/target_ruleset.ts",
     find: "      ...(witness ? { witness } : {}),\n",
     replace: "",
     why: "The ruleset flags each witness, because only then do leaders send it rulesets through the WAL (docs/development/postgres.md#rulesets-on-witnesses)",
@@ -44,7 +44,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "witness-eligible-after-force-removal",
-    file: "src/core/proposal/give_up.ts",
+    file: "src/core/proposal/force_remove.ts",
     find: "eligible: !isWitness(member)",
     replace: "eligible: true",
     why: "A witness never leads, even if no eligible node remains",
@@ -52,7 +52,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "witness-ignores-unreachable-node",
-    file: "src/core/view/lowest_copy.ts",
+    file: "src/core/view/witness_retention.ts",
     find: "if (status === null || status.incarnation !== incarnation) return null;",
     replace: "if (status === null) continue;\n      if (status.incarnation !== incarnation) return null;",
     why: "A witness removes no WAL while the position of a data node is unknown",
@@ -60,7 +60,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "witness-trusts-other-incarnation",
-    file: "src/core/view/lowest_copy.ts",
+    file: "src/core/view/witness_retention.ts",
     find: " || status.incarnation !== incarnation) return null;",
     replace: ") return null;",
     why: "The position that a wiped node reports is not that of the member (docs/development/protocol.md#h8)",
@@ -68,7 +68,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "witness-retains-for-most-advanced",
-    file: "src/core/view/lowest_copy.ts",
+    file: "src/core/view/witness_retention.ts",
     find: "lsn < lowest",
     replace: "lsn > lowest",
     why: "A witness retains the WAL that the most lagging data node needs",

@@ -1,9 +1,9 @@
-import { contains, type History } from "../../../src/core/log/history.js";
-import { formatPosition, type Position, type Term } from "../../../src/core/log/position.js";
 import type { Effect } from "../../../src/core/messages/effects.js";
 import type { Event } from "../../../src/core/messages/events.js";
 import type { RecruitReply } from "../../../src/core/messages/nodes.js";
 import type { State } from "../../../src/core/state/state.js";
+import { contains, type History } from "../../../src/core/wal/history.js";
+import { formatPosition, type Position, type Term } from "../../../src/core/wal/position.js";
 
 interface Established {
   readonly node: string;

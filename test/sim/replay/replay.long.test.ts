@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { encodeLine } from "../../../src/runtime/record.js";
 import { sampled } from "../../depth.js";
-import { recordScript } from "./memory.js";
+import { recordScript } from "./memory_recorder.js";
 import { parseRecord } from "./record.js";
 import { replayRecords } from "./replay.js";
 

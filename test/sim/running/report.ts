@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { basename } from "node:path";
-import { REQUIRED_STATES } from "../checks/sometimes.js";
+import { REQUIRED_STATES } from "../checks/coverage.js";
 import { commit } from "../commit.js";
 import type { FailedSeed } from "./batch.js";
 import type { Totals } from "./pool.js";

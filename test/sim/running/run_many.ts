@@ -1,8 +1,8 @@
 import { randomInt } from "node:crypto";
 import { writeFile } from "node:fs/promises";
-import { unreachedStates } from "../checks/sometimes.js";
+import { unreachedStates } from "../checks/coverage.js";
 import { drawConfig } from "../schedule/config.js";
-import { OPEN, saveScript } from "../schedule/kept.js";
+import { OPEN, saveScript } from "../schedule/saved_runs.js";
 import { drawSchedule } from "../schedule/schedule.js";
 import { shrink } from "../schedule/shrink.js";
 import type { FailedSeed } from "./batch.js";

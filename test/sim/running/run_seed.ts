@@ -1,14 +1,14 @@
-import { chooseCore, chooseTooFew } from "../checks/core.js";
-import { assertNoCommits, assertProgress } from "../checks/ending.js";
-import { isSettled } from "../checks/rest.js";
+import { isSettled } from "../checks/convergence.js";
+import { assertNoCommits, assertProgress } from "../checks/liveness.js";
+import { chooseCore, chooseTooFew } from "../checks/sufficient_sets.js";
 import { Violation } from "../checks/violation.js";
 import type { Action } from "../schedule/action.js";
 import type { SimConfig } from "../schedule/config.js";
 import { drawConfig } from "../schedule/config.js";
 import { plan } from "../schedule/faults.js";
 import { drawSchedule } from "../schedule/schedule.js";
-import { startUnmanagedCluster } from "../world/before.js";
-import { withoutAmbientClocks } from "../world/forbidden.js";
+import { startUnmanagedCluster } from "../world/adoption.js";
+import { withoutAmbientClocks } from "../world/determinism_guard.js";
 import { World } from "../world/world.js";
 
 export interface SeedOutcome {

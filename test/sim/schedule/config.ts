@@ -1,8 +1,8 @@
-import { subsetsOfSize } from "../../../src/core/quorum/alike.js";
+import { subsetsOfSize } from "../../../src/core/quorum/equivalence_classes.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { perLeader } from "../../core/policy_oracle.js";
 import { Rng } from "../world/prng.js";
-import { withArbitraryRulesets } from "./rules.js";
+import { withArbitraryRulesets } from "./rulesets.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
 export const CONFIG_VERSION = 8;

@@ -1,10 +1,10 @@
 import type { RestartRecord } from "../../../src/core/messages/postgres_facts.js";
-import { detachStageOf } from "../../../src/core/sidecar_restart/leave.js";
+import { detachStageOf } from "../../../src/core/sidecar_restart/detach.js";
 import { restartRecordOf } from "../../../src/core/sidecar_restart/restart_record.js";
 import type { State } from "../../../src/core/state/state.js";
-import { mustFenceWithinMs } from "../../../src/core/term/lease_limits.js";
+import { mustFenceWithinMs } from "../../../src/core/term/lease_deadlines.js";
 import type { Machine } from "../world/machine.js";
-import { sendFromUnknownNode } from "../world/stranger.js";
+import { sendFromUnknownNode } from "../world/unknown_node.js";
 import type { World } from "../world/world.js";
 import type { Action } from "./action.js";
 import { LEADER } from "./action.js";

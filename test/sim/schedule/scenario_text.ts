@@ -13,7 +13,7 @@
 import { policyText } from "../../../src/core/ruleset/policy.js";
 import { type Action, LEADER } from "./action.js";
 import { CONFIG_VERSION, drawConfig, FEATURE_DEFAULTS, type SimConfig } from "./config.js";
-import type { Scenario } from "./kept.js";
+import type { Scenario } from "./saved_runs.js";
 
 type Value = SimConfig[keyof SimConfig];
 

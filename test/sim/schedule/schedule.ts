@@ -1,10 +1,10 @@
-import { drawAdminRequests, drawRestarts } from "../world/orders.js";
+import { drawAdminRequests, drawRestarts } from "../world/admin_requests.js";
 import { Rng } from "../world/prng.js";
 import type { Action } from "./action.js";
 import { CHANGE_KINDS, LEADER } from "./action.js";
 import type { FaultKind, SimConfig } from "./config.js";
 import { FAULT_KINDS } from "./config.js";
-import { drawRulesetChanges } from "./rules.js";
+import { drawRulesetChanges } from "./rulesets.js";
 import { drawScenes } from "./scenes.js";
 
 const UNHEALTHY_MAX_US = 10_000_000;

@@ -1,7 +1,7 @@
 import { runSeed } from "../running/run_seed.js";
 import type { Action } from "./action.js";
 import type { SimConfig } from "./config.js";
-import type { Scenario } from "./kept.js";
+import type { Scenario } from "./saved_runs.js";
 import { withoutNode } from "./without_node.js";
 
 /** Fault rates that shrinking tries to set to zero. */

@@ -1,6 +1,6 @@
 import { plainCopyCount } from "../../../src/core/ruleset/policy.js";
 import { type Action, LEADER } from "./action.js";
-import type { Scenario } from "./kept.js";
+import type { Scenario } from "./saved_runs.js";
 
 /** Removes one machine from a run and renumbers the others. Null if the policy requires that machine. */
 export function withoutNode({ config, schedule }: Scenario, removed: number): Scenario | null {

@@ -1,5 +1,5 @@
-import { formatPosition } from "../../../src/core/log/position.js";
 import type { OpId, PostgresAction, PostgresReport } from "../../../src/core/messages/postgres.js";
+import { formatPosition } from "../../../src/core/wal/position.js";
 import type { Postgres } from "./postgres.js";
 
 export interface Queued {

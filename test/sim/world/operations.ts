@@ -1,10 +1,10 @@
-import { comparePositions, formatPosition, isEmptyPosition } from "../../../src/core/log/position.js";
 import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.js";
+import { comparePositions, formatPosition, isEmptyPosition } from "../../../src/core/wal/position.js";
 import { CloneJob } from "./clone_job.js";
 import type { Queued, Range } from "./operation_queue.js";
 import { FOLLOW } from "./operation_queue.js";
 import { parseSyncStandbyNames, type SyncStandbyNames } from "./postgres.js";
-import { FENCE, RevocationOperations, START } from "./standstill.js";
+import { FENCE, RevocationOperations, START } from "./revocation.js";
 import type { Tip } from "./wal.js";
 import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf } from "./wal.js";
 

@@ -1,4 +1,4 @@
-import type { ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/operators.js";
+import type { ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/admin_requests.js";
 import { type Policy, plainCopyCount, policyText } from "../../../src/core/ruleset/policy.js";
 import {
   compareNumbers,
@@ -6,12 +6,17 @@ import {
   type RulesetNumber,
   type RulesetRecord,
 } from "../../../src/core/ruleset/ruleset.js";
-import { buildChangeRequest, type RulesetTarget, reportedRuleset, type TargetMember } from "../../core/rules_order.js";
+import {
+  buildChangeRequest,
+  type RulesetTarget,
+  reportedRuleset,
+  type TargetMember,
+} from "../../core/change_request.js";
 import type { Action, ChangeKind } from "../schedule/action.js";
-import { labelsIn, NO_ZONE } from "../schedule/rules.js";
+import { labelsIn, NO_ZONE } from "../schedule/rulesets.js";
 import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
-import { drawRulesetChange } from "./rule_changes.js";
+import { drawRulesetChange } from "./ruleset_changes.js";
 import type { World } from "./world.js";
 
 /** An operator's request, with its reported outcome and the records written for it. */

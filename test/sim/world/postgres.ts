@@ -1,15 +1,15 @@
 import type { PostgresReport } from "../../../src/core/messages/postgres.js";
-import { WalTail } from "./astray.js";
 import { Commits } from "./commits.js";
 import type { Machine } from "./machine.js";
-import { Poller } from "./observer.js";
 import { Operations } from "./operations.js";
+import { Poller } from "./poller.js";
 import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
 import { RewindJob } from "./rewind_job.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
-import { WitnessWal } from "./witness_log.js";
+import { WalTail } from "./wal_tail.js";
+import { WitnessWal } from "./witness_wal.js";
 
 /** `synchronous_standby_names` as a process has loaded it. */
 export interface SyncStandbyNames {

@@ -1,7 +1,7 @@
-import type { History } from "../../../src/core/log/history.js";
-import type { Position } from "../../../src/core/log/position.js";
-import { POSITION_EMPTY } from "../../../src/core/log/position.js";
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
+import type { History } from "../../../src/core/wal/history.js";
+import type { Position } from "../../../src/core/wal/position.js";
+import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 
 /** One WAL record. `write` is the number of a client's write, and 0 for all other records. */
 export interface WalRecord {

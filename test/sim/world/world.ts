@@ -6,7 +6,8 @@ import { Promises } from "../checks/promises.js";
 import { StaleReads } from "../checks/stale_reads.js";
 import { Violation } from "../checks/violation.js";
 import type { SimConfig } from "../schedule/config.js";
-import { labelsIn } from "../schedule/rules.js";
+import { labelsIn } from "../schedule/rulesets.js";
+import { AdminRequests } from "./admin_requests.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
 import type { ScheduledEvent } from "./heap.js";
@@ -14,7 +15,6 @@ import { EventHeap } from "./heap.js";
 import { Machine } from "./machine.js";
 import { Network } from "./network.js";
 import { Operators } from "./operators.js";
-import { AdminRequests } from "./orders.js";
 import { Rng, textHash } from "./prng.js";
 import { Streams } from "./streams.js";
 

@@ -5,13 +5,13 @@
  * A request cannot be cancelled once the decided marker is written, clients are rejected or PostgreSQL is stopped.
  */
 
-import type { CancelOutcome, CancelRequest } from "../../messages/operators.js";
-import { refuseLeaderTransfer, refuseRestart } from "../../orders/answers.js";
+import type { CancelOutcome, CancelRequest } from "../../messages/admin_requests.js";
+import { refuseLeaderTransfer, refuseRestart } from "../../operations/replies.js";
 import { canRollBack } from "../../state/change.js";
 import type { StepContext } from "../../state/step_context.js";
 import { updateLeading } from "../../state/step_context.js";
-import { refuseChange } from "../../term/change_answer.js";
-import { type ActiveAdminRequest, activeAdminRequests } from "../../view/orders.js";
+import { refuseChange } from "../../term/change_reply.js";
+import { type ActiveAdminRequest, activeAdminRequests } from "../../view/active_requests.js";
 
 export function onCancelRequest(ctx: StepContext, call: string, { cause }: CancelRequest): void {
   const matching = activeAdminRequests(ctx.state()).filter((request) => cause === null || request.cause === cause);

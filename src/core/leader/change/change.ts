@@ -10,20 +10,20 @@
  * `advanceChange` selects the next step from the stage alone. The stages are defined in `state/change.ts`.
  */
 
-import type { Lsn } from "../../log/lsn.js";
-import { lookUp } from "../../look_up.js";
-import type { AdminRefusal } from "../../messages/operators.js";
+import { lookUp } from "../../lookup.js";
+import type { AdminRefusal } from "../../messages/admin_requests.js";
 import { enforcementFor } from "../../quorum/enforcement.js";
-import { compact, effectiveRecordsOf } from "../../ruleset/in_force.js";
+import { compact, effectiveRecordsOf } from "../../ruleset/effective_rulesets.js";
 import type { NodeId, Ruleset, RulesetRecord } from "../../ruleset/ruleset.js";
 import { memberOf, sameRuleset } from "../../ruleset/ruleset.js";
 import type { Change, Joint, RequestedRuleset, Voided, Waiting } from "../../state/change.js";
 import type { Leading } from "../../state/leading.js";
 import type { StepContext } from "../../state/step_context.js";
 import { updateLeading } from "../../state/step_context.js";
-import { refuseChange, replyToChange } from "../../term/change_answer.js";
-import { stepDown } from "../../term/office.js";
-import { isQuorumConnected, requiredSyncStandbyNames } from "../../view/office.js";
+import { refuseChange, replyToChange } from "../../term/change_reply.js";
+import { stepDown } from "../../term/leadership.js";
+import { isQuorumConnected, requiredSyncStandbyNames } from "../../view/leadership.js";
+import type { Lsn } from "../../wal/lsn.js";
 import { invitedWith } from "../followers.js";
 import { areSlotsCurrent } from "../slots.js";
 import { checkLeadershipForChange, evaluateChange, readyFollowers } from "./readiness.js";

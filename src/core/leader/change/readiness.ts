@@ -1,8 +1,8 @@
 /** Preconditions of a ruleset change: a joint quorum of the old and new rulesets must be connected and caught up. */
 
 import { LAG_CAUGHT_UP_BYTES } from "../../limits.js";
-import { lookUp } from "../../look_up.js";
-import type { AdminRefusal } from "../../messages/operators.js";
+import { lookUp } from "../../lookup.js";
+import type { AdminRefusal } from "../../messages/admin_requests.js";
 import { enforcementFor } from "../../quorum/enforcement.js";
 import { satisfiedAll } from "../../quorum/policy.js";
 import { withLiveIncarnations } from "../../ruleset/members.js";
@@ -12,11 +12,11 @@ import type { RequestedRuleset } from "../../state/change.js";
 import type { Leading } from "../../state/leading.js";
 import type { StepContext } from "../../state/step_context.js";
 import { holdsLease, leaseRulesets, missingGrantors } from "../../term/lease_held.js";
+import { describeConflictingChange } from "../../view/active_requests.js";
 import { FORCE_REMOVED_HINT, wasForceRemoved } from "../../view/membership.js";
-import { describeConflictingChange } from "../../view/orders.js";
 import { isFresh, reportedIncarnation } from "../../view/peers.js";
+import { buildTargetRuleset } from "./target_ruleset.js";
 import { checkMemberVersions } from "./versions.js";
-import { buildTargetRuleset } from "./wanted.js";
 
 interface Blocker {
   readonly refusal: AdminRefusal;

@@ -3,8 +3,8 @@
  */
 
 import { MEMBERS_MAX_LEGACY } from "../../limits.js";
-import { lookUp } from "../../look_up.js";
-import type { AdminRefusal } from "../../messages/operators.js";
+import { lookUp } from "../../lookup.js";
+import type { AdminRefusal } from "../../messages/admin_requests.js";
 import { plainCopyCount } from "../../ruleset/policy.js";
 import { type Member, memberOf, type Ruleset } from "../../ruleset/ruleset.js";
 import type { StepContext } from "../../state/step_context.js";

@@ -1,0 +1,195 @@
+/** The `switchover` and `failover` commands. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Command } from "commander";
+import { requireNodeByName } from "../../admin/configuration/lookup.js";
+import { type Interrupts, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { transferLeadership } from "../../admin/leadership/handover.js";
+import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
+import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
+import type { HandoverJson } from "../../api/operation_schemas.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
+import { parseDuration } from "../../config/units.js";
+import type { LeaderTransfer } from "../../core/state/operations.js";
+import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
+import type { CliContext } from "../context.js";
+import { writeJson } from "../output/render.js";
+
+const SWITCHOVER_EXAMPLES = `
+Examples:
+  quorate switchover -c quorate.yaml                     switch over to the best candidate
+  quorate switchover -c quorate.yaml --to n2
+  quorate switchover -c quorate.yaml --to n2 --deadline 5s -o json
+  quorate switchover --at 03:00                          wait until 03:00, then switch over; Ctrl-C cancels the wait
+
+The leader rejects new connections, terminates each session once its commit has reached a quorum, and sends its
+remaining WAL. The candidate is then elected. The command refuses if the candidate is not eligible, is not streaming or
+lags too far behind, or if a membership change is in progress. If the candidate does not take over in time, the old
+leader resumes in a new term.
+
+Exit codes: 0 success, 1 a different node is the leader or outcome unknown (see the message), 3 no sidecar responded,
+4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
+
+const FAILOVER_EXAMPLES = `
+Examples:
+  quorate failover -c quorate.yaml                       replace a leader that is reachable but not working
+  quorate failover -c quorate.yaml --to n3
+  quorate failover -c quorate.yaml                       while automatic failover is paused: run one election
+
+Use this if the leader has failed and the sidecars have not detected it; for a healthy leader, use switchover. The
+normal election rules apply, so the command refuses if too few nodes are available. Sessions are terminated, and the
+outcome of commits in progress is unknown.
+
+Exit codes: 0 success, 1 a different node is the leader or outcome unknown (see the message), 3 no sidecar responded,
+4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
+
+interface HandoverOptions extends CommonOptions {
+  readonly at?: string;
+  readonly to?: string;
+  readonly deadline: string;
+  readonly force?: boolean;
+  readonly reason: string;
+}
+
+export function registerSwitchover(program: Command, context: CliContext, interrupts: Interrupts = process): void {
+  const description = "perform a planned switchover from a healthy leader to a standby";
+  register(program, context, { kind: "switchover", description, examples: SWITCHOVER_EXAMPLES }, interrupts);
+}
+
+export function registerFailover(program: Command, context: CliContext, interrupts: Interrupts = process): void {
+  const description = "perform a manual failover: promote a standby to replace a failed leader";
+  register(program, context, { kind: "failover", description, examples: FAILOVER_EXAMPLES }, interrupts);
+}
+
+interface CommandSpec {
+  readonly kind: LeaderTransfer["kind"];
+  readonly description: string;
+  readonly examples: string;
+}
+
+function register(
+  program: Command,
+  context: CliContext,
+  { kind, description, examples }: CommandSpec,
+  interrupts: Interrupts,
+): void {
+  const command = program
+    .command(kind)
+    .description(description)
+    .option("--to <id>", "candidate to promote (default: the best candidate)")
+    .option("--deadline <duration>", "time to wait for the candidate", "10s")
+    .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
+    .addHelpText("after", examples);
+  if (kind === "switchover")
+    command
+      .option("--at <time>", "wait until this local time before starting, such as 03:00 or 2026-01-31T03:00")
+      .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
+  addCommonOptions(
+    command,
+    kind === "failover"
+      ? "node to send the request to (default: the candidate, or a follower)"
+      : "node whose certificate to use; the request goes to the leader",
+  ).action(async (_: unknown, self: Command) => {
+    const options = self.opts<HandoverOptions>();
+    const config = await requireConfig(context, { config: options.config, secrets: "skip" });
+    await run(context, config, kind, options, interrupts);
+  });
+}
+
+async function run(
+  context: CliContext,
+  config: ClusterConfig,
+  kind: LeaderTransfer["kind"],
+  options: HandoverOptions,
+  interrupts: Interrupts,
+): Promise<void> {
+  const deadlineMs = parseDuration(options.deadline);
+  if (deadlineMs === undefined)
+    throw new CommandFailed(
+      EXIT.usage,
+      "invalid_argument",
+      `invalid --deadline ${options.deadline}: expected a duration such as 5s, 1500ms or 1m`,
+    );
+  for (const id of [options.to, options.node]) if (id !== undefined) requireNodeByName(config, id);
+  if (!(await waitForSchedule(context, options.at, interrupts))) return context.exitWith(EXIT.interrupted);
+  const tls = await requireClientTlsForNode(context, config, options.node);
+  const json = await transferLeadership(context, { config, tls }, { ...options, kind, deadlineMs }, interrupts);
+  if (json === null) return context.exitWith(EXIT.interrupted);
+  report(context, options, json);
+  const inProgress = json.under_way ?? null;
+  if (inProgress !== null)
+    context.stderr.write(
+      `still in progress: ${inProgress}; do not restart any sidecar until quorate status shows that the cluster has ` +
+        "recovered\n",
+    );
+}
+
+/** Waits until the time given with --at. Returns false if interrupted. */
+async function waitForSchedule(context: CliContext, at: string | undefined, interrupts: Interrupts): Promise<boolean> {
+  if (at === undefined) return true;
+  const atMs = parseWallTime(at, Date.now());
+  if (atMs === undefined || atMs < Date.now())
+    throw new CommandFailed(
+      EXIT.usage,
+      atMs === undefined ? "invalid_argument" : "time_in_past",
+      `invalid --at ${at}: ` +
+        `${atMs === undefined ? "expected a time such as 03:00 or 2026-01-31T03:00" : "the time is in the past; omit --at to switch over now"}`,
+    );
+  context.stderr.write(
+    `waiting until ${new Date(atMs).toString()} to request the switchover; press Ctrl-C to cancel\n`,
+  );
+  if (await untilWallTime(atMs, interrupts)) return true;
+  context.stderr.write("cancelled: no switchover was requested\n");
+  return false;
+}
+
+function report(context: CliContext, { output }: HandoverOptions, json: HandoverJson): void {
+  const { ok, leader, term, refusal, reason, took_ms } = json;
+  context.exitWith(exitCodeOf(json));
+  if (output === "json") writeJson(context.stdout, json);
+  const leaderText = leader === null ? "no leader is known" : `${leader} is the leader in term ${term}`;
+  const message = ok
+    ? `${leaderText} (took ${took_ms} ms)`
+    : refusal !== null
+      ? formatRefusal(refusal)
+      : `${leaderText}: ${reason}`;
+  writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
+}
+
+const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)$/;
+const DATE = /^\d{4}-\d{2}-\d{2}[T ]\d{2}:\d{2}(:\d{2})?(Z|[+-]\d{2}:\d{2})?$/;
+/** Poll, because the system clock may be adjusted during the wait. */
+const CLOCK_POLL_MS = 10_000;
+
+/**
+ * Parses a time of day (`03:00`, its next occurrence) or a timestamp (local time unless it has a zone). Returns
+ * undefined for any other text.
+ */
+export function parseWallTime(text: string, nowMs: number): number | undefined {
+  const [, hours, minutes] = TIME_OF_DAY.exec(text) ?? [];
+  if (hours !== undefined) {
+    const next = new Date(nowMs);
+    next.setHours(Number(hours), Number(minutes), 0, 0);
+    if (next.getTime() <= nowMs) next.setDate(next.getDate() + 1);
+    return next.getTime();
+  }
+  const atMs = DATE.test(text) ? new Date(text.replace(" ", "T")).getTime() : Number.NaN;
+  return Number.isNaN(atMs) ? undefined : atMs;
+}
+
+/** Resolves to true at `atMs`, or to false on Ctrl-C. */
+export async function untilWallTime(atMs: number, interrupts: Interrupts): Promise<boolean> {
+  const controller = new AbortController();
+  const stop = () => controller.abort();
+  interrupts.once("SIGINT", stop);
+  try {
+    for (let leftMs = atMs - Date.now(); leftMs > 0; leftMs = atMs - Date.now())
+      await sleep(Math.min(leftMs, CLOCK_POLL_MS), undefined, { signal: controller.signal });
+    return true;
+  } catch (error) {
+    if (controller.signal.aborted) return false;
+    throw error;
+  } finally {
+    interrupts.off("SIGINT", stop);
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Validates a forced removal. Each named member must be gone, and every remaining member must support forced removal.
+ */
+
+import { lookUp } from "../lookup.js";
+import type { AdminRefusal, ForceRemoveRequest } from "../messages/admin_requests.js";
+import { decide } from "../proposal/decide.js";
+import { decideForceRemoval, isAmong } from "../proposal/force_remove.js";
+import { byRank } from "../proposal/pre_vote.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import type { NodeId, NodeIdentity } from "../ruleset/ruleset.js";
+import type { ForceRemoval, NodeReply } from "../state/election.js";
+import type { StepContext } from "../state/step_context.js";
+import { isForceRemovedIn, knownMembers } from "../view/membership.js";
+import { isFresh, reportedIncarnation } from "../view/peers.js";
+
+type ForceRemovalCheck =
+  | { readonly ok: true; readonly givingUp: ForceRemoval }
+  | { readonly ok: false; readonly refusal: AdminRefusal };
+
+export function formatRemovedNodes({ members }: ForceRemoval): string {
+  return [...new Set(members.map(({ id }) => id))].join(" and ");
+}
+
+/**
+ * The members that the request names. A wiped node may be running under its old name; its old incarnation is still
+ * gone.
+ */
+export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRemoveRequest): ForceRemovalCheck {
+  const refused = (
+    code: AdminRefusal["code"],
+    reason: string,
+    missing: readonly NodeId[],
+    nextStep: string,
+  ): ForceRemovalCheck => ({
+    ok: false,
+    refusal: { code, reason, missing, nextStep },
+  });
+  const members = knownMembers(ctx.state());
+  const gone = members.filter(({ id }) => nodes.includes(id));
+  const unknown = nodes.filter((id) => !gone.some((member) => member.id === id));
+  if (unknown.length > 0)
+    return refused(
+      "target_unknown",
+      `not a member of the cluster: ${unknown.join(" and ")}`,
+      [],
+      "list only members; other nodes cannot be force-removed",
+    );
+  const running = gone
+    .filter(({ id, incarnation }) => reportedIncarnation(ctx, id) === incarnation)
+    .map(({ id }) => id);
+  if (running.length > 0)
+    return refused(
+      "not_gone",
+      `cannot force-remove ${running.join(" and ")}: still running`,
+      [],
+      "force-remove only nodes that will never run again",
+    );
+  const served = streamingFrom(ctx, gone);
+  if (served !== null)
+    return refused(
+      "not_gone",
+      `${served.leader} is still running: ${served.follower} is streaming from it`,
+      [],
+      "check quorate status",
+    );
+  const outdated = members
+    .filter((member) => !isAmong(gone, member) && member.id !== ctx.self)
+    .map(({ id }) => id)
+    .filter(
+      (id) =>
+        isFresh(ctx.state(), lookUp(ctx.volatile.peers, id)) &&
+        lookUp(ctx.volatile.peers, id)?.status?.knowsGivenUp !== true,
+    );
+  if (outdated.length > 0)
+    return refused(
+      "earlier_version",
+      `the version of Quorate on ${outdated.join(" and ")} does not support forced removal`,
+      [],
+      `upgrade Quorate on ${outdated.join(" and ")}, then retry`,
+    );
+  return { ok: true, givingUp: { members: gone, policy, observers: ctx.config.observers } };
+}
+
+/** A follower that still receives WAL proves that its leader is running, even if this node cannot reach that leader. */
+function streamingFrom(ctx: StepContext, gone: readonly NodeIdentity[]): { follower: NodeId; leader: NodeId } | null {
+  const state = ctx.state();
+  for (const [follower, peer] of Object.entries(ctx.volatile.peers)) {
+    if (!isFresh(state, peer)) continue;
+    const { leader, streaming, suspects } = peer.status;
+    if (streaming && suspects === 0n && leader !== null && gone.some(({ id }) => id === leader))
+      return { follower, leader };
+  }
+  return null;
+}
+
+/** Refuses a forced removal if an ordinary election is possible, or if the election would fail despite the removal. */
+export function checkForceRemoval(
+  ctx: StepContext,
+  givingUp: ForceRemoval,
+  answers: readonly NodeReply[],
+): AdminRefusal | null {
+  const prefer = byRank(ctx.state());
+  const ordinary = decide(answers, ctx.config.initial, prefer);
+  const names = formatRemovedNodes(givingUp);
+  if (ordinary.ok)
+    return {
+      code: "not_needed",
+      reason: `forced removal of ${names} is not needed: the running nodes can elect a leader without data loss`,
+      missing: [],
+      nextStep: `when there is a leader, use quorate remove to remove ${names} from the cluster`,
+    };
+  const decision = decideForceRemoval(ordinary, answers, givingUp, { prefer, failed: [], mayBeCandidate: () => true });
+  if (decision.ok) return null;
+  const { reason, missing, nextStep } = decision.blocked;
+  return { code: "not_possible", reason, missing, nextStep };
+}
+
+/** Whether this leader's WAL records all these members as force-removed. */
+export function areForceRemoved(ctx: StepContext, { members }: ForceRemoval, leader: NodeId): boolean {
+  const records = leader === ctx.self ? ctx.postgres.rulesets : lookUp(ctx.volatile.peers, leader)?.status?.rulesets;
+  const rules = effectiveRulesetsOf(records ?? []);
+  return members.every((member) => isForceRemovedIn(rules, member));
+}

@@ -1,0 +1,49 @@
+import { mayHaveLostSyncStandby, mayWaitForSingleStandby } from "./leader/sync_standbys.js";
+import { awaitsQuorum } from "./state/change.js";
+import type { StepContext } from "./state/step_context.js";
+import { isSwitchingOver } from "./view/leadership.js";
+import { LSN_ZERO } from "./wal/lsn.js";
+
+/** Sets the role in which PostgreSQL is polled, and the polling interval. */
+export function updatePolling(ctx: StepContext): void {
+  const { leading, following, postgres } = ctx.volatile;
+  const as =
+    leading !== null && leading.stage !== "promoting" ? "leader" : postgres.process === "running" ? "follower" : "idle";
+  const closely = mayWaitForSingleStandby(ctx);
+  const everyMs = pollIntervalMs(ctx, closely);
+  const key = `${as}/${everyMs}/${closely}/${leading?.term ?? following?.term ?? 0}`;
+  if (key === postgres.observing) return;
+  ctx.setPostgres({ observing: key });
+  ctx.background({ kind: "observe", everyMs, as, closely });
+}
+
+/** The polling interval in ms. The first matching case applies. */
+function pollIntervalMs(ctx: StepContext, closely: boolean): number {
+  const { leading, following, postgres, progress } = ctx.volatile;
+  const { observeFastMs, observeIdleMs, detectMs } = ctx.config.timings;
+  const soonMs = observeFastMs * 10;
+  // Slower than the polling that a decision waits for, which leaves the sidecar no time to maintain replication slots.
+  const timesPerDetect = (times: number) => Math.min(observeIdleMs, Math.max(soonMs * 2, Math.floor(detectMs / times)));
+  if (awaitsWal(ctx)) return observeFastMs;
+  if (following !== null && postgres.receiver !== null && !postgres.streaming) return soonMs;
+  if (mayHaveLostSyncStandby(ctx)) return soonMs;
+  // Commits may depend on a single follower, so the leader must detect promptly that it has become unresponsive.
+  if (closely) return timesPerDetect(20);
+  // WAL is waiting for a quorum, and `watchProgress` must not mistake a late poll for a stall.
+  if (leading !== null && progress.walWaitingSinceMs !== null) return timesPerDetect(4);
+  return observeIdleMs;
+}
+
+/** Whether the leader's next action waits for a quorum to flush some WAL. */
+function awaitsWal(ctx: StepContext): boolean {
+  const { leading } = ctx.volatile;
+  if (leading === null) return false;
+  const { stage, quorumLsn, firstRecord, decidedMarker, change } = leading;
+  return (
+    (stage === "establishing" && quorumLsn < (firstRecord ?? LSN_ZERO)) ||
+    decidedMarker === "writing" ||
+    typeof decidedMarker === "bigint" ||
+    awaitsQuorum(change) ||
+    isSwitchingOver(ctx)
+  );
+}

@@ -1,0 +1,157 @@
+/**
+ * The pre-vote (docs/development/protocol.md#pre-vote): predicts the replies to a recruitment from statuses, and ranks
+ * the coordinators.
+ */
+
+import type { NodeStatus } from "../messages/nodes.js";
+import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import { priorityOf } from "../ruleset/ruleset.js";
+import type { NodeReply } from "../state/election.js";
+import { memoizeByState } from "../state/memoize.js";
+import type { State, Suspicion } from "../state/state.js";
+import { isAdopting } from "../view/adoption.js";
+import { isProbeFailing, reportsFailingProbe } from "../view/health.js";
+import { corroborates } from "../view/leaders.js";
+import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
+import { isFresh, isNonVoter } from "../view/peers.js";
+import { postgresState } from "../view/postgres.js";
+import { bootstrapText, hasVote } from "../view/self.js";
+import { TERM_NONE } from "../wal/position.js";
+
+/**
+ * The probable `Recruit` replies, derived from statuses so that no node is disturbed. If the leader is merely
+ * unreachable, a peer counts only if it suspects the leader too: one broken link must not depose a leader.
+ */
+export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
+  const { volatile, durable, config } = state;
+  const answers: NodeReply[] = [];
+  const { unadopted } = volatile.postgres;
+  if (
+    volatile.postgres.data === "absent" ||
+    volatile.postgres.position.timeline !== TERM_NONE ||
+    durable.founding > TERM_NONE ||
+    (unadopted !== null && isAdopting(state, unadopted.systemIdentifier))
+  ) {
+    answers.push({
+      id: config.self,
+      incarnation: durable.incarnation,
+      position: unadopted?.position ?? volatile.postgres.position,
+      rulesets: volatile.postgres.rulesets,
+      voter: hasVote(state),
+      systemIdentifier: unadopted?.systemIdentifier ?? durable.systemIdentifier,
+      initial: bootstrapText(state),
+      unknownNode: false,
+    });
+  }
+  for (const [id, peer] of Object.entries(volatile.peers)) {
+    if (!isFresh(state, peer)) continue;
+    const { status } = peer;
+    const { unadopted: peerData } = status;
+    // Until an operator adopts it, existing data counts neither as a replica nor as empty.
+    if (peerData === undefined ? status.postgres === "starting" : !isAdopting(state, peerData.systemIdentifier))
+      continue;
+    if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;
+    if (hasLaterLeader(status, reason)) continue;
+    answers.push({
+      id,
+      incarnation: status.incarnation,
+      position: peerData?.position ?? status.position,
+      rulesets: status.rulesets,
+      voter: !isNonVoter(peer),
+      systemIdentifier: peerData?.systemIdentifier ?? status.systemIdentifier,
+      initial: status.initial,
+      ...(status.witness?.from == null ? {} : { walFrom: status.witness.from }),
+      unknownNode: !isMember(state, status),
+    });
+  }
+  return answers;
+}
+
+/** Whether a peer leads or follows in a later term than the suspected one, and has no suspicion itself. */
+function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion): boolean {
+  return reason.term > TERM_NONE && role !== "none" && term > reason.term && suspects === TERM_NONE;
+}
+
+/**
+ * The ranking of coordinators, and of candidates with equal positions. Nodes rank first if they pass their health
+ * probes, have free disk space and can be followed by all others. Next come readiness, priority and name. All nodes use
+ * the same statuses, so they agree.
+ */
+export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => number) => {
+  const { config, durable, volatile } = state;
+  const local = { systemIdentifier: durable.systemIdentifier, postgres: postgresState(state) };
+  const unreached = unreachedByMembers(state);
+  const unreachablePenalty = (id: NodeId) => FAULT_WEIGHT * unreached.filter((other) => other === id).length;
+  const ownHealth = healthScore(isProbeFailing(state));
+  // Computed now rather than in the comparator, which may be called after the state has changed.
+  const readiness = new Map([
+    [config.self, readinessOf(local) + diskSpaceScore(volatile.postgres) + ownHealth - unreachablePenalty(config.self)],
+  ]);
+  for (const [id, peer] of Object.entries(volatile.peers))
+    if (id !== config.self && isFresh(state, peer))
+      readiness.set(
+        id,
+        readinessOf(peer.status) +
+          diskSpaceScore(peer.status) +
+          healthScore(reportsFailingProbe(peer.status)) -
+          unreachablePenalty(id),
+      );
+  const ready = (id: NodeId) => readiness.get(id) ?? 0;
+  const rules = effectiveRulesetsOf(volatile.postgres.rulesets)?.newest.cohort ?? config.initial.nodes;
+  const priority = (id: NodeId) => priorityOf(rules.find((node) => node.id === id) ?? {});
+  return (a, b) => ready(b) - ready(a) || priority(b) - priority(a) || (a < b ? -1 : a > b ? 1 : 0);
+});
+
+/** Outweighs any difference in readiness. */
+const FAULT_WEIGHT = 3;
+
+/** A node that is low on disk space may be unable to lead, or even to persist its promise. */
+function diskSpaceScore(status: Parameters<typeof isLowOnDiskSpace>[0]): number {
+  return isLowOnDiskSpace(status) ? 0 : FAULT_WEIGHT;
+}
+
+/** A node whose health probe fails may be unable to serve clients, or to persist its promise. */
+function healthScore(isFailing: boolean): number {
+  return isFailing ? 0 : FAULT_WEIGHT;
+}
+
+/** Lists each node once per member that could not follow it. As leader, such a node might never reach a quorum. */
+function unreachedByMembers(state: State): readonly NodeId[] {
+  const reported = membersWithStatus(state).flatMap(([, peer]) =>
+    isFresh(state, peer) ? (peer.status.unreached ?? []) : [],
+  );
+  return [...state.volatile.postgres.unreached, ...reported];
+}
+
+/**
+ * 2: PostgreSQL is running, or the node never had data. 1: the node is cloning, and replies with its old data. 0:
+ * PostgreSQL is down.
+ */
+function readinessOf(status: Pick<NodeStatus, "postgres" | "systemIdentifier">): 0 | 1 | 2 {
+  if (status.postgres === "running") return 2;
+  if (status.systemIdentifier === null && status.postgres === "stopped") return 2;
+  return status.postgres === "cloning" ? 1 : 0;
+}
+
+/**
+ * Whether a node can reply to `Recruit` without starting PostgreSQL first. A node being adopted is never recruited
+ * late.
+ */
+export function isUp(status: NodeStatus): boolean {
+  return readinessOf(status) > 0 || status.unadopted !== undefined;
+}
+
+/**
+ * The number of reachable nodes that rank before this one. It waits that many rank delays, so that coordinators do not
+ * compete.
+ */
+export function rankOf(state: State): number {
+  const ids = [state.config.self];
+  const rules = newestTrustedRulesets(state);
+  for (const [id, peer] of Object.entries(state.volatile.peers))
+    if (isFresh(state, peer) && peer.status.voter && mayCoordinate(state, id, peer.status.incarnation, rules))
+      ids.push(id);
+  return ids.sort(byRank(state)).indexOf(state.config.self);
+}

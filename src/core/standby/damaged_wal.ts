@@ -1,0 +1,78 @@
+/**
+ * Handles a node whose PostgreSQL cannot start because its WAL is damaged (docs/development/protocol.md#damaged-wal).
+ *
+ * Its old position is unknown, so no clone can be proven to cover it (docs/development/protocol.md#h7). The node does
+ * not vote while its data is `wal_damaged`. It persists that it is a non-voter in the step that starts the swap, until
+ * `regainVote`. Before the swap the state file does not change: if an operator restores the WAL, the next start
+ * succeeds and the node votes again.
+ */
+
+import { lookUp } from "../lookup.js";
+import type { WalDamage } from "../messages/postgres_facts.js";
+import { satisfiedAll } from "../quorum/policy.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { withLiveIncarnations } from "../ruleset/members.js";
+import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
+import { STOPPED } from "../state/postgres.js";
+import type { Following } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
+import { isFresh } from "../view/peers.js";
+import { POSITION_EMPTY } from "../wal/position.js";
+
+/** Called after an operation failed. Each start is diagnosed again, and a failed swap may have replaced the data. */
+export function recordWalDamage(ctx: StepContext, failed: string | null, damage: WalDamage | undefined): void {
+  if (failed !== "revoke" && failed !== "swap") return;
+  if (damage === undefined || !isReplaceable(ctx, damage)) return clearWalDamage(ctx);
+  if (ctx.postgres.walDamage === null)
+    ctx.logEvent("error", "wal_damaged", `WAL is damaged, so this node cannot vote: ${damage.detail}`, {});
+  ctx.setPostgres({
+    data: "wal_damaged",
+    walDamage: damage,
+    ...STOPPED,
+    position: POSITION_EMPTY,
+    flushLsn: null,
+    replayLsn: null,
+    postmasterPid: null,
+  });
+}
+
+export function clearWalDamage(ctx: StepContext): void {
+  const { data, walDamage } = ctx.postgres;
+  if (walDamage !== null) ctx.setPostgres({ data: data === "wal_damaged" ? "present" : data, walDamage: null });
+}
+
+/** Data of another system is never replaced, nor is adopted data before its first ruleset. */
+function isReplaceable({ durable, postgres }: StepContext, { systemIdentifier }: WalDamage): boolean {
+  const isOwn = durable.hadData && durable.adopting == null && durable.systemIdentifier === systemIdentifier;
+  return isOwn && (postgres.data === "present" || postgres.data === "wal_damaged");
+}
+
+/** Whether a clone may start or continue. If not, the standby manager tries to start PostgreSQL again. */
+export function mayReclone(ctx: StepContext, following: Following): boolean {
+  const { clone, walDamage } = ctx.postgres;
+  if (following.ready === null || walDamage?.blocker !== null) return false;
+  return clone?.term === following.term || hasQuorumWithoutSelf(ctx, following);
+}
+
+/** Whether the leader is established, and it and the voters that stream from it satisfy every ruleset in effect. */
+function hasQuorumWithoutSelf(ctx: StepContext, { leader, term }: Following): boolean {
+  const state = ctx.state();
+  const { peers } = ctx.volatile;
+  const holders: Record<NodeId, Incarnation> = {};
+  for (const [id, peer] of Object.entries(peers)) {
+    if (!isFresh(state, peer) || peer.lostPromise || !peer.status.voter || peer.status.term !== term) continue;
+    if (id === leader ? peer.status.established : peer.status.streaming) holders[id] = peer.status.incarnation;
+  }
+  const rules = effectiveRulesetsOf(lookUp(peers, leader)?.status?.rulesets ?? [])?.effectiveRulesets;
+  if (rules === undefined || lookUp(holders, leader) === undefined) return false;
+  return satisfiedAll(withLiveIncarnations(rules, holders), leader, new Set(Object.keys(holders)));
+}
+
+/**
+ * The state file is written before the swap starts, so the node never votes with a clone that may be missing
+ * acknowledged WAL.
+ */
+export function swapDamaged(ctx: StepContext, { term }: Following): void {
+  ctx.promise({ nonVoter: true });
+  ctx.operate({ kind: "swap", term, keepDamaged: true }, term);
+}

@@ -1,0 +1,288 @@
+/** Applies reports about the local PostgreSQL to the state on which the standby manager acts. */
+
+import { LEADER_FAILURES_MAX } from "../limits.js";
+import type { ServerReport } from "../messages/postgres.js";
+import { compact, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
+import type { StepContext } from "../state/step_context.js";
+import { stepDown } from "../term/leadership.js";
+import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
+import { describeCloneRetry, withFailure } from "./clone_retry.js";
+import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
+import { dataAfterFailure, onRewound } from "./rewind.js";
+
+/** `step` has already dropped stale reports, except clone and progress reports, which are checked here. */
+export function onReport(ctx: StepContext, report: ServerReport): void {
+  switch (report.kind) {
+    case "revoked":
+    case "caught_up":
+      return onRevoked(ctx, report);
+    case "following":
+    case "names_set":
+      return;
+    case "door_set":
+      ctx.setPostgres({ clientAccess: report.open ? "open" : "shut" });
+      return;
+    case "cloned":
+      onCloned(ctx, report);
+      return;
+    case "clone_progress": {
+      const { clone } = ctx.postgres;
+      if (clone === null || clone.op !== report.op) return;
+      ctx.setPostgres({ clone: { ...clone, percent: report.percent } });
+      return onProgress(ctx, report);
+    }
+    case "swapped":
+      onSwapped(ctx);
+      return;
+    case "rewound":
+      return onRewound(ctx);
+    case "rewind_progress":
+      if (ctx.postgres.op?.id === report.op && ctx.volatile.rejoin?.method === "rewind") onProgress(ctx, report);
+      return;
+    case "replay_ended":
+      // Stopping replication again reads the rulesets as of the final position.
+      if (ctx.postgres.finalPosition?.replayLsn != null) ctx.setPostgres({ finalPosition: null });
+      return;
+    case "settings_seen":
+      ctx.setPostgres({ settings: report.settings });
+      return;
+    case "troubles_seen":
+      ctx.setPostgres({ troubles: report.problems });
+      return;
+    case "room_seen":
+      ctx.setPostgres({ room: report.diskSpace });
+      return;
+    case "reach_seen":
+      ctx.setPostgres({ unreached: report.unreached });
+      return;
+    case "unadopted_seen":
+      // The last inspection may be reported after the recruitment that took over the server.
+      if (ctx.postgres.data === "unadopted") ctx.setPostgres({ unadopted: report.unadopted });
+      return;
+    case "found":
+      ctx.setPostgres({ findings: { ...ctx.postgres.findings, ...report.findings } });
+      return;
+    case "fenced":
+    case "stopped":
+      ctx.setPostgres({
+        ...STOPPED,
+        primaryGone: true,
+        postmasterPid: null,
+      });
+      return;
+    case "gone":
+      // If this node has become leader again, the report is about an earlier postmaster.
+      if (ctx.volatile.leading === null) ctx.setPostgres({ primaryGone: true });
+      return;
+    case "failed":
+      onFailed(ctx, report);
+      return;
+    case "exited":
+      onExited(ctx, report.reason);
+      return;
+  }
+}
+
+/**
+ * PostgreSQL reconnects by itself when streaming ends, so the timeout for being served restarts. A stream that ends
+ * immediately does not count: PostgreSQL connects first, and only then finds that the required WAL is gone.
+ */
+export function trackStreaming(ctx: StepContext, streaming: boolean): void {
+  const { receiver, streaming: before } = ctx.postgres;
+  if (receiver === null || streaming === before) return;
+  const { streamsSinceMs, connectStartedMs } = receiver;
+  const served = streamsSinceMs !== null && ctx.nowMs - streamsSinceMs >= ctx.config.timings.detectMs;
+  ctx.setPostgres({
+    receiver: {
+      ...receiver,
+      streamsSinceMs: streaming ? ctx.nowMs : null,
+      connectStartedMs: served ? ctx.nowMs : connectStartedMs,
+      ...(served ? { wasServed: true } : {}),
+    },
+  });
+}
+
+/**
+ * Restarts the timeout for being served, because the leader has the WAL that this witness needs. A new copy would not
+ * fit on the disk either, and might begin later than the current one.
+ */
+export function resetUnservedTimeout(ctx: StepContext): void {
+  const { receiver } = ctx.postgres;
+  if (receiver !== null) ctx.setPostgres({ receiver: { ...receiver, connectStartedMs: ctx.nowMs } });
+}
+
+/** Progress is only shown by `quorate status`; no decision depends on it. */
+function onProgress(ctx: StepContext, { percent, progress }: Extract<ServerReport, { percent: unknown }>): void {
+  const { rejoin } = ctx.volatile;
+  if (rejoin === null) return;
+  const work = rejoin.work === null || progress === undefined ? rejoin.work : { ...rejoin.work, ...progress };
+  ctx.set({ rejoin: { ...rejoin, percent, work } });
+}
+
+function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: unknown; rulesets: unknown }>): void {
+  clearWalDamage(ctx);
+  // Data without a ruleset record counts as empty, because none of its commits was acknowledged. Adopted data is the
+  // exception.
+  const hasRuleset = effectiveRulesetsOf(report.rulesets) !== undefined;
+  const { hadData, systemIdentifier, adopting } = ctx.durable;
+  if (hadData && systemIdentifier !== null && systemIdentifier !== report.systemIdentifier) {
+    return quarantine(ctx, report.systemIdentifier);
+  }
+  // A node whose rulesets were deleted from data that once counted cannot vote. For other purposes, the last known
+  // rulesets apply.
+  const dropped = hadData && !hasRuleset && adopting == null;
+  if (dropped)
+    ctx.logEvent(
+      "error",
+      "rulesets_dropped",
+      "the ruleset table is empty or missing. Hint: check whether the schema quorate was dropped.",
+      {},
+    );
+  const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;
+  const rulesets = dropped ? ctx.postgres.rulesets : compact(report.rulesets);
+  ctx.setPostgres({
+    process: "running",
+    primaryGone: true,
+    finalPosition: {
+      position,
+      replayLsn: report.replayLsn ?? null,
+      rulesets: dropped ? null : rulesets,
+      partialRecord: report.partialRecord === true,
+      receivedMore: report.receivedMore === true,
+      emptyTimelines: report.emptyTimelines ?? [],
+      restarted: ctx.postgres.restartFirst,
+    },
+    restartFirst: false,
+    receiver: null,
+    streaming: false,
+    position,
+    rulesets,
+    rejoinOptions: report.rejoinOptions ?? null,
+    walFrom: report.walFrom ?? null,
+    clientAccess: report.clientAccess,
+    failures: 0,
+    fault: null,
+  });
+  // The bootstrap record may be on disk although the sidecar died before receiving the report. A superseded operation
+  // may also have swapped in a clone.
+  if (hasRuleset && (!hadData || systemIdentifier === null)) {
+    ctx.promise({ hadData: true, founding: TERM_NONE, joining: TERM_NONE, systemIdentifier: report.systemIdentifier });
+  }
+  if (hasRuleset && adopting != null) ctx.promise({ adopting: null });
+}
+
+/** Leaves a data directory untouched and unreported if its system identifier differs from the one in the state file. */
+function quarantine(ctx: StepContext, found: string): void {
+  const reason =
+    `the data directory has system identifier ${found}, expected ` +
+    `${ctx.durable.systemIdentifier ?? "that of this node's data"}. Hint: restore the correct data directory.`;
+  ctx.setPostgres({
+    data: "wrong_system_id",
+    process: "running",
+    ...NOT_STREAMING,
+    fault: reason,
+  });
+  ctx.logEvent("error", "foreign_data", reason, { found, expected: ctx.durable.systemIdentifier });
+}
+
+function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "cloned" }>): void {
+  const { clone } = ctx.postgres;
+  if (clone === null || clone.op !== report.op) return;
+  ctx.setPostgres({
+    clone: { ...clone, percent: 100, ready: { position: report.position, systemIdentifier: report.systemIdentifier } },
+  });
+}
+
+function onSwapped(ctx: StepContext): void {
+  const ready = ctx.postgres.clone?.ready;
+  const until = ctx.postgres.data === "wal_damaged" ? "an operator removes it" : "streaming starts";
+  clearWalDamage(ctx);
+  ctx.setPostgres({
+    data: "present",
+    ...STOPPED,
+    clone: null,
+    clonesFailed: [],
+    previousDataKept: true,
+    slotLostInTerm: TERM_NONE,
+  });
+  // The leader served a complete clone, so it was alive until now. It may need this node in order to become
+  // established.
+  ctx.set({ leaderSeenMs: ctx.nowMs });
+  ctx.promise({
+    hadData: true,
+    founding: TERM_NONE,
+    joining: TERM_NONE,
+    ...(ready != null ? { systemIdentifier: ready.systemIdentifier } : {}),
+  });
+  ctx.logEvent(
+    "info",
+    "swapped",
+    `replaced the data directory with the clone; the old data is kept until ${until}`,
+    {},
+  );
+}
+
+function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "failed" }>): void {
+  const { op, reason, data } = report;
+  const { postgres, volatile } = ctx;
+  const failures = postgres.failures + 1;
+  const { retryMs, detectMs } = ctx.config.timings;
+  const pause = Math.min(retryMs * 2 ** Math.min(failures - 1, 6), detectMs * 4);
+  const cloneFailed = postgres.clone?.op === op;
+  const { clone, clonesFailed: before } = postgres;
+  const corruptSource = report.sourceIsCorrupt === true ? (clone?.source ?? null) : null;
+  const clonesFailed =
+    cloneFailed && clone !== null ? withFailure(before, { term: clone.term, atMs: ctx.nowMs, corruptSource }) : before;
+  const previousOp = ctx.before.postgres.op;
+  const what = previousOp?.id === op ? previousOp.what : null;
+  const { leading } = volatile;
+  const isBootstrapping = leading?.stage === "writing" && leading.request.founding;
+  if (cloneFailed) ctx.logEvent("error", "clone_failed", `could not clone: ${reason}`, { reason, failures });
+  else if (!isBootstrapping || reason !== postgres.fault)
+    ctx.logEvent("error", "postgres_failed", `operation on the local PostgreSQL server failed: ${reason}`, {
+      reason,
+      failures,
+    });
+  ctx.setPostgres({
+    data: dataAfterFailure(postgres.data, what, data),
+    failures,
+    fault:
+      cloneFailed && clone !== null
+        ? `${reason}; ${describeCloneRetry(clonesFailed, clone.term, retryMs, ctx.nowMs)}`
+        : reason,
+    clonesFailed,
+    retryAtMs: ctx.nowMs + pause,
+    // After a failed clone, the follower tries to connect to its leader again.
+    ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
+  });
+  recordWalDamage(ctx, what, report.walDamage);
+  // The next position report shows whether the clone replaced the data. If not, the node clones again.
+  if (what === "swap") {
+    ctx.background({ kind: "cancel_clone" });
+    ctx.setPostgres({ clone: null });
+  }
+  if (leading === null || cloneFailed) return;
+  // A failed promotion requires a new term. Stopping replication fences PostgreSQL, whatever its state.
+  if (leading.stage === "promoting")
+    return stepDown(ctx, "promotion_failed", `could not promote PostgreSQL: ${reason}`);
+  // At bootstrap, PostgreSQL would reject the first transaction in another term too. If only this node cannot write, it
+  // steps down after the bootstrap timeout.
+  if (failures >= LEADER_FAILURES_MAX && !isBootstrapping)
+    return stepDown(ctx, "postgres_failed", `${failures} consecutive PostgreSQL operations failed: ${reason}`);
+  // The value of `synchronous_standby_names` is now unknown, so the leader sets it again.
+  if (what === "set_names") ctx.set({ leading: { ...leading, syncStandbyNames: "" } });
+  if (leading.decidedMarker === "writing") ctx.set({ leading: { ...leading, decidedMarker: "none" } });
+}
+
+function onExited(ctx: StepContext, reason: string): void {
+  const wasLeader = ctx.volatile.leading !== null;
+  ctx.logEvent("warn", "postgres_exited", `PostgreSQL exited: ${reason}`, { reason });
+  ctx.setPostgres({
+    ...STOPPED,
+    postmasterPid: null,
+    // The other nodes are electing. Restarting the former leader immediately would take CPU time from them.
+    restartAtMs: wasLeader ? ctx.nowMs + ctx.config.timings.restartByMs : ctx.nowMs,
+  });
+  stepDown(ctx, "postgres_exited", reason);
+}

@@ -1,0 +1,362 @@
+/**
+ * The standby manager brings the local PostgreSQL to the desired state: replication stopped for a recruitment, or
+ * streaming from the current leader.
+ *
+ * It compares the desired state with the observed state and starts one operation at a time, regardless of what it did
+ * earlier. While this node is the leader, `leader.ts` starts the operations instead.
+ */
+
+import { lookUp } from "../lookup.js";
+import type { PostgresAction } from "../messages/postgres.js";
+import { initialCopyProgress } from "../messages/postgres_facts.js";
+import { buildInitialRuleset } from "../proposal/decide.js";
+import { enforcementFor } from "../quorum/enforcement.js";
+import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { followerIdentities } from "../ruleset/members.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import { hasPassed } from "../state/clock.js";
+import type { FinalPosition } from "../state/postgres.js";
+import type { Following } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
+import { hasActiveLeader } from "../view/leaders.js";
+import { isFresh } from "../view/peers.js";
+import { hasLostData } from "../view/self.js";
+import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/wal_end.js";
+import { contains } from "../wal/history.js";
+import type { Lsn } from "../wal/lsn.js";
+import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../wal/position.js";
+import { cloneSource, failuresInLastHour, isCloneDue, withFailure } from "./clone_retry.js";
+import { mayReclone, swapDamaged } from "./damaged_wal.js";
+import { describeDivergence, tryRewind } from "./rewind.js";
+
+/** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
+export function manageStandby(ctx: StepContext): void {
+  const { volatile, postgres } = ctx;
+  if (volatile.leading !== null || postgres.op !== null) return;
+  if (volatile.stopping) {
+    if (postgres.process === "running" && volatile.backWithinMs === 0)
+      ctx.operate({ kind: "fence" }, ctx.durable.promise.term);
+    return;
+  }
+  if (hasSwitchedOver(ctx)) {
+    ctx.operate({ kind: "fence" }, ctx.durable.promise.term);
+    ctx.setPostgres({ restartAtMs: ctx.nowMs + ctx.config.timings.restartByMs });
+    return;
+  }
+  if (!hasPassed(ctx, postgres.retryAtMs)) return;
+  if (delaysRestart(ctx)) return;
+  const { following } = volatile;
+  if (postgres.data === "wrong_system_id" || postgres.data === "unadopted") return;
+  if (postgres.data === "rewind_incomplete") {
+    if (following?.ready != null) cloneOrSwap(ctx, following);
+    return;
+  }
+  if (postgres.data === "wal_damaged")
+    return following !== null && mayReclone(ctx, following) ? cloneOrSwap(ctx, following) : stopReplication(ctx);
+  if (postgres.data === "absent") {
+    if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
+    return;
+  }
+  const streamsFromOtherTerm = postgres.receiver !== null && postgres.receiver.term !== following?.term;
+  const replays = waitsForOwnReplay(ctx);
+  const refused = !replays && isUnservedByLeader(ctx);
+  if (refused && following !== null && isServed(ctx, following)) ctx.setPostgres({ slotLostInTerm: following.term });
+  const mustStopReplication =
+    volatile.pending !== null ||
+    following === null ||
+    streamsFromOtherTerm ||
+    refused ||
+    postgres.process !== "running";
+  if (postgres.finalPosition === null && (mustStopReplication || replays || postgres.receiver === null))
+    return stopReplication(ctx);
+  const restartReason = restartReasonForRecruitment(ctx);
+  if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
+  if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
+    ctx.operate({ kind: "set_door", open: false }, ctx.durable.promise.term);
+    return;
+  }
+  if (following === null || volatile.pending !== null) return;
+  if (following.ready === null) connectAhead(ctx, following);
+  else if (postgres.finalPosition !== null) rejoinLeader(ctx, following);
+  else finishRejoin(ctx);
+}
+
+/**
+ * Restarts PostgreSQL from its last complete WAL record. A running server would request WAL from beyond that record.
+ */
+function restartFromLastRecord(ctx: StepContext, reason: string): void {
+  const position = formatPosition(ctx.postgres.finalPosition?.position ?? POSITION_EMPTY);
+  ctx.logEvent("info", "started_afresh", `restarting PostgreSQL from WAL position ${position}: ${reason}`, {
+    position,
+  });
+  ctx.setPostgres({ restartFirst: true, finalPosition: null });
+  stopReplication(ctx);
+}
+
+function stopReplication(ctx: StepContext): void {
+  const { hadData, adopting, promise } = ctx.durable;
+  const afresh = ctx.postgres.restartFirst ? ({ afresh: true } as const) : {};
+  // Before the first ruleset, only a complete replay shows whether the data counts at all.
+  const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
+  ctx.operate({ kind: "revoke", ...promotionSettings(ctx), ...afresh, ...early }, promise.term);
+  ctx.setPostgres({ receiver: null, streaming: false });
+}
+
+/**
+ * Whether to delay the start of a former leader's PostgreSQL until its successor is established, to leave CPU time to
+ * the successor. A `Recruit` ends the delay.
+ */
+function delaysRestart(ctx: StepContext): boolean {
+  const { restartAtMs } = ctx.postgres;
+  if (hasPassed(ctx, restartAtMs) || ctx.volatile.pending !== null) return false;
+  const { restartDelayMs, restartByMs } = ctx.config.timings;
+  return !hasPassed(ctx, restartAtMs - restartByMs + restartDelayMs) || !hasActiveLeader(ctx.state());
+}
+
+/**
+ * Whether this former leader has switched over. Once fenced, its PostgreSQL starts late to leave CPU time to the
+ * successor.
+ */
+function hasSwitchedOver({ volatile, postgres }: StepContext): boolean {
+  const { leaderTransfer } = volatile;
+  return (
+    leaderTransfer?.kind === "switchover" &&
+    leaderTransfer.stage === "electing" &&
+    postgres.process === "running" &&
+    !postgres.primaryGone
+  );
+}
+
+/**
+ * The settings that a promotion of this node would need. Applying them while replication stops shortens the promotion.
+ */
+function promotionSettings(
+  ctx: StepContext,
+): Pick<Extract<PostgresAction, { kind: "revoke" }>, "syncStandbyNames" | "followers"> {
+  const nothing = { syncStandbyNames: null, followers: [] };
+  const { pending } = ctx.volatile;
+  if (pending === null || ctx.config.witness === true) return nothing;
+  // An adopted server has no ruleset yet, and is promoted under the initial one.
+  const first = ctx.durable.adopting == null ? [] : [buildInitialRuleset(ctx.config.initial)];
+  const rules = effectiveRulesetsOf(ctx.postgres.rulesets)?.effectiveRulesets ?? first;
+  if (rules.length === 0) return nothing;
+  const compiled = enforcementFor(rules, ctx.self);
+  if (!compiled.ok) return nothing;
+  // At bootstrap, followers can log in only after the leader's first record.
+  const followers = ctx.durable.adopting == null ? followerIdentities(rules, ctx.self) : [];
+  return { syncStandbyNames: formatSyncStandbyNames(compiled.rule, pending.term), followers };
+}
+
+/**
+ * Whether a reachable leader has not served this follower for too long. The required WAL or the slot is then gone, and
+ * only a clone helps, although the position is contained in the leader's history.
+ */
+function isUnservedByLeader(ctx: StepContext): boolean {
+  return isDisconnectedFor(ctx, ctx.config.timings.unservedMs);
+}
+
+/**
+ * Whether this follower lost its connection while it has replay lag. PostgreSQL reconnects only after replay, so the
+ * interim receiver connects instead.
+ */
+function waitsForOwnReplay(ctx: StepContext): boolean {
+  const { receiver, flushLsn, replayLsn } = ctx.postgres;
+  if (receiver?.wasServed !== true || flushLsn === null || replayLsn === null || replayLsn >= flushLsn) return false;
+  return isDisconnectedFor(ctx, ctx.config.timings.heartbeatMs);
+}
+
+/** Whether this follower has not streamed from a reachable leader for `ms`. */
+function isDisconnectedFor(ctx: StepContext, ms: number): boolean {
+  const { following } = ctx.volatile;
+  const { receiver, streaming } = ctx.postgres;
+  if (following === null || receiver === null || receiver.term !== following.term || streaming) return false;
+  const leader = lookUp(ctx.volatile.peers, following.leader);
+  const isLeaderReachable =
+    isFresh(ctx.state(), leader) && leader.status.role === "leader" && leader.status.term === following.term;
+  return isLeaderReachable && hasPassed(ctx, receiver.connectStartedMs, ms);
+}
+
+/**
+ * Whether the leader serves this node. It serves all members of the rulesets in effect. Observers and removed nodes are
+ * served only while they receive `Follow`; connecting or cloning without it would only add load to the leader.
+ */
+function isServed(ctx: StepContext, { calledMs }: Following): boolean {
+  return !ctx.volatile.notMember || !hasPassed(ctx, calledMs, ctx.config.timings.detectMs);
+}
+
+/**
+ * Starts streaming: immediately if the position is contained in the leader's history, otherwise after a rewind or
+ * clone.
+ */
+function rejoinLeader(ctx: StepContext, following: Following): void {
+  const { finalPosition } = ctx.postgres;
+  if (finalPosition === null || following.ready === null) return;
+  const unserved = ctx.postgres.slotLostInTerm === following.term;
+  if (
+    unserved ||
+    isEmptyPosition(finalPosition.position) ||
+    !contains(following.ready.history, finalPosition.position)
+  ) {
+    // A rewind determines the point of divergence from the replayed WAL.
+    if (!unserved && finalPosition.replayLsn !== null) return;
+    if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
+      return reportDivergedAdoption(ctx, following.leader);
+    // Data that counts as empty may belong to another system, so it cannot be rewound.
+    if (!unserved && !isEmptyPosition(finalPosition.position) && tryRewind(ctx, following)) return;
+    cloneOrSwap(ctx, following);
+    return;
+  }
+  connectToLeader(ctx, following, following.ready.history.ancestors.at(-1)?.end ?? null);
+}
+
+/**
+ * Connects while the leader is still being promoted, so that this node is streaming when the first record is written. A
+ * position at or before the promotion position, on the same timeline, is contained in the future history. Until the
+ * promotion, this node receives only WAL that the leader is promoted with.
+ *
+ * Example: the leader is promoted at 2:0/50. A follower at 2:0/40 connects now. One at 2:0/60 waits for the history.
+ */
+function connectAhead(ctx: StepContext, following: Following): void {
+  const { finalPosition } = ctx.postgres;
+  const { beginsAt } = following;
+  if (finalPosition === null || beginsAt === null || needsInterimReceiver(finalPosition, following)) return;
+  const local = finalPosition.position;
+  if (isEmptyPosition(local)) return;
+  if (local.timeline === beginsAt.timeline && local.lsn <= beginsAt.lsn) connectToLeader(ctx, following, beginsAt.lsn);
+}
+
+/**
+ * Whether a walreceiver could not stream now (docs/development/protocol.md#replay-lag). PostgreSQL starts none before
+ * replay ends, and requests the rest of a partial record, which only a leader still on that timeline has.
+ */
+function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosition, { term }: Following): boolean {
+  return replayLsn !== null || (partialRecord && position.timeline !== term);
+}
+
+/** @param begins The LSN at which the leader's timeline begins. */
+function connectToLeader(ctx: StepContext, following: Following, timelineStart: Lsn | null): void {
+  if (!isServed(ctx, following) || recoverFromUnavailableWal(ctx, following)) return;
+  const { leader, term } = following;
+  const local = ctx.postgres.finalPosition;
+  const endsAtTimelineStart =
+    local?.partialRecord === false && local.position.timeline < term && local.position.lsn === timelineStart;
+  if (local !== null && needsInterimReceiver(local, following))
+    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position }, term);
+  else ctx.operate({ kind: "follow", leader, term, begins: endsAtTimelineStart ? timelineStart : null }, term);
+  ctx.setPostgres({
+    finalPosition: null,
+    receiver: { leader: following.leader, term: following.term, connectStartedMs: ctx.nowMs, streamsSinceMs: null },
+    streaming: false,
+  });
+}
+
+/**
+ * Whether PostgreSQL would endlessly request WAL that this leader does not have. If so, restarts it from its last
+ * complete record, or clones if a restart did not help.
+ */
+function recoverFromUnavailableWal(ctx: StepContext, following: Following): boolean {
+  const local = ctx.postgres.finalPosition;
+  if (local === null) return false;
+  const { ready, term } = following;
+  // Before its promotion, the leader has no timeline that this node could have switched to.
+  const timelines = ready === null ? [] : [term, ...ready.history.ancestors.map(({ timeline }) => timeline)];
+  const reason = restartReasonForTimelines(ctx, timelines);
+  if (reason === null) return false;
+  if (!local.restarted) restartFromLastRecord(ctx, reason);
+  else if (ready !== null) {
+    ctx.setPostgres({ slotLostInTerm: term });
+    cloneOrSwap(ctx, following);
+  }
+  return true;
+}
+
+/**
+ * Adopted data that has diverged from the leader is never replaced, because no ruleset has given the leader's WAL
+ * precedence over it.
+ */
+function reportDivergedAdoption(ctx: StepContext, leader: NodeId): void {
+  const fault =
+    `adopted data has diverged from leader ${leader} and is left unchanged. Hint: check which data is correct. To ` +
+    "clone this node from the leader, move its data directory and state directory aside.";
+  if (ctx.postgres.fault === fault) return;
+  ctx.setPostgres({ fault });
+  ctx.logEvent("error", "adopted_apart", fault, { leader });
+}
+
+function cloneOrSwap(ctx: StepContext, following: Following): void {
+  const { postgres } = ctx;
+  if (postgres.clone === null || postgres.clone.term !== following.term) {
+    if (isCloneDue(ctx, following.term) && isServed(ctx, following)) beginClone(ctx, following);
+    return;
+  }
+  const { ready } = postgres.clone;
+  if (ready === null || following.ready === null) return;
+  const old = postgres.data !== "present" ? POSITION_EMPTY : (postgres.finalPosition?.position ?? null);
+  // A clone replaces the data only if it is at or beyond the old position and contained in the leader's history
+  // (docs/development/protocol.md#h7).
+  const isSafe =
+    old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
+  if (!isSafe || ready.systemIdentifier !== following.ready.systemIdentifier) {
+    ctx.logEvent(
+      "warn",
+      "clone_unfit",
+      `discarding the clone at WAL position ${formatPosition(ready.position)}: it cannot safely replace the data ` +
+        `at ${formatPosition(old ?? POSITION_EMPTY)}`,
+      {},
+    );
+    ctx.background({ kind: "cancel_clone" });
+    ctx.setPostgres({
+      clone: null,
+      clonesFailed: withFailure(postgres.clonesFailed, { term: following.term, atMs: ctx.nowMs, corruptSource: null }),
+      retryAtMs: ctx.nowMs + ctx.config.timings.retryMs,
+    });
+    return;
+  }
+  if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
+  // After a crash between the swap and its report, the state file must account for the new data.
+  if (postgres.data === "absent") ctx.promise({ joining: following.term });
+  ctx.operate({ kind: "swap", term: following.term }, following.term);
+  ctx.setPostgres({ finalPosition: null });
+}
+
+function beginClone(ctx: StepContext, { leader, term }: Following): void {
+  const { postgres, nowMs } = ctx;
+  const source = cloneSource(ctx, { leader, term });
+  const op = ctx.background({ kind: "clone", leader, term, ...(source === leader ? {} : { source }) });
+  ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null } });
+  const [code, reason] =
+    postgres.data === "absent"
+      ? ["no_data", "this node has no data"]
+      : postgres.data === "rewind_incomplete"
+        ? ["rewind_incomplete", "an earlier rewind did not finish"]
+        : postgres.data === "wal_damaged"
+          ? ["wal_damaged", "the local WAL is damaged"]
+          : postgres.slotLostInTerm === term
+            ? ["wal_unavailable", describeUnavailableWal(postgres.finalPosition)]
+            : ["diverged", describeDivergence(postgres.finalPosition?.position ?? POSITION_EMPTY)];
+  const attempt = failuresInLastHour(postgres.clonesFailed, nowMs).length + 1;
+  const work = { source, attempt, reason, ...initialCopyProgress("waiting") };
+  ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
+  ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, { term: Number(term), leader, code });
+}
+
+function describeUnavailableWal(local: FinalPosition | null): string {
+  return local !== null && local.emptyTimelines.length > 0
+    ? "PostgreSQL requests WAL that the leader does not have, even after a restart"
+    : "streaming from the leader does not start, so the required WAL is assumed to have been removed";
+}
+
+/** Once this follower is streaming, opens client access and removes the data that a clone replaced. */
+function finishRejoin(ctx: StepContext): void {
+  const { postgres } = ctx;
+  if (postgres.receiver === null || !postgres.streaming) return;
+  if (postgres.clientAccess === "shut" && ctx.config.witness !== true) {
+    ctx.operate({ kind: "set_door", open: true }, postgres.receiver.term);
+    return;
+  }
+  if (postgres.previousDataKept) {
+    ctx.background({ kind: "discard_old" });
+    ctx.setPostgres({ previousDataKept: false });
+  }
+}

@@ -1,0 +1,75 @@
+import type { CatchUpRequest } from "../messages/nodes.js";
+import type { OpId } from "../messages/postgres.js";
+import type { NodeId } from "../ruleset/ruleset.js";
+import type { Term } from "../wal/position.js";
+import type { ForceRemoval } from "./election.js";
+
+/**
+ * A switchover or failover, on the node that accepted the request. Its stages are:
+ *
+ * - waiting: until it is safe to start. Nothing has changed yet.
+ * - draining: the leader rejects clients, and the target receives the remaining WAL.
+ * - electing: until a leader of a higher term is established. A failover starts in this stage.
+ */
+export interface LeaderTransfer {
+  readonly kind: "switchover" | "failover";
+  readonly stage: "waiting" | "draining" | "electing";
+  /** The operator's call; null if the leader initiated the switchover. */
+  readonly call: string | null;
+  /** The node to promote. Null until one is chosen, or if any node except `from` may win. */
+  readonly to: NodeId | null;
+  /** The leader to replace and its term; null and 0 if unknown. */
+  readonly from: NodeId | null;
+  readonly term: Term;
+  readonly cause: string;
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  /** What the request is waiting for, for display; empty if it is not waiting. */
+  readonly waitsFor: string;
+  /** The number of polls of the primary since client access was closed. */
+  readonly polls: number;
+  readonly givingUp?: ForceRemoval;
+  /** The time at which the poolers were asked to pause their clients; absent if no pause is requested. */
+  readonly pauseRequestedMs?: number;
+  /**
+   * The time of the first such request. The leader resumes the poolers while it waits for something else, and then asks
+   * again.
+   */
+  readonly firstPauseRequestedMs?: number;
+  /** Transactions running through poolers delay the switchover, but do not cause a refusal. */
+  readonly force?: boolean;
+}
+
+/**
+ * A restart of this node's PostgreSQL server. Its stages are:
+ *
+ * - flushing: a checkpoint shortens the shutdown. Nothing has changed yet.
+ * - due: the server is stopped once no other operation is running and no pooler client is reading from it.
+ * - returning: the server starts and connects to the leader.
+ *
+ * A leader switches over instead of the first two stages, since a former leader always restarts PostgreSQL.
+ */
+export interface RestartOperation {
+  readonly stage: "handing_over" | "flushing" | "due" | "returning";
+  readonly call: string;
+  readonly force: boolean;
+  /** The term that this node led when the request arrived; null if it was not the leader. */
+  readonly led: Term | null;
+  readonly flush: OpId | null;
+  /** The postmaster to stop; null if none was observed. */
+  readonly postmasterPid: number | null;
+  readonly untilMs: number;
+  readonly cause: string;
+  /**
+   * When the poolers were asked to route readers elsewhere, and which readers remain; absent if they were not asked.
+   */
+  readonly rerouteRequest?: { readonly atMs: number; readonly waitsFor: string };
+}
+
+/** A candidate fetches the newest WAL from another node before its promotion. */
+export interface CatchUp {
+  readonly request: CatchUpRequest;
+  readonly calls: readonly string[];
+  /** The PostgreSQL operation; null until it has started. */
+  readonly op: OpId | null;
+}

@@ -1,0 +1,125 @@
+/** Becoming the leader of a term, and stepping down. */
+
+import { assert } from "../assert.js";
+import type { PromoteRequest } from "../messages/nodes.js";
+import { enforcementFor } from "../quorum/enforcement.js";
+import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
+import { followerIdentities } from "../ruleset/members.js";
+import type { Ruleset } from "../ruleset/ruleset.js";
+import type { Leading } from "../state/leading.js";
+import { NOT_STREAMING } from "../state/postgres.js";
+import type { StepContext } from "../state/step_context.js";
+import { LSN_ZERO } from "../wal/lsn.js";
+import type { Position } from "../wal/position.js";
+import { replyToChangeOnStepDown } from "./change_reply.js";
+
+/**
+ * Starts the promotion. The same step raises `promotionStarted`, which is thus on disk before PostgreSQL is promoted.
+ */
+export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
+  assert(ctx.durable.promotionStarted === request.term, "a promotion started before it was persisted");
+  const rulesInForce = [...request.rulesInForce];
+  // The recruited nodes are known to be reachable, whereas the old leader may be down.
+  const counted = request.founding ? null : request.recruited.filter((id) => id !== ctx.self);
+  const compiled = enforcementFor(rulesInForce, ctx.self, undefined, counted);
+  if (!compiled.ok) {
+    // The coordinator checked this before sending `Promote`, so only a coordinator of another version can cause it.
+    ctx.logEvent("error", "not_enforceable", `could not become leader of term ${request.term}: ${compiled.reason}`, {
+      term: Number(request.term),
+    });
+    return;
+  }
+  const names = formatSyncStandbyNames(compiled.rule, request.term);
+  const leading = { ...initialLeaderState(ctx, request, rulesInForce, names), counted };
+  ctx.set({ following: null, leading });
+  ctx.operate(
+    {
+      kind: "promote",
+      term: request.term,
+      position: request.position,
+      syncStandbyNames: names,
+      followers: leading.served,
+      founding: request.founding,
+    },
+    request.term,
+  );
+  ctx.setPostgres({ ...NOT_STREAMING, primaryGone: false });
+  ctx.logEvent("info", "promoting", `promoting this node to leader of term ${request.term}`, {
+    term: Number(request.term),
+    names,
+  });
+}
+
+/** The initial state of a leader that has just been chosen. */
+export function initialLeaderState(
+  ctx: StepContext,
+  request: PromoteRequest,
+  rulesInForce: readonly Ruleset[],
+  names: string,
+): Leading {
+  const rulesets = [...rulesInForce, request.ruleset];
+  const members = rulesets.flatMap((ruleset) => ruleset.cohort);
+  const liveIncarnations = Object.fromEntries(members.map((m) => [m.id, m.incarnation]));
+  const served = followerIdentities(rulesets, ctx.self);
+  return {
+    term: request.term,
+    request,
+    stage: "promoting",
+    history: null,
+    systemIdentifier: null,
+    effectiveRulesets: rulesInForce,
+    syncStandbyNames: names,
+    counted: null,
+    ruleset: request.ruleset,
+    number: { term: request.term, subterm: 0 },
+    subterm: 0,
+    change: null,
+    liveIncarnations,
+    invited: [],
+    served,
+    serving: served,
+    sweepAtMs: null,
+    replaceAtMs: 0,
+    voidWritten: false,
+    firstRecord: null,
+    decidedMarker: "none",
+    senders: {},
+    flushLsn: LSN_ZERO,
+    quorumLsn: LSN_ZERO,
+    followSentMs: {},
+    startedMs: ctx.nowMs,
+    promotedMs: ctx.nowMs,
+    establishedMs: null,
+    checkpoint: "due",
+    refusedSinceMs: null,
+    followRefused: {},
+    catchUpTargets: {},
+  };
+}
+
+/** Ends the term permanently. The standby manager then fences PostgreSQL. */
+export function stepDown(ctx: StepContext, code: string, reason: string): void {
+  const { leading } = ctx.volatile;
+  if (leading === null) return;
+  replyToChangeOnStepDown(ctx, leading, reason);
+  ctx.set({ leading: null, stepDownReason: reason });
+  // PostgreSQL must stop serving before the lease expires. An ordinary fence would wait for the current operation, or
+  // for the next start if the postmaster has died and left backends behind.
+  if (leading.stage === "established" && ctx.config.timings.leaseMs > 0) ctx.background({ kind: "emergency_fence" });
+  // Skip the backoff from earlier failures, so that PostgreSQL is fenced immediately.
+  ctx.setPostgres({ finalPosition: null, retryAtMs: ctx.nowMs });
+  ctx.logEvent("warn", "stepped_down", `stepped down as leader of term ${leading.term}: ${reason}`, {
+    term: Number(leading.term),
+    code,
+    reason,
+  });
+}
+
+/**
+ * The position up to which followers may connect during the promotion; null if they must wait. At bootstrap, they log
+ * in with roles that the first record creates. A candidate with a partial record would forward it, and followers would
+ * then report WAL that its timeline does not contain.
+ */
+export function earlyConnectPosition({ founding, partialRecord, position }: PromoteRequest): Position | null {
+  return founding || partialRecord === true ? null : position;
+}

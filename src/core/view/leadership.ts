@@ -1,0 +1,75 @@
+/** Whether the leader's quorum is connected, and which `synchronous_standby_names` it needs. */
+
+import { assert } from "../assert.js";
+import type { Blocked } from "../messages/nodes.js";
+import { enforcementFor } from "../quorum/enforcement.js";
+import { satisfiedAll } from "../quorum/policy.js";
+import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
+import { followersOf, withLiveIncarnations } from "../ruleset/members.js";
+import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
+import { hasPassed } from "../state/clock.js";
+import type { Leading } from "../state/leading.js";
+import type { State } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
+import type { Lsn } from "../wal/lsn.js";
+import { LSN_ZERO } from "../wal/lsn.js";
+
+/** Whether this node abstains from elections, because it stepped down so that another node can lead. */
+export function isAbstaining(ctx: StepContext): boolean {
+  return !hasPassed(ctx, ctx.volatile.progress.abstainUntilMs);
+}
+
+/** Whether this leader has closed client access for a switchover. From then on it does nothing else in this term. */
+export function isSwitchingOver({ volatile }: Pick<State, "volatile">): boolean {
+  const { leaderTransfer, leading } = volatile;
+  return (
+    leaderTransfer?.kind === "switchover" && leaderTransfer.stage !== "waiting" && leading?.term === leaderTransfer.term
+  );
+}
+
+/** Whether this leader and its streaming followers satisfy every ruleset in effect. */
+export function isQuorumConnected(ctx: StepContext, leading: Leading): boolean {
+  return isConnected(ctx, leading, leading.effectiveRulesets);
+}
+
+/** Whether this leader and its streaming followers satisfy these rulesets. */
+export function isConnected(ctx: StepContext, leading: Leading, rulesets: readonly Ruleset[]): boolean {
+  return satisfiedAll(withLiveIncarnations(rulesets, leading.liveIncarnations), ctx.self, connectedTo(ctx, leading));
+}
+
+function connectedTo(ctx: StepContext, leading: Leading): ReadonlySet<NodeId> {
+  return new Set([ctx.self, ...Object.keys(leading.senders)]);
+}
+
+/** The `blocked` status of an established leader without a connected quorum. */
+export function waitsForQuorum(ctx: StepContext): Blocked | null {
+  const { leading } = ctx.volatile;
+  if (leading?.stage !== "established") return null;
+  if (isQuorumConnected(ctx, leading)) return null;
+  const rulesets = withLiveIncarnations(leading.effectiveRulesets, leading.liveIncarnations);
+  const connected = connectedTo(ctx, leading);
+  const missing = followersOf(rulesets, ctx.self).filter((id) => !connected.has(id));
+  return {
+    code: "no_quorum",
+    reason:
+      `commits are blocked: ${ctx.self} is the leader of term ${leading.term}, but too few followers are connected ` +
+      "to satisfy the policy",
+    missing,
+    nextStep: `bring ${missing.join(" or ")} back online: its sidecar must be running and able to reach ${ctx.self}`,
+  };
+}
+
+/** The `synchronous_standby_names` that the rulesets in effect require. */
+export function requiredSyncStandbyNames(
+  leading: Pick<Leading, "effectiveRulesets" | "liveIncarnations" | "term" | "counted">,
+  self: NodeId,
+): string {
+  const compiled = enforcementFor(leading.effectiveRulesets, self, leading.liveIncarnations, leading.counted);
+  assert(compiled.ok, "the rulesets in effect must be enforceable");
+  return formatSyncStandbyNames(compiled.rule, leading.term);
+}
+
+/** The quorum LSN to report; null while none is known. */
+export function knownQuorumLsn(leading: Leading): Lsn | null {
+  return leading.quorumLsn === LSN_ZERO ? null : leading.quorumLsn;
+}

@@ -1,0 +1,35 @@
+import { lookUp } from "../lookup.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import type { State } from "../state/state.js";
+import type { Lsn } from "../wal/lsn.js";
+import { isFresh } from "./peers.js";
+
+/**
+ * The lowest last reported LSN of any data node. A witness retains WAL from there. Null if a data node has never
+ * reported its position.
+ */
+export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
+  const rules = effectiveRulesetsOf(volatile.postgres.rulesets);
+  let lowest: Lsn | null = null;
+  for (const { cohort } of rules?.all ?? [])
+    for (const { id, incarnation, witness } of cohort) {
+      if (witness === true || id === config.self) continue;
+      const status = lookUp(volatile.peers, id)?.status ?? null;
+      if (status === null || status.incarnation !== incarnation) return null;
+      const lsn = status.flushLsn ?? status.position.lsn;
+      if (lowest === null || lsn < lowest) lowest = lsn;
+    }
+  return lowest;
+}
+
+/** The flush LSNs of the reachable, streaming data nodes. A witness never removes WAL that one of them lacks. */
+export function streamingDataNodeLsns(state: State): readonly Lsn[] {
+  const { postgres, peers } = state.volatile;
+  const members = effectiveRulesetsOf(postgres.rulesets)?.all.flatMap(({ cohort }) => cohort) ?? [];
+  return members.flatMap(({ id, incarnation, witness }) => {
+    const peer = lookUp(peers, id);
+    if (witness === true || !isFresh(state, peer)) return [];
+    const { streaming, flushLsn } = peer.status;
+    return streaming && flushLsn !== null && peer.status.incarnation === incarnation ? [flushLsn] : [];
+  });
+}

@@ -1,0 +1,155 @@
+/**
+ * Chooses the locations of a clone's tablespaces and WAL: docs/development/postgres.md#tablespaces-and-wal-directories.
+ * Runs as the PostgreSQL user, after the source has listed its tablespaces and before it sends any data.
+ *
+ * A directory outside the data directory may be a mount point whose parent PostgreSQL cannot access. The clone is
+ * therefore written to a subdirectory, and the swap exchanges the contents (`part_exchange.ts`).
+ */
+import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { userInfo } from "node:os";
+import { dirname, isAbsolute, join } from "node:path";
+import { hasCode } from "../../platform/errors.js";
+import { shellQuote } from "../../platform/shell_quote.js";
+import { type ExternalDir, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
+import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
+import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
+import { isTablespacesDir } from "./clone_marker.js";
+import { CloneRefused } from "./clone_refused.js";
+import { isStaged, stagedName } from "./part_exchange.js";
+
+/** A tablespace as listed by the source. */
+export interface SourceTablespace {
+  readonly oid: string;
+  readonly path: string;
+}
+
+export interface CloneLayout {
+  readonly cloneDir: string;
+  /** The clone's private tablespace directory, next to the data directory. */
+  readonly tablespacesDir: string;
+  /** The data directory that the clone replaces, if any. */
+  readonly replaces: string | null;
+  /** The external directories of that data directory. */
+  readonly parts: readonly ExternalDir[];
+}
+
+export interface CloneLocation {
+  readonly link: string;
+  /** The target of the link. */
+  readonly path: string;
+  /** The directory that the clone is written to. */
+  readonly root: string;
+}
+
+/**
+ * Creates the clone's links and the directories that it writes to. Each link is created before its directory, because
+ * cleanup finds the directories through the links.
+ */
+export function createCloneLocations(
+  layout: CloneLayout,
+  tablespaces: readonly SourceTablespace[],
+): readonly CloneLocation[] {
+  const busy = tablespacesOfOtherServers(layout.replaces);
+  const wal = layout.parts.find(({ link }) => link === WAL_LINK);
+  const candidates = tablespaces.map((tablespace) => chooseLocation(layout, tablespace, busy));
+  // Report all problems at once, since the next attempt may be minutes away.
+  const refused = candidates.flatMap((location) => ("refused" in location ? [location.refused] : []));
+  if (refused.length > 0) throw new CloneRefused(refused.join("; "));
+  const locations = [
+    ...(wal === undefined ? [] : [stagedLocation(layout, WAL_LINK, wal.path)]),
+    ...candidates.filter((location) => "root" in location),
+  ];
+  mkdirSync(join(layout.cloneDir, "pg_tblspc"), { recursive: true, mode: 0o700 });
+  for (const { link, path, root } of locations) {
+    if (root !== join(layout.cloneDir, link)) symlinkSync(path, join(layout.cloneDir, link));
+    mkdirSync(root, { recursive: true, mode: 0o700 });
+  }
+  return locations;
+}
+
+/**
+ * A tablespace keeps its local path, or otherwise takes the source's. Two nodes must not share a directory, so the
+ * clone uses a private directory next to the data if another local server uses the path, or if an earlier clone
+ * generated it.
+ */
+function chooseLocation(
+  layout: CloneLayout,
+  { oid, path }: SourceTablespace,
+  busy: ReadonlySet<string>,
+): CloneLocation | { readonly refused: string } {
+  const link = tablespaceLink(oid);
+  // An in-place tablespace: the source has a directory in pg_tblspc instead of a link.
+  if (path === link) return { link, path, root: join(layout.cloneDir, link) };
+  const isBusy = (directory: string) => busy.has(directoryKeyAt(directory) ?? "");
+  const localPath = layout.parts.find((part) => part.link === link)?.path;
+  const wasPrivate = localPath !== undefined && isTablespacesDir(dirname(localPath));
+  if (localPath !== undefined && !wasPrivate && !isInside(localPath, layout.replaces) && !isBusy(localPath))
+    return stagedLocation(layout, link, localPath);
+  const privatePath = join(layout.tablespacesDir, oid);
+  const privateLocation: CloneLocation = { link, path: privatePath, root: privatePath };
+  if (!isAbsolute(path) || isTablespacesDir(dirname(path)) || isInside(path, layout.replaces) || isBusy(path))
+    return privateLocation;
+  const blocker = prepareTablespaceDir(path);
+  if (blocker === null) return stagedLocation(layout, link, path);
+  if (wasPrivate) return privateLocation;
+  return { refused: `the source has a tablespace in ${path}, but on this node ${blocker}` };
+}
+
+function stagedLocation({ tablespacesDir }: CloneLayout, link: string, path: string): CloneLocation {
+  return { link, path, root: join(path, stagedName(tablespacesDir)) };
+}
+
+function isInside(path: string, directory: string | null): boolean {
+  return directory !== null && `${path}/`.startsWith(`${directory}/`);
+}
+
+/**
+ * Returns why a directory that this node has not used before cannot hold a tablespace, or null if it can. Creates the
+ * directory if its parent exists.
+ */
+function prepareTablespaceDir(path: string): string | null {
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    if (!hasCode(error, "EEXIST"))
+      return (
+        `the directory could not be created. Hint: mount its disk, or run \`sudo install -d -m 700 -o ` +
+        `${userName()} ${shellQuote(path)}\``
+      );
+  }
+  try {
+    accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
+  } catch {
+    return (
+      `the PostgreSQL user cannot write to the directory. Hint: mount its disk, or run \`sudo chown ${userName()} ` +
+      `${shellQuote(path)}\``
+    );
+  }
+  const names = readdirSync(path);
+  const existing = names.filter(isTablespaceVersionDir);
+  if (existing.length > 0)
+    return (
+      "the directory already contains a tablespace, from another node or from this node's earlier data. Hint: make " +
+      `sure that no PostgreSQL server uses it, then run \`${renameCommand(path, existing)}\``
+    );
+  if (names.some(isStaged)) return "another clone is writing to the directory. Hint: give each node its own directory";
+  return null;
+}
+
+/**
+ * Orphaned tablespace files may still be the only copy of their rows, so the operator renames them and nothing is
+ * deleted.
+ */
+function renameCommand(path: string, existing: readonly string[]): string {
+  return existing
+    .map((name) => `sudo mv ${shellQuote(join(path, name))} ${shellQuote(join(path, `kept.${name}`))}`)
+    .join(" && ");
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return String(process.geteuid?.());
+  }
+}

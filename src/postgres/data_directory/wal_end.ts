@@ -1,0 +1,178 @@
+/**
+ * Finds the end of a standby's WAL from its files, without waiting for replay: docs/development/postgres.md#replay-lag
+ */
+import { open, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import type { History } from "../../core/wal/history.js";
+import { type Lsn, maxLsn } from "../../core/wal/lsn.js";
+import type { Position } from "../../core/wal/position.js";
+import { hasCode } from "../../platform/errors.js";
+import { readControlData } from "./control_data.js";
+import { historyAt, readHistory } from "./history_file.js";
+import { newestTimeline } from "./normalize.js";
+import { parseSegmentName, segmentName } from "./segment_name.js";
+import { firstRecordOffset, PAGE_BYTES, pageHeader } from "./wal_records.js";
+import { continuedBytes, PAGE_HEADER_LONG_BYTES, WalWalk } from "./wal_walk.js";
+
+const READ_BYTES = 2 ** 20;
+const PAGE = BigInt(PAGE_BYTES);
+const PAGE_TIMELINE_OFFSET = 4;
+/** This many pages before the last one contain a complete record, unless records are very long. */
+const TAIL_PAGES = 32n;
+
+export interface WalEndOptions {
+  /** Return null unless the last segment is at least this many segments ahead of replay. */
+  readonly segmentsAhead?: bigint;
+  /**
+   * True if the last segment was written since PostgreSQL started and so cannot have been torn by a power failure. Only
+   * its last pages are then read.
+   */
+  readonly isIntact?: boolean;
+}
+
+/**
+ * Returns the end of the last complete record, or null if it cannot be determined from the files. The result is final
+ * only if no WAL is arriving. Reads at most two segments, unless a record is longer.
+ *
+ * @param replayed a timeline that the node holds, and an LSN that it has replayed.
+ */
+export async function findWalEnd(
+  dataDir: string,
+  replayed: Position,
+  options: WalEndOptions = {},
+): Promise<Position | null> {
+  const files = await WalFiles.of(dataDir, replayed);
+  if (files === null) return null;
+  const first = replayed.lsn / files.segmentBytes;
+  const last = await files.lastSegmentFrom(first);
+  if (last < first + (options.segmentsAhead ?? 0n)) return null;
+  const lsn =
+    (options.isIntact === true ? await endInLastPages(files, last) : null) ?? (await endInSegments(files, last));
+  return lsn === null ? null : { timeline: historyAt(files.history, lsn - 1n).timeline, lsn };
+}
+
+async function endInLastPages(files: WalFiles, segment: bigint): Promise<Lsn | null> {
+  const start = segment * files.segmentBytes;
+  const last = await files.lastWritten(start, start + files.segmentBytes, PAGE);
+  for (let address = maxLsn(start, last - TAIL_PAGES * PAGE); address <= last; address += PAGE) {
+    const page = await files.header(address);
+    const offset = page === null ? PAGE_BYTES : firstRecordOffset(page.header);
+    if (offset < PAGE_BYTES) return files.walk(address + BigInt(offset), segment);
+  }
+  return null;
+}
+
+async function endInSegments(files: WalFiles, last: bigint): Promise<Lsn | null> {
+  // Skip segments in which no record starts. A record that extends to the end of the WAL is partial, however long it
+  // is.
+  const top = await files.withRecordStart(last);
+  if (top === null) return null;
+  // The last segment may be torn, so verify the record that continues into it from its start.
+  let from: bigint | null = (await files.withRecordStart(top - 1n)) ?? top;
+  for (; from !== null; from = await files.withRecordStart(from - 1n)) {
+    const lsn = await files.walk(from * files.segmentBytes, top);
+    if (lsn !== null) return lsn;
+  }
+  return null;
+}
+
+/** The segments of one timeline history, by number. */
+class WalFiles {
+  private constructor(
+    private readonly directory: string,
+    readonly segmentBytes: bigint,
+    readonly history: History,
+  ) {}
+
+  static async of(dataDir: string, replayed: Position): Promise<WalFiles | null> {
+    const timeline = await newestTimeline(dataDir, replayed.timeline);
+    const [{ walSegmentBytes }, file] = await Promise.all([readControlData(dataDir), readHistory(dataDir, timeline)]);
+    if (file.kind !== "history") return null;
+    return new WalFiles(join(dataDir, "pg_wal"), BigInt(walSegmentBytes), file.history);
+  }
+
+  async lastSegmentFrom(first: bigint): Promise<bigint> {
+    const { segmentBytes } = this;
+    const numbers = (await readdir(this.directory)).map(
+      (name) => parseSegmentName(name, segmentBytes)?.number ?? first,
+    );
+    const beyond = numbers.reduce((a, b) => (a > b ? a : b), first) + 1n;
+    return (await this.lastWritten(first * segmentBytes, beyond * segmentBytes, segmentBytes)) / segmentBytes;
+  }
+
+  /**
+   * Finds the last written segment or page by binary search. WAL is written in order, and only recycled files follow
+   * it.
+   */
+  async lastWritten(from: Lsn, before: Lsn, step: bigint): Promise<Lsn> {
+    let [written, unwritten] = [from / step, before / step];
+    while (unwritten - written > 1n) {
+      const middle = (written + unwritten) / 2n;
+      if ((await this.header(middle * step)) === null) unwritten = middle;
+      else written = middle;
+    }
+    return written * step;
+  }
+
+  /** Returns the last segment up to this one in which a record starts, or null if that segment has been removed. */
+  async withRecordStart(upTo: bigint): Promise<bigint | null> {
+    for (let number = upTo; number > 0n; number--) {
+      const page = await this.header(number * this.segmentBytes);
+      if (page === null) return null;
+      if (continuedBytes(page.bytes) < this.segmentBytes) return number;
+    }
+    return null;
+  }
+
+  /**
+   * Returns the end of the last record with a valid checksum, or null if there is none.
+   * @param from the start of a record or a segment.
+   */
+  async walk(from: Lsn, lastSegment: bigint): Promise<Lsn | null> {
+    const walk = new WalWalk({
+      from,
+      segmentBytes: Number(this.segmentBytes),
+      checked: true,
+      chained: true,
+      onEvent: () => undefined,
+    });
+    const part = Buffer.allocUnsafeSlow(READ_BYTES);
+    for (let at = from; at / this.segmentBytes <= lastSegment; ) {
+      const bytes = await this.read(at, part);
+      if (bytes.length === 0 || !walk.push(bytes)) break;
+      at += BigInt(bytes.length);
+    }
+    return walk.end;
+  }
+
+  /**
+   * Returns null if the page was not written in this history. A recycled file may have the right address but another
+   * timeline.
+   */
+  async header(address: Lsn) {
+    const bytes = await this.read(address, Buffer.alloc(PAGE_HEADER_LONG_BYTES));
+    const header = pageHeader(bytes, 0, { magic: null, address, beginsSegment: address % this.segmentBytes === 0n });
+    const { timeline } = historyAt(this.history, address);
+    return header !== null && BigInt(bytes.readUInt32LE(PAGE_TIMELINE_OFFSET)) === timeline ? { header, bytes } : null;
+  }
+
+  /**
+   * Reads at most to the end of a segment, from the file of the timeline on which the segment ends. A missing file
+   * reads as empty.
+   */
+  private async read(lsn: Lsn, into: Buffer): Promise<Buffer> {
+    const number = lsn / this.segmentBytes;
+    const { timeline } = historyAt(this.history, (number + 1n) * this.segmentBytes - 1n);
+    const path = join(this.directory, segmentName({ timeline, number }, this.segmentBytes));
+    const handle = await open(path, "r").catch((error: unknown) => {
+      if (hasCode(error, "ENOENT")) return null;
+      throw error;
+    });
+    if (handle === null) return into.subarray(0, 0);
+    try {
+      return into.subarray(0, (await handle.read(into, 0, into.length, Number(lsn % this.segmentBytes))).bytesRead);
+    } finally {
+      await handle.close();
+    }
+  }
+}

@@ -1,0 +1,231 @@
+/**
+ * The fencing watchdog: a child process that stops PostgreSQL if this sidecar dies, or hangs for longer than PostgreSQL
+ * may run without it. It also writes the restart record when the sidecar dies. It outlives the sidecar, and the next
+ * sidecar replaces it. See docs/development/protocol.md#fencing-watchdog for when it fires, and
+ * docs/development/postgres.md#fencing-watchdog for the implementation.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { WatchdogUpdate } from "../../core/sidecar_restart/restart_record.js";
+import { childEnvironment } from "../../platform/child_environment.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/errors.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { HAS_PROC, identify, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
+import { bootId, knownPostmaster } from "../server/postmaster_record.js";
+import { formatRestartRecord, restartRecordPath } from "./restart_record.js";
+import { WATCHDOG_ARGUMENTS } from "./watchdog_script.js";
+
+export interface FencingWatchdogOptions {
+  readonly dataDir: string;
+  readonly stateDir: string;
+  readonly user: OsUser;
+  /** Milliseconds since boot. */
+  readonly nowMs: () => number;
+  readonly warn: (text: string, cause: unknown) => void;
+}
+
+/** A deadline is sent only if it has advanced by at least this much, because each line wakes the watchdog. */
+const RENEW_INTERVAL_MS = 500;
+/**
+ * A leader renews more often, because the next sidecar can use only the part of the lease that the watchdog has
+ * received.
+ */
+const LEADER_RENEW_INTERVAL_MS = 50;
+/**
+ * The delay before a restart if the watchdog fails to start or exits without firing, for example for lack of bash or
+ * memory.
+ */
+const RESTART_DELAY_MS = 5_000;
+
+const EXPIRED_REASON = "it expired because the sidecar did not renew it in time";
+
+/** The values last sent to the watchdog. */
+interface SentState {
+  /** Milliseconds since boot. */
+  readonly untilMs: number;
+  readonly graceMs: number;
+  readonly left: WatchdogUpdate["left"];
+}
+
+export class FencingWatchdog {
+  private readonly options: FencingWatchdogOptions;
+  private readonly boot: string;
+  private child: ChildProcess | null = null;
+  private lastSent: SentState;
+  private restartAtMs = Number.NEGATIVE_INFINITY;
+  private stopped = false;
+  /** The postmaster that was last sent to the watchdog, as `PID:START_TICKS`. */
+  private postmaster = "-";
+
+  private constructor(options: FencingWatchdogOptions, boot: string, renewal: WatchdogUpdate) {
+    this.options = options;
+    this.boot = boot;
+    const { allowanceMs, graceMs, left } = renewal;
+    this.lastSent = { untilMs: options.nowMs() + (allowanceMs ?? 0), graceMs, left };
+  }
+
+  /**
+   * Starts a watchdog, and only then kills that of an earlier sidecar. If none can be started, it logs a warning and
+   * PostgreSQL runs without one.
+   * @param word the initial deadline and restart record.
+   */
+  static async start(options: FencingWatchdogOptions, renewal: WatchdogUpdate): Promise<FencingWatchdog> {
+    const watchdog = new FencingWatchdog(options, HAS_PROC ? await bootId() : "", renewal);
+    const before = await readWatchdogPids(options.stateDir);
+    await watchdog.spawnProcess(before);
+    for (const earlier of before) signal(earlier, "SIGKILL");
+    return watchdog;
+  }
+
+  /** Whether the watchdog is running. Without it, nothing stops PostgreSQL after the sidecar has exited. */
+  get running(): boolean {
+    return this.child !== null && this.child.pid !== undefined && this.child.exitCode === null;
+  }
+
+  /** Renews the deadline as of `nowMs`. An earlier deadline or a changed restart record is sent immediately. */
+  renew({ allowanceMs, graceMs, left }: WatchdogUpdate, nowMs: number): void {
+    if (this.stopped) return;
+    const { lastSent } = this;
+    if (this.child === null && allowanceMs !== null) return this.restart({ allowanceMs, graceMs, left }, nowMs);
+    if (this.updatePostmaster()) this.send(`postmaster ${this.postmaster}`);
+    const untilMs = allowanceMs === null ? lastSent.untilMs : nowMs + allowanceMs;
+    const extensionMs = untilMs - lastSent.untilMs;
+    const minExtensionMs = left === null ? RENEW_INTERVAL_MS : LEADER_RENEW_INTERVAL_MS;
+    // Ignore a deadline that is earlier by less than a millisecond, since fencing takes far longer.
+    if (
+      extensionMs > -1 &&
+      extensionMs < minExtensionMs &&
+      graceMs === lastSent.graceMs &&
+      sameTerm(left, lastSent.left)
+    )
+      return;
+    this.lastSent = { untilMs, graceMs, left };
+    this.send(this.fields().join(" "));
+  }
+
+  /** Returns whether a different postmaster has been started or adopted. */
+  private updatePostmaster(): boolean {
+    const before = this.postmaster;
+    const known = knownPostmaster(this.options.dataDir);
+    if (known !== undefined) this.postmaster = `${known.pid}:${known.startTicks}`;
+    return this.postmaster !== before;
+  }
+
+  /** A watchdog exits after firing, but PostgreSQL is then restarted and the node may soon become leader. */
+  private restart(renewal: WatchdogUpdate & { readonly allowanceMs: number }, nowMs: number): void {
+    if (nowMs < this.restartAtMs) return;
+    this.lastSent = { untilMs: nowMs + renewal.allowanceMs, graceMs: renewal.graceMs, left: renewal.left };
+    void this.spawnProcess();
+  }
+
+  /**
+   * Announces that the sidecar is exiting.
+   * @param untilMs when the watchdog stops PostgreSQL, in milliseconds since boot, including time spent suspended.
+   */
+  detach(untilMs: number): void {
+    this.stopped = true;
+    this.send(`until ${Math.max(0, Math.floor(untilMs))}`);
+  }
+
+  /** Stops the watchdog, after the sidecar has stopped PostgreSQL itself. */
+  stop(): void {
+    this.stopped = true;
+    this.send("off");
+  }
+
+  private fields(): readonly [string, string, string] {
+    const { untilMs, graceMs, left } = this.lastSent;
+    const ms = (value: number) => `${Math.max(0, Math.floor(value))}`;
+    return [ms(untilMs), ms(graceMs), left === null ? "-" : formatRestartRecord(left, this.boot)];
+  }
+
+  private send(line: string): void {
+    const { child } = this;
+    child?.stdin?.write(`${line}\n`);
+    // The pipe is full, so the watchdog is about 250 lines behind. It would act on a stale deadline, so replace it.
+    if ((child?.stdin?.writableLength ?? 0) > 0) child?.kill("SIGKILL");
+  }
+
+  private async spawnProcess(before: readonly ProcessId[] = []): Promise<void> {
+    const { dataDir, stateDir, user, warn } = this.options;
+    this.updatePostmaster();
+    const args = [...WATCHDOG_ARGUMENTS, dataDir, restartRecordPath(stateDir), ...this.fields(), this.postmaster];
+    const child = spawn("bash", args, {
+      detached: true,
+      // As the PostgreSQL user, the watchdog needs no capability to inspect and kill the server or to write the restart
+      // record.
+      ...(user.drop ? { uid: user.uid, gid: user.gid } : {}),
+      cwd: "/",
+      env: childEnvironment(process.env),
+      stdio: ["pipe", "ignore", "inherit"],
+    });
+    this.child = child;
+    // The exit event reports a watchdog that has terminated.
+    child.stdin?.on("error", () => undefined);
+    child.once("error", (error) => this.handleExit(child, error.message));
+    child.once("exit", (code, name) =>
+      this.handleExit(
+        child,
+        code === 0 ? EXPIRED_REASON : `it exited unexpectedly (${name ?? `exit code ${code}`})`,
+        code === 0,
+      ),
+    );
+    child.unref();
+    // Node.js treats the pipe as a socket, and would not exit while it is open.
+    if (child.stdin !== null && "unref" in child.stdin && typeof child.stdin.unref === "function") child.stdin.unref();
+    const identity = child.pid === undefined ? null : identify(child.pid);
+    if (identity === null) return;
+    // Also list earlier watchdogs that are not yet killed. If this sidecar dies first, the next one kills them all.
+    const content = `${JSON.stringify([identity, ...before])}\n`;
+    await writeFileDurably({ path: pidFilePath(stateDir), content, user, sync: "none" }).catch((error: unknown) =>
+      warn("could not record the PID of the fencing watchdog; the next sidecar will not find it", error),
+    );
+  }
+
+  private handleExit(child: ChildProcess, cause: string, hasExpired = false): void {
+    if (this.stopped || this.child !== child) return;
+    const { warn, nowMs } = this.options;
+    this.child = null;
+    this.restartAtMs = hasExpired ? Number.NEGATIVE_INFINITY : nowMs() + RESTART_DELAY_MS;
+    warn(
+      `the fencing watchdog, which stops PostgreSQL if this sidecar dies, is not running: ${cause}`,
+      new Error(cause),
+    );
+  }
+}
+
+function sameTerm(a: WatchdogUpdate["left"], b: WatchdogUpdate["left"]): boolean {
+  if (a === null || b === null) return a === b;
+  return a.term === b.term && a.settled.term === b.settled.term && a.settled.subterm === b.settled.subterm;
+}
+
+function pidFilePath(stateDir: string): string {
+  return join(stateDir, "fuse.json");
+}
+
+/**
+ * Returns a check for whether the previous sidecar's watchdog is still running, and so may yet write the restart
+ * record.
+ */
+export async function watchPreviousWatchdog(stateDir: string): Promise<() => boolean> {
+  const watchdogs = await readWatchdogPids(stateDir);
+  return () => watchdogs.some(isRunning);
+}
+
+async function readWatchdogPids(stateDir: string): Promise<readonly ProcessId[]> {
+  try {
+    const value: unknown = JSON.parse(await readFile(pidFilePath(stateDir), "utf8"));
+    return (Array.isArray(value) ? value : [value]).filter(isProcessId);
+  } catch (error) {
+    // A missing or torn file lists no watchdog. An unlisted watchdog exits by itself after firing.
+    if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return [];
+    throw error;
+  }
+}
+
+function isProcessId(value: unknown): value is ProcessId {
+  const { pid, startTicks } = (value ?? {}) as Partial<ProcessId>;
+  return typeof pid === "number" && typeof startTicks === "string";
+}

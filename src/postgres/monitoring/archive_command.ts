@@ -1,0 +1,87 @@
+import { spawn } from "node:child_process";
+import { open } from "node:fs/promises";
+import { basename, relative } from "node:path";
+import { lookUp } from "../../core/lookup.js";
+import { postgresEnvironment } from "../../platform/child_environment.js";
+import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+
+export interface ArchiveOptions {
+  /** The configured `archive_command`. */
+  readonly command: string;
+  readonly dataDir: string;
+  readonly user: OsUser;
+  /** The file to archive, inside the data directory. */
+  readonly path: string;
+  /** Aborted when the sidecar shuts down. */
+  readonly signal?: AbortSignal;
+}
+
+/** Keeps a hung command from blocking the remaining files forever. */
+const DEADLINE_MS = 300_000;
+const STDERR_CHARS_MAX = 300;
+
+/**
+ * Runs `archive_command` as PostgreSQL's archiver does: in a shell, in the data directory, with `%p` and `%f` replaced.
+ * Returns null on success, otherwise the error.
+ * https://www.postgresql.org/docs/current/runtime-config-wal.html#GUC-ARCHIVE-COMMAND
+ */
+export async function runArchiveCommand({
+  command,
+  dataDir,
+  user,
+  path,
+  signal,
+}: ArchiveOptions): Promise<string | null> {
+  const values: Readonly<Record<string, string>> = { p: relative(dataDir, path), f: basename(path), "%": "%" };
+  const line = command.replace(/%([pf%])/g, (_, letter: string) => lookUp(values, letter) ?? "");
+  const child = spawn("/bin/sh", ["-c", line], {
+    ...spawnIdentity(user),
+    cwd: dataDir,
+    env: postgresEnvironment(process.env),
+    stdio: ["ignore", "ignore", "pipe"],
+    timeout: DEADLINE_MS,
+    ...(signal === undefined ? {} : { signal }),
+  });
+  let output = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    output = (output + text).slice(0, STDERR_CHARS_MAX);
+  });
+  // Null if the process succeeded.
+  const failure = await new Promise<string | null>((done) => {
+    child.once("error", (error) => done(error.message));
+    child.once("close", (code, killedBy) => done(code === 0 ? null : (killedBy ?? `exit code ${code}`)));
+  });
+  if (failure === null) return null;
+  const excerpt = output.trim().split("\n").slice(0, 2).join(" | ");
+  return excerpt === "" ? failure : `${failure}: ${excerpt}`;
+}
+
+const LOG_TAIL_BYTES = 64 * 1024;
+const LINES_SHOWN = 2;
+const CHARS_SHOWN = 300;
+const FAILED = /archive command (failed|was terminated)/;
+/** Matches PostgreSQL's own log lines. All others are output of the command. */
+const SERVER_LOG_LINE = /\b(?:DEBUG\d|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT): {2}/;
+
+/** Returns the output of the last failed `archive_command` from the end of the server log, or null. */
+export async function readLastArchiveError(logFile: string): Promise<string | null> {
+  const handle = await open(logFile, "r");
+  try {
+    const { size } = await handle.stat();
+    const length = Math.min(size, LOG_TAIL_BYTES);
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, size - length);
+    return extractArchiveError(buffer.subarray(0, bytesRead).toString("utf8"));
+  } finally {
+    await handle.close();
+  }
+}
+
+/** The command writes to the server log, but without the log line prefix. */
+export function extractArchiveError(log: string): string | null {
+  const lines = log.split("\n");
+  const failure = lines.findLastIndex((line) => FAILED.test(line));
+  const before = lines.slice(0, Math.max(0, failure));
+  const from = before.findLastIndex((line) => SERVER_LOG_LINE.test(line)) + 1;
+  const output = before.slice(from).filter((line) => line.trim() !== "");
+  return output.length === 0 ? null : output.slice(0, LINES_SHOWN).join(" | ").slice(0, CHARS_SHOWN);
+}

@@ -1,0 +1,200 @@
+/**
+ * Keeps the WAL archive complete across failovers, by archiving history files for unused timelines and a former
+ * leader's remaining WAL. Also reports a backlog. docs/development/postgres.md#wal-archiving-and-restore
+ */
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { History } from "../../core/wal/history.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import { chownToUser } from "../../platform/os_user.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
+import { maintainArchiveSlot } from "../replication/slots.js";
+import {
+  changeStatus,
+  filesWithStatus,
+  mayFollowerArchive,
+  oldestUnarchivedLsn,
+  removeOrphanedStatusFiles,
+} from "../server/archive_status.js";
+import { archiveCommandOf } from "../server/archiving.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { oneRow, type SqlRunner } from "../session/runner.js";
+import { readLastArchiveError, runArchiveCommand } from "./archive_command.js";
+
+interface ArchiveManagerOptions {
+  readonly start: SafeStartOptions;
+  readonly reportProblems: (source: string, reportProblems: readonly Problem[]) => void;
+  readonly shutdownSignal: AbortSignal;
+}
+
+/** PostgreSQL itself tries three times, one second apart. */
+const FAILING_MS = 10_000;
+/** Allows a new leader time to archive its existing WAL again. */
+const BEHIND_MS = 60_000;
+/** Delay after a failure, as in PostgreSQL's archiver. */
+const PAUSE_MS = 60_000;
+const KEEP_KB_DEFAULT = 4 * 1024 * 1024;
+/** A backlog is reported once it exceeds `rejoin.keep_wal` divided by this. */
+const BACKLOG_DIVISOR = 4;
+const STAGING_DIR = "quorate_timelines";
+
+/**
+ * `failing`: the archiver's last attempt failed. The flush LSN is read first, so it predates the later directory
+ * listing.
+ */
+const ARCHIVER_STATE = `
+  select pg_current_wal_flush_lsn()::text as flush_lsn,
+         coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) as failing
+    from pg_stat_archiver`;
+
+export class ArchiveManager {
+  private readonly command: string | null;
+  /** The history whose files have all been archived. */
+  private completed: History | null = null;
+  /** Why archiving a history file failed. */
+  private failure: string | null = null;
+  private failingSinceMs: number | null = null;
+  private behindSinceMs: number | null = null;
+  private notBeforeMs = 0;
+
+  constructor(private readonly options: ArchiveManagerOptions) {
+    this.command = archiveCommandOf(options.start.userSettings);
+  }
+
+  /** Whether an archive_command is configured. */
+  get isEnabled(): boolean {
+    return this.command !== null;
+  }
+
+  /** Called periodically on an established leader. */
+  async lead(session: SqlRunner, logFile: string, history: History): Promise<void> {
+    const { start, reportProblems } = this.options;
+    if (this.command === null) return maintainArchiveSlot(session, null);
+    const { flush_lsn, failing } = await oneRow<{ flush_lsn: string; failing: boolean }>(session, ARCHIVER_STATE);
+    const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
+    const ready = await filesWithStatus(start.dataDir, "ready");
+    const end = parseLsn(flush_lsn);
+    const from = oldestUnarchivedLsn(ready, segmentBytes) ?? end - (end % segmentBytes);
+    await maintainArchiveSlot(session, from < end ? from : end);
+    const problems = await this.backlog(logFile, failing, ready.length, end - from);
+    if (problems.length === 0 && this.completed !== history && performance.now() >= this.notBeforeMs)
+      this.failure = await this.archiveHistoryFiles(history);
+    if (this.failure !== null) problems.push(historyFileProblem(this.failure));
+    reportProblems("archive", problems);
+  }
+
+  /**
+   * Called periodically on a follower, with its established leader's history. A standby has no archiver and would
+   * delete unarchived segments.
+   */
+  async follow(history: History): Promise<void> {
+    const { start, reportProblems } = this.options;
+    this.completed = null;
+    this.failure = null;
+    this.failingSinceMs = null;
+    this.behindSinceMs = null;
+    if (this.command === null || performance.now() < this.notBeforeMs) return;
+    const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
+    const ready = await filesWithStatus(start.dataDir, "ready");
+    const eligible = ready.filter((file) => mayFollowerArchive(file, history, segmentBytes));
+    const remaining = eligible.length === 0 ? eligible : await removeOrphanedStatusFiles(start.dataDir, eligible);
+    for (const [index, file] of remaining.entries()) {
+      const failure = await this.archiveFile(join(start.dataDir, "pg_wal", file));
+      if (this.options.shutdownSignal.aborted) return;
+      if (failure !== null) return reportProblems("archive", [leftoverProblem(remaining.length - index, failure)]);
+      await changeStatus(start.dataDir, [file], "ready", "done");
+    }
+    reportProblems("archive", []);
+  }
+
+  private async backlog(logFile: string, failing: boolean, files: number, bytes: bigint): Promise<Problem[]> {
+    const nowMs = performance.now();
+    this.failingSinceMs = failing ? (this.failingSinceMs ?? nowMs) : null;
+    if (this.failingSinceMs !== null && nowMs - this.failingSinceMs >= FAILING_MS)
+      return [failingProblem(files, await readLastArchiveError(logFile))];
+    const keepKb = this.options.start.slotWalKeepKb ?? KEEP_KB_DEFAULT;
+    const isBehind = bytes > (BigInt(keepKb) * 1024n) / BigInt(BACKLOG_DIVISOR);
+    this.behindSinceMs = isBehind ? (this.behindSinceMs ?? nowMs) : null;
+    return this.behindSinceMs !== null && nowMs - this.behindSinceMs >= BEHIND_MS ? [backlogProblem(files, bytes)] : [];
+  }
+
+  /** Archives any history files that may be missing. Returns null on success, otherwise the error. */
+  private async archiveHistoryFiles(history: History): Promise<string | null> {
+    const wal = join(this.options.start.dataDir, "pg_wal");
+    const present = new Set(await readdir(wal));
+    for (const file of timelineFiles(history, (name) => present.has(name))) {
+      const failure = await this.archiveGeneratedFile(join(wal, STAGING_DIR), file);
+      if (failure !== null) return `${file.name}: ${failure}`;
+    }
+    await rm(join(wal, STAGING_DIR), { recursive: true, force: true });
+    this.completed = history;
+    return null;
+  }
+
+  /** Also creates a `.ready` file, which some archive commands expect. */
+  private async archiveGeneratedFile(dir: string, { name, text }: TimelineFile): Promise<string | null> {
+    const { user } = this.options.start;
+    const statusDir = join(dir, "archive_status");
+    await mkdir(statusDir, { recursive: true, mode: 0o700 });
+    const [path, statusFile] = [join(dir, name), join(statusDir, `${name}.ready`)];
+    await writeFile(path, text, { mode: 0o600 });
+    await writeFile(statusFile, "", { mode: 0o600 });
+    for (const created of [dir, statusDir, path, statusFile]) await chownToUser(user, created);
+    const failure = await this.archiveFile(path);
+    if (failure === null) for (const created of [path, statusFile]) await rm(created, { force: true });
+    return failure;
+  }
+
+  private async archiveFile(path: string): Promise<string | null> {
+    const { start, shutdownSignal } = this.options;
+    const { dataDir, user } = start;
+    const failure = await runArchiveCommand({
+      command: this.command ?? "",
+      dataDir,
+      user,
+      path,
+      signal: shutdownSignal,
+    });
+    if (failure !== null) this.notBeforeMs = performance.now() + PAUSE_MS;
+    return failure;
+  }
+}
+
+const FIX_HINT = "fix archive_command or the archive storage";
+
+function failingProblem(files: number, commandOutput: string | null): Problem {
+  const detail = commandOutput === null ? "" : `: ${commandOutput}`;
+  const text = `archive_command is failing, and ${files} files are waiting to be archived${detail}`;
+  return {
+    code: "archive_fails",
+    text,
+    next: `${FIX_HINT}; until then, a restore cannot go beyond the last archived file`,
+  };
+}
+
+function backlogProblem(files: number, bytes: bigint): Problem {
+  const text = `${files} files (${bytes / 1_048_576n} MB of WAL) are waiting to be archived`;
+  return {
+    code: "archive_behind",
+    text,
+    next: "speed up archive_command; followers retain at most rejoin.keep_wal of this backlog for a failover",
+  };
+}
+
+function historyFileProblem(failure: string): Problem {
+  return {
+    code: "archive_lacks_timelines",
+    text: `could not archive a timeline history file, so a restore to the latest timeline would end early: ${failure}`,
+    next: "make archive_command return 0 for files that are already archived, and fix any other reported error",
+  };
+}
+
+function leftoverProblem(files: number, failure: string): Problem {
+  return {
+    code: "archive_left_over",
+    text: `${files} files that this node wrote as leader have not been archived: ${failure}`,
+    next: `${FIX_HINT} on this host`,
+  };
+}

@@ -1,0 +1,137 @@
+/** Monitors the free space on this node's disks, whether or not PostgreSQL is running. */
+
+import { statfs } from "node:fs/promises";
+import type { PostgresAction } from "../../core/messages/postgres.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { withTimeout } from "../../platform/polling.js";
+import { listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { type Disk, type DiskSpaceStatus, describeNoSpace, evaluateDiskSpace } from "./disk_space.js";
+
+const CHECK_INTERVAL_MS = 3_000;
+/** A disk with less free space than this may fill up within seconds. */
+const NEARLY_FULL_BYTES = 2 ** 30;
+const NEARLY_FULL_INTERVAL_MS = 500;
+/** A disk that is unresponsive for this long is reported. */
+const UNRESPONSIVE_MS = 15_000;
+/** Maximum time that a caller waits for a disk. */
+const WAIT_TIMEOUT_MS = 200;
+const SEGMENT_MB = 16;
+/** The operations that an election needs: stopping replication, promotion, and the `drain` that may precede it. */
+const USES_RESERVE: ReadonlySet<string> = new Set<PostgresAction["kind"]>(["revoke", "promote", "drain"]);
+
+type Options = Pick<LocalPostgresOptions, "start" | "walSegmentSizeMb" | "report" | "reserve" | "reportProblems">;
+
+export class DiskSpaceMonitor {
+  private runningCheck: Promise<void> | null = null;
+  private currentPath = "";
+  private lastReported = "";
+  private status: DiskSpaceStatus | null = null;
+
+  /**
+   * @param free returns the free bytes at a path, or null if the path is missing or its file system reports no size.
+   */
+  constructor(
+    private readonly options: Options,
+    private readonly shutdownSignal: AbortSignal,
+    private readonly free: (path: string) => Promise<number | null> = freeBytes,
+  ) {}
+
+  /** The result of the last check, or null before the first. */
+  get last(): DiskSpaceStatus | null {
+    return this.status;
+  }
+
+  /** Describes why an operation failed. Checks the disks again, since the last result may predate the failure. */
+  async describeError(error: unknown): Promise<string> {
+    await withTimeout(this.check(), WAIT_TIMEOUT_MS, () => undefined, { ref: false });
+    return describeNoSpace(error, this.status) ?? errorMessage(error);
+  }
+
+  /** Checks periodically until the sidecar shuts down. */
+  async start(): Promise<void> {
+    await this.check();
+    if (this.shutdownSignal.aborted) return;
+    const isNearlyFull = this.status !== null && this.status.fullest.freeBytes < NEARLY_FULL_BYTES;
+    setTimeout(() => void this.start(), isNearlyFull ? NEARLY_FULL_INTERVAL_MS : CHECK_INTERVAL_MS).unref();
+  }
+
+  /**
+   * At most one check runs at a time. On a hung disk each would occupy a thread pool thread forever, and the state file
+   * needs one too.
+   */
+  check(): Promise<void> {
+    this.runningCheck ??= this.checkOnce().finally(() => {
+      this.runningCheck = null;
+    });
+    return this.runningCheck;
+  }
+
+  private async checkOnce(): Promise<void> {
+    const unresponsiveTimer = setTimeout(() => this.reportUnresponsive(), UNRESPONSIVE_MS).unref();
+    try {
+      const { options, status } = this;
+      const segmentBytes = (options.walSegmentSizeMb ?? SEGMENT_MB) * 2 ** 20;
+      this.status = evaluateDiskSpace(await this.disks(), segmentBytes, status?.room.lacking === true);
+    } catch {
+      // An unreadable disk is reported by `disk_monitor.ts`. Its free space is unknown.
+      this.status = null;
+    } finally {
+      clearTimeout(unresponsiveTimer);
+    }
+    this.reportStatus();
+    if (this.status?.ample) this.options.reserve?.hold();
+  }
+
+  /** Releases the reserve before an operation that writes files, if the disk is full. */
+  async prepare(kind: PostgresAction["kind"]): Promise<void> {
+    if (this.status?.exhausted !== true || !USES_RESERVE.has(kind)) return;
+    await this.options.reserve?.free(kind === "promote");
+  }
+
+  /** Checks the disks sequentially, since one may hang. */
+  private async disks(): Promise<Disk[]> {
+    const { dataDir, stateDir } = this.options.start;
+    this.currentPath = dataDir;
+    const outside = await listExternalDirs(dataDir);
+    const locations = [
+      { what: "the data directory", path: dataDir },
+      ...outside.map(({ link, path }) => ({ what: link === WAL_LINK ? "the WAL" : "a tablespace", path })),
+      { what: "the state file", path: stateDir },
+    ];
+    const disks: Disk[] = [];
+    for (const { what, path } of locations) {
+      this.currentPath = path;
+      const bytes = await this.free(path);
+      if (bytes !== null) disks.push({ label: what, path, freeBytes: bytes });
+    }
+    return disks;
+  }
+
+  private reportStatus(): void {
+    const { options, status } = this;
+    options.reportProblems("room", status?.problem ? [status.problem] : []);
+    if (status === null) return;
+    const text = JSON.stringify(status.room);
+    if (text !== this.lastReported) options.report({ kind: "room_seen", diskSpace: status.room });
+    this.lastReported = text;
+  }
+
+  private reportUnresponsive(): void {
+    const text = `the disk containing ${this.currentPath} has been unresponsive for ${UNRESPONSIVE_MS / 1000} s`;
+    const next = "check dmesg for kernel errors, and repair the disk or its mount";
+    this.options.reportProblems("room", [{ code: "disk_silent", text, next }]);
+  }
+}
+
+/** Excludes space reserved for root. */
+async function freeBytes(path: string): Promise<number | null> {
+  try {
+    const { bavail, bsize, blocks } = await statfs(path);
+    // Some file systems report no size, such as an unlimited tmpfs and certain network mounts.
+    return blocks === 0 ? null : bavail * bsize;
+  } catch (error) {
+    if (hasCode(error, "ENOENT")) return null;
+    throw error;
+  }
+}

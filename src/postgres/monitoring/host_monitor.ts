@@ -1,0 +1,76 @@
+/**
+ * Checks for removed sockets and binaries, which a running server survives but its next start or promotion would not.
+ */
+import { access } from "node:fs/promises";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { readDataMajorVersion } from "../binaries/selection.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import type { Instance } from "../server/instance.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { holdSocket, makeSocketDir, socketFile } from "../session/socket_dir.js";
+
+const CHECK_INTERVAL_MS = 10_000;
+
+export class HostMonitor {
+  private checkedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    private readonly options: Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "selectBinaries">,
+  ) {}
+
+  /** Checks at most every ten seconds. */
+  async check({ running }: Pick<Instance, "running">, role: "leader" | "follower"): Promise<void> {
+    const nowMs = performance.now();
+    if (nowMs - this.checkedMs < CHECK_INTERVAL_MS) return;
+    this.checkedMs = nowMs;
+    const { self, start, reportProblems, selectBinaries } = this.options;
+    const command = role === "leader" ? "quorate failover" : `quorate restart ${self}`;
+    reportProblems("socket", await socketProblems(start, running.socketDir, command));
+    // The package may be removed or moved while the server runs. This call reports its own problems.
+    await selectBinaries?.(readDataMajorVersion(start.dataDir));
+  }
+}
+
+/** Restores removed socket files where possible. */
+async function socketProblems(start: SafeStartOptions, socketDir: string, command: string): Promise<Problem[]> {
+  if ((await holdSocket(start)) === null) {
+    const socket = socketFile(socketDir, start.port);
+    return (await isGone(socket)) ? [socketRemovedProblem(socket, command)] : [];
+  }
+  return makeSocketDir(start.stateDir, start.user).then(
+    () => [],
+    (error: unknown) => [socketUnreachableProblem(error)],
+  );
+}
+
+async function isGone(path: string): Promise<boolean> {
+  return access(path).then(
+    () => false,
+    (error: unknown) => hasCode(error, "ENOENT"),
+  );
+}
+
+function socketUnreachableProblem(error: unknown): Problem {
+  return {
+    code: "socket_unreachable",
+    text:
+      "local clients cannot reach PostgreSQL through its Unix socket, and the next start will fail: " +
+      `${errorMessage(error)}`,
+    next: "fix the reported error; the sidecar then restores the socket automatically",
+  };
+}
+
+/**
+ * Both links to the socket are gone, and PostgreSQL creates it only at startup. A leader cannot switch over without it,
+ * since it could not verify that client access is closed.
+ */
+function socketRemovedProblem(socket: string, command: string): Problem {
+  return {
+    code: "socket_removed",
+    text:
+      `socket ${socket} was removed while PostgreSQL was running, possibly by a temporary file cleaner; existing ` +
+      "sidecar sessions still work, but none can be opened for a promotion",
+    next: `run ${command}, and exclude that directory from cleanup`,
+  };
+}

@@ -1,0 +1,71 @@
+import type { NodeIdentity } from "../../core/ruleset/members.js";
+import type { History } from "../../core/wal/history.js";
+import { errorMessage } from "../../platform/errors.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { maintainSlots, restrictToFollowers } from "../replication/slots.js";
+import type { LeadershipRecorder } from "../rulesets/leadership_recorder.js";
+import { readNewest } from "../rulesets/ruleset_table.js";
+import type { Instance } from "../server/instance.js";
+import { Consumers } from "./consumers.js";
+import { DiskMonitor } from "./disk_monitor.js";
+import { HostMonitor } from "./host_monitor.js";
+import { MigrationMonitor } from "./migration_monitor.js";
+import { UnloggedTableMonitor } from "./unlogged_table_monitor.js";
+
+const SERVE_DEADLINE_MS = 1_000;
+
+interface MaintenanceOptions extends LocalPostgresOptions {
+  readonly lifetime: { readonly instance: Instance | null; readonly closing: AbortController };
+  readonly leading: { readonly followers: readonly NodeIdentity[]; readonly leads: History | null };
+  readonly leaderships: LeadershipRecorder;
+  /** Starts measuring the data size, on which a later rejoin bases its method. */
+  readonly measureDataSize: () => void;
+}
+
+/**
+ * Periodic maintenance of a running server, done while no operation is waiting: maintains the slots, checks the ruleset
+ * table and records the leadership history.
+ */
+export function createMaintenanceTask(options: MaintenanceOptions) {
+  const { lifetime, leading, leaderships, measureDataSize, slots, report, warn } = options;
+  const disks = new DiskMonitor(options);
+  const host = new HostMonitor(options);
+  const unlogged = new UnloggedTableMonitor(report);
+  const consumers = new Consumers({
+    ...options,
+    leaderHistory: () => leading.leads,
+    shutdownSignal: lifetime.closing.signal,
+  });
+  const migration = new MigrationMonitor({ ...options, shutdownSignal: lifetime.closing.signal });
+  /** The last warning about the ruleset table, to avoid repeating it. */
+  let lastTableProblem = "";
+  return async (instance: Instance, role: "leader" | "follower"): Promise<void> => {
+    measureDataSize();
+    await disks.check(instance.observer).catch((error: unknown) => warn("could not check the disks", error));
+    await host
+      .check(instance, role)
+      .catch((error: unknown) => warn("could not check the socket and the PostgreSQL binaries", error));
+    await instance.returnToMainDatabase();
+    consumers.check(instance, role);
+    migration.check(instance, role);
+    const { followers } = leading;
+    await maintainSlots(instance.observer, role, followers, slots());
+    if (role === "follower") return;
+    // The followers changed in the meantime, so drop slots created from the old list.
+    if (leading.followers !== followers)
+      await restrictToFollowers(instance.observer, leading.followers, SERVE_DEADLINE_MS);
+    const read = await readNewest(instance.observer).catch(
+      (error: unknown) => ({ kind: "unreadable", reason: errorMessage(error) }) as const,
+    );
+    if (lifetime.instance !== instance) return;
+    const problem = "reason" in read ? read.reason : read.kind === "locked" ? "the table was locked by a session" : "";
+    if (problem !== lastTableProblem && problem !== "")
+      warn(`could not read quorate.ruleset_history: ${problem}`, problem);
+    lastTableProblem = problem;
+    // A damaged table counts as empty, so the leader rewrites its records.
+    if (read.kind !== "unreadable" && read.kind !== "locked")
+      report({ kind: "records_seen", records: read.kind === "rows" ? read.rows : [] });
+    await leaderships.record(instance);
+    await unlogged.check(instance).catch((error: unknown) => warn("could not count unlogged tables", error));
+  };
+}

@@ -1,0 +1,223 @@
+import type { Observation, WalSenderInfo } from "../../core/messages/postgres.js";
+import type { RulesetRecord } from "../../core/ruleset/ruleset.js";
+import { LSN_ZERO, type Lsn, maxLsn } from "../../core/wal/lsn.js";
+import { pidExists } from "../../platform/proc_table.js";
+import { type LeaderView, observeLeader, observeStandby, type StandbyView } from "../replication/observe.js";
+import { isBarrier } from "../replication/sync_names.js";
+import { readRulesets, readRulesetsVersion } from "../rulesets/ruleset_table.js";
+import type { Instance } from "../server/instance.js";
+
+/** Checking a process takes about a microsecond, a hundredth of a query. */
+const PROCESS_POLL_MS = 5;
+
+/**
+ * Detects the exit of a walsender, which means that its follower disconnected. PostgreSQL sends no notification for
+ * this.
+ */
+class WalsenderWatch {
+  private timer: NodeJS.Timeout | null = null;
+
+  constructor(private readonly onExit: () => void) {}
+
+  /** Watches these processes until one exits. Those that have already exited are ignored. */
+  watch(pids: readonly number[]): void {
+    this.stop();
+    const running = pids.filter(pidExists);
+    if (running.length === 0) return;
+    this.timer = setInterval(() => {
+      if (running.every(pidExists)) return;
+      this.stop();
+      this.onExit();
+    }, PROCESS_POLL_MS);
+  }
+
+  stop(): void {
+    if (this.timer !== null) clearInterval(this.timer);
+    this.timer = null;
+  }
+}
+
+/**
+ * An interval up to this means that a decision is waiting for an observation. Maintenance runs only at longer
+ * intervals.
+ */
+const DECISION_INTERVAL_MS = 30;
+/** A lost or orphaned slot can wait this long. */
+const MAINTENANCE_INTERVAL_MS = 2_000;
+/** How often a follower reads the rulesets. It only reports them to other nodes and bases no decision on them. */
+const RULESETS_INTERVAL_MS = 1_000;
+
+/** A slower response means that PostgreSQL is hung or the host is overloaded. Either is reported to the core. */
+const UNRESPONSIVE_MS = 250;
+
+/** Polls the running server at the interval that the core requests, which is short while a decision is pending. */
+export class Observer {
+  private readonly current: () => Instance | null;
+  private readonly onObservation: (observation: Observation) => void;
+  private readonly onUnresponsive: (ms: number) => void;
+  private readonly maintain: (instance: Instance, role: "leader" | "follower") => Promise<void>;
+  private intervalMs = 1000;
+  private role: "leader" | "follower" | "idle" = "idle";
+  private timer: NodeJS.Timeout | null = null;
+  private polling = false;
+  private pollAgain = false;
+  private maintainedMs = Number.NEGATIVE_INFINITY;
+  private rulesets: RulesetsCheck | null = null;
+  private watchWalsenders = false;
+  private readonly connections = new WalsenderWatch(() => void this.poll());
+
+  constructor(
+    current: () => Instance | null,
+    onObservation: (observation: Observation) => void,
+    onUnresponsive: (ms: number) => void,
+    maintain: (instance: Instance, role: "leader" | "follower") => Promise<void>,
+    /** Called with each observation of a primary. Must not block. */
+    private readonly onLeaderView: (instance: Instance, view: LeaderView) => void = () => undefined,
+  ) {
+    this.current = current;
+    this.onObservation = onObservation;
+    this.onUnresponsive = onUnresponsive;
+    this.maintain = maintain;
+  }
+
+  setPolling(intervalMs: number, role: "leader" | "follower" | "idle", watchWalsenders: boolean): void {
+    this.intervalMs = intervalMs;
+    this.role = role;
+    this.watchWalsenders = watchWalsenders;
+    if (role === "idle") this.pause();
+    else void this.poll();
+  }
+
+  pause(): void {
+    if (this.timer !== null) clearTimeout(this.timer);
+    this.timer = null;
+    this.connections.stop();
+  }
+
+  stop(): void {
+    this.role = "idle";
+    this.pause();
+  }
+
+  private async poll(): Promise<void> {
+    // The core changed the interval during a poll, so poll again immediately afterwards.
+    if (this.polling) {
+      this.pollAgain = true;
+      return;
+    }
+    this.polling = true;
+    this.pause();
+    const instance = this.current();
+    const role = this.role;
+    try {
+      if (instance !== null && role !== "idle") {
+        const observation = await this.pollAs(role, instance);
+        if (observation !== null && this.role === role && this.current() === instance) {
+          this.onObservation(observation);
+          if (this.watchWalsenders) this.connections.watch(observation.senders.map(({ pid }) => pid));
+        }
+        if (this.intervalMs > DECISION_INTERVAL_MS) await this.maintainNow(instance, role);
+      }
+    } catch {
+      // The session was lost, or the server changed its role during the query. The instance reports lost sessions, and
+      // the next poll observes the new state.
+    } finally {
+      this.polling = false;
+    }
+    if (this.role === "idle") return;
+    const pause = this.pollAgain ? 0 : this.intervalMs;
+    this.pollAgain = false;
+    this.timer = setTimeout(() => void this.poll(), pause);
+  }
+
+  private async pollAs(role: "leader" | "follower", instance: Instance): Promise<Observation | null> {
+    const late = setTimeout(() => {
+      if (this.role === role && this.current() === instance) this.onUnresponsive(UNRESPONSIVE_MS);
+    }, UNRESPONSIVE_MS);
+    try {
+      return await (role === "leader" ? this.pollLeader(instance) : this.pollStandby(instance));
+    } finally {
+      clearTimeout(late);
+    }
+  }
+
+  private async pollLeader(instance: Instance): Promise<Observation> {
+    const view = await observeLeader(instance.observer);
+    this.onLeaderView(instance, view);
+    return leaderObservation(instance, view);
+  }
+
+  private async pollStandby(instance: Instance): Promise<Observation | null> {
+    const observation = await standbyObservation(instance);
+    return observation === null ? null : { ...observation, rulesets: await this.replayedRulesets(instance) };
+  }
+
+  /** Reads the whole table only when its last row has changed, since the table grows without bound. */
+  private async replayedRulesets(instance: Instance): Promise<readonly RulesetRecord[] | null> {
+    const nowMs = performance.now();
+    const before = this.rulesets?.instance === instance ? this.rulesets : null;
+    if (before !== null && nowMs - before.atMs < RULESETS_INTERVAL_MS) return null;
+    const end = await readRulesetsVersion(instance.observer);
+    const changed = end !== null && end !== before?.end;
+    const read = changed ? await readRulesets(instance.observer) : null;
+    this.rulesets = { instance, end: changed && read?.kind !== "rows" ? (before?.end ?? null) : end, atMs: nowMs };
+    return read?.kind === "rows" ? read.rows : null;
+  }
+
+  private async maintainNow(instance: Instance, role: "leader" | "follower"): Promise<void> {
+    const nowMs = performance.now();
+    if (nowMs - this.maintainedMs < MAINTENANCE_INTERVAL_MS) return;
+    this.maintainedMs = nowMs;
+    await this.maintain(instance, role);
+  }
+}
+
+function leaderObservation(instance: Instance, view: LeaderView): Observation {
+  return {
+    flushLsn: view.flushLsn,
+    replayLsn: null,
+    postmasterPid: instance.running.pid,
+    streaming: false,
+    receiverBusy: false,
+    // A barrier means that the sidecar is changing the value.
+    syncStandbyNames: isBarrier(view.names) ? null : view.names,
+    senders: sendersOf(view),
+    rulesets: null,
+  };
+}
+
+export function sendersOf({ walsenders }: LeaderView): readonly WalSenderInfo[] {
+  return walsenders.flatMap((w) => {
+    // A connection without a slot may be a follower's second one, and does not count:
+    // docs/development/postgres.md#trap-17
+    if (w.flushLsn === null || w.slot === null) return [];
+    return [{ name: w.applicationName, streaming: w.state === "streaming", flushLsn: w.flushLsn, pid: w.backendPid }];
+  });
+}
+
+/** Uses the highest LSN, because a new walreceiver starts at the beginning of a segment, below the replay LSN. */
+export function standbyFlushLsn(view: StandbyView): Lsn {
+  const known = [view.walreceiver?.flushedLsn, view.receiveLsn, view.replayLsn].filter((lsn) => lsn != null);
+  return known.reduce((a, b) => maxLsn(a, b), LSN_ZERO);
+}
+
+interface RulesetsCheck {
+  readonly instance: Instance;
+  readonly end: string | null;
+  readonly atMs: number;
+}
+
+async function standbyObservation(instance: Instance): Promise<Omit<Observation, "rulesets"> | null> {
+  const view = await observeStandby(instance.observer);
+  const flushLsn = standbyFlushLsn(view);
+  if (flushLsn === LSN_ZERO) return null;
+  return {
+    flushLsn,
+    replayLsn: view.replayLsn,
+    postmasterPid: instance.running.pid,
+    streaming: view.walreceiver?.status === "streaming",
+    receiverBusy: view.receiverBusy,
+    syncStandbyNames: null,
+    senders: [],
+  };
+}

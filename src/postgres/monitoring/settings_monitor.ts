@@ -1,0 +1,149 @@
+import type { ObservedSettings } from "../../core/messages/postgres_facts.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { signal } from "../../platform/proc_table.js";
+import { writeAutoConf } from "../data_directory/auto_conf.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import type { Instance } from "../server/instance.js";
+import { changedParameterNames, pendingAndHeld } from "../server/pending_settings.js";
+import { fileSettings } from "../server/settings.js";
+import {
+  parsePostmasterOpts,
+  readStartParameters,
+  startArguments,
+  writeSettingsFile,
+} from "../server/settings_file.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { oneRow } from "../session/runner.js";
+import {
+  IDENT_ERRORS,
+  type IdentErrorRow,
+  PENDING_SETTINGS,
+  type PendingSettingRow,
+  SETTINGS_LOAD,
+  type SettingsLoadRow,
+} from "../sql/configuration.js";
+import { AcceptedSettings } from "../validation/accepted_settings.js";
+import { identProblem } from "../validation/problems.js";
+
+/** Short enough for an operator who reloads PostgreSQL and then checks the status. */
+const CHECK_INTERVAL_MS = 2_000;
+/** A removed library or a changed OS limit is detected only by validating again. */
+const REVALIDATE_INTERVAL_MS = 300_000;
+
+const UNDEFINED_FILE = "58P01";
+
+/** Runs its argument while no operation is in progress, so that no operation mistakes this reload for its own. */
+export type Serializer = (run: () => Promise<void>) => Promise<void>;
+
+interface Running {
+  readonly instance: () => Instance | null;
+  readonly serialized: Serializer;
+  /** Aborted when the sidecar shuts down. */
+  readonly shutdownSignal: AbortSignal;
+}
+
+/**
+ * Validates the settings, applies them to the running server, and reports pending restarts for `quorate status`. The
+ * detailed queries run only after a start or a reload.
+ */
+export class SettingsMonitor {
+  readonly accepted: AcceptedSettings;
+  private checking = false;
+  private last: { readonly instance: Instance; readonly loadedAt: string } | null = null;
+  private told = "";
+  private failure = { text: "", sinceMs: 0, told: false };
+  private validatedMs = performance.now();
+
+  constructor(
+    private readonly options: LocalPostgresOptions,
+    private readonly running: Running,
+  ) {
+    this.accepted = new AcceptedSettings(options.start, {
+      reportProblems: (all) => options.reportProblems("settings", all),
+      warn: options.warn,
+      onLinesChanged: () => {
+        const instance = running.instance();
+        if (instance !== null) signal(instance.running.process, "SIGHUP");
+      },
+    });
+    const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
+    timer.unref();
+    running.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
+  }
+
+  /** Checks immediately, as for a server that has just started. */
+  async check(): Promise<void> {
+    const instance = this.running.instance();
+    if (this.checking || instance === null) return;
+    this.checking = true;
+    try {
+      await this.checkInstance(instance);
+      this.failure = { text: "", sinceMs: 0, told: false };
+    } catch (error) {
+      if (this.running.instance() === instance) this.failed(errorMessage(error), error);
+    } finally {
+      this.checking = false;
+    }
+  }
+
+  /**
+   * Logs only a persistent failure, and only once. A server that is exiting fails a check or two, and `Instance`
+   * reports that.
+   */
+  private failed(text: string, error: unknown): void {
+    if (text !== this.failure.text) this.failure = { text, sinceMs: performance.now(), told: false };
+    if (this.failure.told || performance.now() - this.failure.sinceMs < CHECK_INTERVAL_MS) return;
+    this.failure.told = true;
+    this.options.warn(`could not determine which settings are pending a restart: ${text}`, error);
+  }
+
+  private async checkInstance(instance: Instance): Promise<void> {
+    const revalidate = performance.now() - this.validatedMs > REVALIDATE_INTERVAL_MS;
+    if (revalidate) this.validatedMs = performance.now();
+    const { start: wanted, report, reportProblems } = this.options;
+    const start = await this.accepted.validate(wanted, revalidate);
+    const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
+    if (this.last?.instance === instance && this.last.loadedAt === loadedAt) return;
+    // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
+    await this.running.serialized(async () => {
+      if (this.running.instance() === instance) await applySettings(instance, start);
+    });
+    const refused = await instance.observer.query<IdentErrorRow>(IDENT_ERRORS).catch((error: unknown) => {
+      // An adopted Debian cluster has no pg_ident.conf in its data directory, and needs none.
+      if (hasCode(error, UNDEFINED_FILE)) return [];
+      throw error;
+    });
+    reportProblems("ident", refused.slice(0, 1).map(identProblem));
+    const settings = await observeSettings(instance, start);
+    if (this.running.instance() !== instance) return;
+    this.last = { instance, loadedAt };
+    const text = JSON.stringify(settings);
+    if (text !== this.told) report({ kind: "settings_seen", settings });
+    this.told = text;
+  }
+}
+
+async function observeSettings(instance: Instance, start: SafeStartOptions): Promise<ObservedSettings> {
+  const settings = {
+    running: await readStartParameters(start.dataDir),
+    wanted: await nextCommandLine(start),
+    filed: fileSettings(start.userSettings),
+    userSettings: start.userSettings ?? {},
+  };
+  const rows = await instance.observer.query<PendingSettingRow>(PENDING_SETTINGS, [changedParameterNames(settings)]);
+  return { postmasterPid: instance.running.pid, version: start.binaries.version, ...pendingAndHeld(settings, rows) };
+}
+
+/** Returns the command line of the next start. */
+async function nextCommandLine(start: SafeStartOptions): Promise<Map<string, string>> {
+  return parsePostmasterOpts(` "${(await startArguments(start)).join('" "')}"`);
+}
+
+/** Applies changed settings, as far as a reload can. */
+async function applySettings(instance: Instance, start: SafeStartOptions): Promise<void> {
+  const changed = await writeSettingsFile(start);
+  if (!changed) return;
+  const overridden = Object.keys(fileSettings(start.userSettings)).map((name) => [name, null] as const);
+  await writeAutoConf(start.dataDir, Object.fromEntries(overridden), start.user);
+  await instance.session.query("SELECT pg_reload_conf()");
+}

@@ -1,0 +1,114 @@
+import { access, readFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import type { LocalPostgresOptions } from "../local_options.js";
+import {
+  type ClientAccessOptions,
+  type CloseClientAccessOptions,
+  closeClientAccess,
+  hbaContent,
+  openClientAccess,
+} from "../server/client_access.js";
+import { clientAccessOptions } from "../server/client_access_options.js";
+import type { Instance } from "../server/instance.js";
+import { socketFile } from "../session/socket_dir.js";
+import { AcceptedHba } from "../validation/accepted_hba.js";
+import type { ServerLifecycle } from "./lifecycle.js";
+
+const DEADLINE_MS = 5_000;
+
+/** Controls whether the running server accepts client connections, and under which hba lines. */
+export class ClientAccessManager {
+  private currentState: "open" | "shut" = "shut";
+  private readonly hba: AcceptedHba;
+
+  constructor(
+    private readonly options: LocalPostgresOptions,
+    private readonly lifecycle: ServerLifecycle,
+  ) {
+    lifecycle.on("over", () => {
+      this.currentState = "shut";
+    });
+    this.hba = new AcceptedHba({
+      path: join(resolve(options.start.stateDir), "postgres", "accepted_hba.json"),
+      reportProblems: (troubles) => options.reportProblems("hba", troubles),
+      warn: options.warn,
+    });
+  }
+
+  /** Becomes open before the first client can connect, and closed only once that has been verified. */
+  get state(): "open" | "shut" {
+    return this.currentState;
+  }
+
+  /** Sets the state of a server that the sidecar has reattached to. */
+  adopt(currentState: "open" | "shut"): void {
+    this.currentState = currentState;
+  }
+
+  /** Returns the lines of `postgres.hba` that PostgreSQL accepts. */
+  userLines(instance: Instance): Promise<readonly string[]> {
+    return this.hba.validate(instance, this.options.start.hba.userLines ?? []);
+  }
+
+  /** @param first runs after the state has become open, but before any client can connect. */
+  async open(instance: Instance, userLines: readonly string[], beforeOpen: () => Promise<void>): Promise<void> {
+    const common = this.optionsFor(instance);
+    this.currentState = "open";
+    await beforeOpen();
+    await openClientAccess({ ...common, hba: { ...common.hba, userLines } });
+  }
+
+  async close(walsenders: CloseClientAccessOptions["walsenders"]): Promise<void> {
+    const instance = this.lifecycle.requireInstance();
+    const { session, observer } = instance;
+    await closeClientAccess({ ...this.optionsFor(instance), session, spare: [observer.backendPid], walsenders });
+    this.currentState = "shut";
+  }
+
+  /** Closes client access on a leader during a switchover. Its followers keep streaming. */
+  async drain(deadlineMs: number): Promise<void> {
+    const instance = this.lifecycle.requireInstance();
+    const { session, observer } = instance;
+    await drain({ ...this.optionsFor(instance), deadlineMs, session, spare: [observer.backendPid] });
+    this.currentState = "shut";
+  }
+
+  /**
+   * After reattaching to a server that accepts clients, applies any changes that the operator has made to
+   * `postgres.hba`.
+   */
+  async refreshHba(): Promise<void> {
+    const { instance } = this.lifecycle;
+    if (instance === null || this.currentState === "shut") return;
+    const common = this.optionsFor(instance);
+    const hba = { ...common.hba, userLines: await this.userLines(instance) };
+    if ((await readFile(common.hbaFile, "utf8")) !== hbaContent({ ...hba, clientAccess: "open" }))
+      await openClientAccess({ ...common, hba });
+  }
+
+  private optionsFor(instance: Instance): ClientAccessOptions {
+    return { ...clientAccessOptions(instance, this.options.start), deadlineMs: DEADLINE_MS };
+  }
+}
+
+/** Sessions whose commit is in the leader's WAL and is waiting for a quorum. */
+const SYNC_WAITERS = "select pid from pg_stat_activity where wait_event_type = 'IPC' and wait_event = 'SyncRep'";
+
+/**
+ * Closes client access on a leader during a switchover. Followers keep streaming. A session with a waiting commit is
+ * terminated only after the commit has a quorum, since termination would end the wait and make the commit visible. A
+ * commit that starts waiting between the check and the signal becomes visible slightly early, but only to sessions that
+ * are also being terminated.
+ *
+ * If a temporary file cleaner has removed the socket, no probe can verify that access is closed. This function then
+ * rejects with access still open, so that the election starts immediately instead of at the deadline.
+ */
+export async function drain(options: Omit<CloseClientAccessOptions, "waitingForQuorum" | "walsenders">): Promise<void> {
+  const { host, port } = options.target;
+  if (host.startsWith("/")) await access(socketFile(host, port));
+  const waitingForQuorum = async () => {
+    const rows = await options.session.query<{ pid: number }>(SYNC_WAITERS);
+    return new Set(rows.map(({ pid }) => pid));
+  };
+  await closeClientAccess({ ...options, waitingForQuorum, walsenders: "keep" });
+}

@@ -1,0 +1,183 @@
+import { EventEmitter } from "node:events";
+import { readDataMajorVersion } from "../binaries/selection.js";
+import { grantRewindPrivileges } from "../clone/rewind_job.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { startHealthProbes } from "../monitoring/health_probes.js";
+import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";
+import { checkpoint } from "../replication/promote.js";
+import { allowSidecarRole } from "../server/client_access_options.js";
+import { fence } from "../server/fence.js";
+import type { Instance } from "../server/instance.js";
+import { LogRotator } from "../server/log_files.js";
+import { serverPaths } from "../server/start_options.js";
+import { startAccepted } from "../validation/accepted_settings.js";
+import type { FoundInstance } from "./find_running.js";
+
+/**
+ * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
+ * when all state about the previous instance becomes invalid, and forwards `heard` from the running instance.
+ */
+export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; heard: [boolean] }> {
+  private running: Instance | null = null;
+  private promoted = false;
+  /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
+  readonly closing = new AbortController();
+  private hbaUpdate: Promise<void> = Promise.resolve();
+  private readonly options: LocalPostgresOptions;
+  private readonly settings: SettingsMonitor;
+
+  constructor(options: LocalPostgresOptions, inTurn: Serializer) {
+    super();
+    this.options = options;
+    const ending = this.closing.signal;
+    new LogRotator({ ...options, logFile: serverPaths(options.start.stateDir).logFile, shutdownSignal: ending });
+    this.settings = new SettingsMonitor(options, {
+      serialized: inTurn,
+      shutdownSignal: ending,
+      instance: () => this.running,
+    });
+    if (options.health !== undefined)
+      startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, ending);
+  }
+
+  /** The running server, or null if none is running or it has just exited. */
+  get instance(): Instance | null {
+    return this.running;
+  }
+
+  /** @throws if no server is running. */
+  requireInstance(): Instance {
+    if (this.running === null) throw new Error("PostgreSQL is not running");
+    return this.running;
+  }
+
+  /**
+   * True once a promotion has been requested. The server may then be a primary, and is fenced before its next start.
+   */
+  get maybePrimary(): boolean {
+    return this.promoted;
+  }
+
+  /** Returns the running server and marks it as a possible primary. */
+  forPromotion(): Instance {
+    const instance = this.requireInstance();
+    if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
+    this.promoted = true;
+    return instance;
+  }
+
+  /**
+   * Settles once a reattached server admits this sidecar. Operations wait for it, so that they do not mistake this
+   * reload for their own.
+   */
+  get adopting(): Promise<void> {
+    return this.hbaUpdate;
+  }
+
+  /** Reattaches to a server that an earlier sidecar started, as decided by the core. */
+  adopt({ instance, facts }: FoundInstance): void {
+    this.promoted = facts.as.kind === "primary";
+    this.watch(instance);
+    this.hbaUpdate = allowSidecarRole(instance).catch((error: unknown) =>
+      this.options.warn("could not update the hba file written by the previous sidecar", error),
+    );
+    void this.settings.check();
+  }
+
+  async start(start = this.options.start): Promise<Instance> {
+    if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
+    await this.options.selectBinaries?.(readDataMajorVersion(start.dataDir));
+    const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
+    this.over();
+    this.watch(instance);
+    void this.settings.check();
+    return instance;
+  }
+
+  private watch(instance: Instance): void {
+    this.running = instance;
+    this.emit("heard", true);
+    instance.on("heard", (isReachable) => {
+      if (this.running === instance) this.emit("heard", isReachable);
+    });
+    const gone = (reason: string) => {
+      if (this.running !== instance) return;
+      this.running = null;
+      this.emit("gone", reason);
+    };
+    // A server found at startup may have exited before the core decided to keep it.
+    if (instance.lost === null) instance.once("gone", gone);
+    else gone(instance.lost);
+  }
+
+  /** The binaries may have been removed while the server was running. */
+  async couldStart(): Promise<boolean> {
+    const { start, selectBinaries } = this.options;
+    await selectBinaries?.(readDataMajorVersion(start.dataDir));
+    return start.binaries.source !== "running";
+  }
+
+  /**
+   * Shuts down cleanly, and kills any processes left at the deadline. @throws if PostgreSQL could not be started again
+   * afterwards.
+   */
+  async stop(): Promise<void> {
+    if (!this.closing.signal.aborted && !(await this.couldStart()))
+      throw new Error(
+        `not stopping PostgreSQL: the binaries in ${this.options.start.binaries.binDir} are missing, so it could ` +
+          "not be started again",
+      );
+    await this.stopCleanly().catch((error: unknown) =>
+      this.options.warn("PostgreSQL did not shut down cleanly and will be killed", error),
+    );
+    await this.fence();
+  }
+
+  /**
+   * Stops PostgreSQL cleanly so that it frees its shared memory. A killed server leaks it if its directory is renamed.
+   */
+  async stopCleanly(): Promise<void> {
+    const { running } = this;
+    this.running = null;
+    if (running !== null && !this.promoted) await running.stop();
+    await fence({ dataDir: this.options.start.dataDir });
+    this.over();
+  }
+
+  async fence(): Promise<void> {
+    const { running } = this;
+    this.running = null;
+    await (running?.fence() ?? fence({ dataDir: this.options.start.dataDir }));
+    this.over();
+  }
+
+  private over(): void {
+    this.promoted = false;
+    this.emit("over");
+  }
+
+  /**
+   * On a standby this creates a restartpoint, so that the next start has little to replay. A failure does not prevent
+   * the restart.
+   */
+  async checkpoint(): Promise<void> {
+    const { start, warn } = this.options;
+    if (this.promoted)
+      return this.requireInstance().withSession(async (session) => {
+        await checkpoint(session);
+        await grantRewindPrivileges(session, start.hba.replicationUser);
+      });
+    // Report anything that would prevent the next start to the core now.
+    await this.settings.accepted.validate(start, true);
+    const failed = (error: unknown) =>
+      warn("could not create a restartpoint; restarting PostgreSQL without one", error);
+    await this.requireInstance().withSession(checkpoint).catch(failed);
+  }
+
+  /** Closes the sidecar's sessions and leaves PostgreSQL running. */
+  async detach(): Promise<void> {
+    const { running } = this;
+    this.running = null;
+    await running?.detach();
+  }
+}

@@ -1,0 +1,208 @@
+/**
+ * Repairs the database objects that the sidecars depend on: the sidecar's superuser, the replication role and the
+ * database with their tables. A standby cannot change them, so the leader repairs them before the next failover needs
+ * them: docs/security/roles.md#automatic-repair
+ */
+
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { errorMessage } from "../../platform/errors.js";
+import type { Credentials } from "../../runtime/ports.js";
+import { localTransaction } from "../rulesets/ruleset_table.js";
+import type { Instance } from "../server/instance.js";
+import { SIDECAR_ROLE } from "../session/local_connector.js";
+import { type FactsRow, ROLE_FACTS } from "../sql/roles.js";
+import { FEED_ROLE } from "./feed_role.js";
+import {
+  RENAME_ROLE_HINT,
+  type Repair,
+  repairFeedRole,
+  repairReplicationRole,
+  repairSidecarRole,
+  rotateSuperuser,
+} from "./repairs.js";
+
+/** Kept short, because a standby that starts before the repair may be unable to read its rulesets. */
+const CHECK_INTERVAL_MS = 1_000;
+/** A normal failover has finished by then, so the check does not slow it down. */
+const FIRST_CHECK_DELAY_MS = 500;
+/** A single failure may be caused by a user's lock or by client access being closed. */
+const FAILURES_BEFORE_REPORT = 3;
+const LOCK_TIMEOUT_MS = 1_000;
+const SOURCE = "roles";
+const CREATE_MAIN_DATABASE = "create database postgres template template0";
+const ALLOW_MAIN_DATABASE = "alter database postgres allow_connections true";
+
+const PASSWORD_SETTINGS: Readonly<Record<keyof Credentials, string>> = {
+  superuserPassword: "postgres.superuser.password_file (or QUORATE_SUPERUSER_PASSWORD)",
+  replicationPassword: "postgres.replication.password_file (or QUORATE_REPLICATION_PASSWORD)",
+};
+
+/** Implemented by `CredentialFile`. */
+export interface Passwords {
+  current(): Credentials | null;
+  learn(credentials: Credentials): Promise<void>;
+  /** Configured passwords that have not been applied yet. */
+  readonly changed: Partial<Credentials>;
+  readonly replicationGenerated: boolean;
+  /** Returns the credentials whose configured password has been superseded and will not be applied. */
+  outdated(): readonly (keyof Credentials)[];
+}
+
+export interface RoleManagerOptions {
+  /** The local server from its promotion on, or null if this node is not the leader. */
+  readonly leading: () => Instance | null;
+  /** A changed password is applied only by an established leader, whose changes will persist. */
+  readonly established: () => boolean;
+  readonly names: { readonly superuser: string; readonly replicationUser: string };
+  readonly passwords: Passwords;
+  readonly warn: (text: string, cause: unknown) => void;
+  readonly logLine: (text: string) => void;
+  readonly reportProblems: (source: string, troubles: readonly Problem[]) => void;
+  /** Aborted when the sidecar shuts down. */
+  readonly shutdownSignal: AbortSignal;
+}
+
+export class RoleManager {
+  private runningCheck: Promise<void> | null = null;
+  private failures = 0;
+  private failure = "";
+  private outdated = "";
+
+  constructor(private readonly options: RoleManagerOptions) {
+    const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
+    timer.unref();
+    options.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
+  }
+
+  /** Called on a new leader, which cannot become established if its followers cannot log in. */
+  checkSoon(): void {
+    setTimeout(() => void this.check(), FIRST_CHECK_DELAY_MS).unref();
+  }
+
+  /** Runs a check now. Never rejects; a failed repair is reported as a problem. */
+  check(): Promise<void> {
+    this.runningCheck ??= this.checkOnce().finally(() => {
+      this.runningCheck = null;
+    });
+    return this.runningCheck;
+  }
+
+  private async checkOnce(): Promise<void> {
+    this.warnAboutOutdatedPasswords();
+    const instance = this.options.leading();
+    try {
+      if (instance !== null) await this.checkAndRepair(instance);
+      this.failures = 0;
+      this.reportFailure("");
+    } catch (error) {
+      // If the server stopped or this node stepped down, the next leader does the repair.
+      if (this.options.leading() !== instance) return;
+      this.failures++;
+      if (this.failures >= FAILURES_BEFORE_REPORT) this.reportFailure(errorMessage(error));
+    }
+  }
+
+  /** Warns when the configuration contains a password that is not in effect, which would mislead an administrator. */
+  private warnAboutOutdatedPasswords(): void {
+    const { passwords, leading, warn } = this.options;
+    const waiting = leading() === null ? (Object.keys(passwords.changed) as (keyof Credentials)[]) : [];
+    const formatSettings = (roles: readonly (keyof Credentials)[]) =>
+      roles.map((role) => PASSWORD_SETTINGS[role]).join(", ");
+    const outdated = passwords.outdated();
+    const texts = [
+      ...(outdated.length === 0
+        ? []
+        : [
+            `the password configured on this node is no longer in effect: update ${formatSettings(outdated)} to the ` +
+              "current password",
+          ]),
+      ...(waiting.length === 0
+        ? []
+        : [
+            "a new password is configured on this node, but only the leader can apply it: set it in " +
+              `${formatSettings(waiting)} on the leader too, and restart the leader's sidecar`,
+          ]),
+    ];
+    const text = texts.join("; ");
+    if (text !== this.outdated && text !== "") warn(text, text);
+    this.outdated = text;
+  }
+
+  private reportFailure(failure: string): void {
+    if (failure === this.failure) return;
+    this.failure = failure;
+    const text = `could not check or repair the sidecar's roles and database: ${failure}`;
+    const next = "fix the cause, or the next failover may fail; docs/security/roles.md lists the required roles";
+    this.options.reportProblems(SOURCE, failure === "" ? [] : [{ code: "roles_damaged", text, next }]);
+    if (failure !== "") this.options.warn(text, failure);
+  }
+
+  private async checkAndRepair(instance: Instance): Promise<void> {
+    const { names, passwords } = this.options;
+    const roles = [SIDECAR_ROLE, names.replicationUser, names.superuser, FEED_ROLE];
+    const fetchRoles = () => instance.observer.query<FactsRow>(ROLE_FACTS, [roles]);
+    let [sidecar, replication, superuser, feed] = await fetchRoles();
+    if (sidecar === undefined || sidecar.in_recovery) return;
+    if (!sidecar.allows) {
+      await this.restoreMainDatabase(instance, sidecar.present);
+      // Privileges on the database could not be checked while it was unavailable.
+      [sidecar, replication, superuser, feed] = await fetchRoles();
+    }
+    await instance.returnToMainDatabase();
+    const current = passwords.current();
+    if (sidecar === undefined || replication === undefined || current === null) return;
+    const changed = this.options.established() ? passwords.changed : {};
+    const desired = { ...current, ...changed };
+    const replicationRole = {
+      name: names.replicationUser,
+      password: desired.replicationPassword,
+      generated: passwords.replicationGenerated,
+      rotated: changed.replicationPassword !== undefined,
+    };
+    const { superuserPassword } = changed;
+    const repairs = [
+      repairSidecarRole(sidecar),
+      repairReplicationRole(replication, replicationRole),
+      feed === undefined ? null : repairFeedRole(feed, replicationRole),
+      superuserPassword === undefined
+        ? null
+        : rotateSuperuser(names.superuser, superuserPassword, superuser?.expired === true),
+    ];
+    await this.applyRepairs(
+      instance,
+      repairs.filter((repair) => repair !== null),
+    );
+    if (Object.keys(changed).length > 0) {
+      // Followers receive the password with `Follow`. Existing replication connections are unaffected.
+      await passwords.learn(desired);
+      this.options.logLine(`applied the new password from the configuration: ${Object.keys(changed).join(", ")}`);
+    }
+    const refused = repairs.find((repair) => repair?.refused !== undefined)?.refused;
+    if (refused !== undefined) throw new Error(`${refused}; ${RENAME_ROLE_HINT}`);
+  }
+
+  private async applyRepairs(instance: Instance, repairs: readonly Repair[]): Promise<void> {
+    const statements = repairs.flatMap((repair) => repair.statements);
+    if (statements.length === 0) return;
+    // Use a separate session, or the observer's queries would run inside this transaction.
+    await instance.withSession((session) =>
+      localTransaction(session, async () => {
+        for (const statement of statements) await session.query(statement);
+      }),
+    );
+    for (const { message } of repairs) if (message !== null) this.options.warn(message, message);
+  }
+
+  /** These statements run outside a transaction block and must not wait for a quorum. */
+  private async restoreMainDatabase(instance: Instance, present: boolean): Promise<void> {
+    await instance.withSession((session) => session.query(present ? ALLOW_MAIN_DATABASE : CREATE_MAIN_DATABASE), {
+      synchronousCommit: "local",
+      lockTimeoutMs: LOCK_TIMEOUT_MS,
+    });
+    const outcome = present
+      ? "did not allow connections and has been re-enabled"
+      : "was dropped and has been recreated";
+    const text = `database postgres, which contains the sidecar's tables, ${outcome}`;
+    this.options.warn(text, text);
+  }
+}

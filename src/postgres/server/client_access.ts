@@ -1,0 +1,222 @@
+/**
+ * Controls client access through a managed pg_hba.conf and a reload. While access is closed, only the sidecar and the
+ * followers can connect. Each change is verified by connecting as a client: docs/development/postgres.md#client-access
+ */
+
+import { readFile } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { CodedError } from "../../platform/errors.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
+import type { ProcessId } from "../../platform/proc_table.js";
+import { identify, isRunning, signal } from "../../platform/proc_table.js";
+import { SIDECAR_ROLE } from "../session/local_connector.js";
+import type { Session } from "../session/session.js";
+import type { ProbeResponse, ProbeTarget } from "../session/startup_probe.js";
+import { PROBE_ROLE, probe } from "../session/startup_probe.js";
+import { MIGRATION_DATABASE } from "../sql/migration_state.js";
+import { listClients } from "./client_backends.js";
+
+export interface HbaOptions {
+  readonly clientAccess: "shut" | "open";
+  readonly superuser: string;
+  readonly replicationUser: string;
+  /** The lines of `postgres.hba`. If there are none, all clients authenticate with SCRAM. */
+  readonly userLines?: readonly string[];
+}
+
+/** Rejects every connection that no earlier line matches. */
+export const REJECT_ALL: readonly string[] = [
+  "local all all reject",
+  "local replication all reject",
+  "host all all all reject",
+  "host replication all all reject",
+];
+
+/**
+ * Quotes a role name, so that a keyword such as `all` is treated as a name. pg_hba.conf has no escapes inside quotes.
+ */
+function quoteRole(name: string): string {
+  if (!/^[A-Za-z_][A-Za-z0-9_$-]*$/.test(name))
+    throw new CodedError(
+      "invalid_role_name",
+      `could not use role name ${JSON.stringify(name)} in pg_hba.conf. Hint: use only letters, digits and ` +
+        "underscores.",
+    );
+  return `"${name}"`;
+}
+
+/** The sidecar's role has no password, so it is rejected over TCP before a user's `trust` line can match. */
+const SIDECAR_LINES = [
+  `local all "${SIDECAR_ROLE}" trust`,
+  `local replication "${SIDECAR_ROLE}" trust`,
+  `host all "${SIDECAR_ROLE}" all reject`,
+  `host replication "${SIDECAR_ROLE}" all reject`,
+  // The sidecar reads this database as its owner. Anyone with access to the private socket can log in as a superuser
+  // anyway.
+  `local "${MIGRATION_DATABASE}" all trust`,
+];
+
+/**
+ * Builds pg_hba.conf. The sidecar's role and the configured superuser are trusted on the local socket. Its directory
+ * has mode 0700 and belongs to PostgreSQL's OS user, which protects it as `peer` would, but also works for a sidecar
+ * running as root.
+ */
+export function hbaContent(options: HbaOptions): string {
+  const superuser = quoteRole(options.superuser);
+  const managedLines = [
+    ...SIDECAR_LINES,
+    `local all ${superuser} trust`,
+    `local replication ${superuser} trust`,
+    `host replication ${quoteRole(options.replicationUser)} all scram-sha-256`,
+  ];
+  const userLines = options.userLines ?? [];
+  const clientLines =
+    options.clientAccess === "shut"
+      ? REJECT_ALL
+      : [
+          // For pg_rewind, which reads files that this role can stream anyway.
+          `host postgres ${quoteRole(options.replicationUser)} all scram-sha-256`,
+          `local all ${PROBE_ROLE} scram-sha-256`,
+          `host all ${PROBE_ROLE} samehost scram-sha-256`,
+          ...(userLines.length > 0 ? userLines : ["host all all all scram-sha-256"]),
+        ];
+  return [
+    "# Written by Quorate, which overwrites every change; set postgres.hba instead.",
+    ...managedLines,
+    ...clientLines,
+    "",
+  ].join("\n");
+}
+
+/** Replaces pg_hba.conf atomically. PostgreSQL reads it at the next reload or start. */
+export async function writeHba(hbaFile: string, options: HbaOptions, user: OsUser): Promise<void> {
+  await writeFileDurably({ path: hbaFile, content: hbaContent(options), user, sync: "none" });
+}
+
+/** Adds the sidecar's role to a file written by an older sidecar. Returns whether a reload is needed. */
+export async function addSidecarLines(hbaFile: string, user: OsUser): Promise<boolean> {
+  const content = await readFile(hbaFile, "utf8");
+  if (SIDECAR_LINES.every((line) => content.includes(line))) return false;
+  await writeFileDurably({ path: hbaFile, content: [...SIDECAR_LINES, content].join("\n"), user, sync: "none" });
+  return true;
+}
+
+export interface ClientAccessOptions {
+  readonly hbaFile: string;
+  readonly hba: Omit<HbaOptions, "clientAccess">;
+  readonly user: OsUser;
+  readonly postmasterPid: number;
+  /** Where the probe connects. */
+  readonly target: ProbeTarget;
+  readonly deadlineMs: number;
+}
+
+export interface CloseClientAccessOptions extends ClientAccessOptions {
+  /** The sidecar's session, which is spared and used to identify auxiliary processes. */
+  readonly session: Session;
+  /** Other sidecar backends to spare. */
+  readonly spare?: readonly number[];
+  /** Called before each round. Returns sessions whose commit is waiting for a quorum, which are not terminated yet. */
+  readonly waitingForQuorum?: () => Promise<ReadonlySet<number>>;
+  /**
+   * Whether to terminate walsenders too. `ours` spares those of followers and the sidecar, which may connect while
+   * access is closed.
+   */
+  readonly walsenders: "keep" | "end" | "ours";
+}
+
+const NONE: ReadonlySet<number> = new Set();
+const PROBE_PAUSE_MS = 2;
+/** Within this time a new process shows whether it is auxiliary. */
+const RELIST_INTERVAL_MS = 10;
+const PROBE_TIMEOUT_MS = 1_000;
+
+/**
+ * Closes client access and terminates all client sessions. Resolves when the probe is rejected and no session remains.
+ *
+ * Uses SIGTERM, because a backend killed with SIGKILL takes the whole server down. If a session does not exit in time,
+ * this rejects and the caller fences. SIGTERM also makes a commit that is waiting for its quorum visible. A leader is
+ * therefore fenced instead, or `waitingForQuorum` protects such sessions until their commits are decided:
+ * docs/development/postgres.md#trap-19
+ */
+export async function closeClientAccess(options: CloseClientAccessOptions): Promise<{ readonly ended: number }> {
+  const deadline = deadlineAfter(options.deadlineMs);
+  const ended = new Set<number>();
+  const untitledCounts = new Map<string, number>();
+  // Excludes the configured superuser, since a subscriber using it would receive changes that no quorum has.
+  const ours = new Set([SIDECAR_ROLE, options.hba.replicationUser]);
+  await applyClientAccess("shut", options);
+  let confirmed = false;
+  for (;;) {
+    if (!confirmed) {
+      const probeResult = await probe(options.target, PROBE_TIMEOUT_MS);
+      confirmed = probeResult.kind === "shut";
+      if (!confirmed && deadline.hasPassed()) throw notConfirmedError("shut", options, probeResult);
+    }
+    // Terminate sessions before the change is confirmed, since the probe needs a free connection slot. Repeat
+    // afterwards, since an older connection may send its startup packet late and is not in pg_stat_activity until then.
+    const { sessions, undecided } = await listClients({ ...options, untitledCounts, ours });
+    const waiting = (await options.waitingForQuorum?.()) ?? NONE;
+    for (const session of sessions) if (!waiting.has(session.pid) && signal(session, "SIGTERM")) ended.add(session.pid);
+    // Ignore processes that start after the confirmation. They are rejected anyway, and clients may retry forever.
+    if (confirmed && (await waitForExit([...sessions, ...undecided], deadline))) return { ended: ended.size };
+    if (deadline.hasPassed()) {
+      const pids = [...sessions, ...undecided].filter(isRunning).map(({ pid }) => pid);
+      throw new Error(
+        `could not terminate client sessions ${pids.join(", ")} within ${options.deadlineMs} ms after closing ` +
+          "client access; PostgreSQL must be fenced",
+      );
+    }
+    await delay(PROBE_PAUSE_MS);
+  }
+}
+
+/** Polls only these processes, which is cheaper than listing all. Returns false if some are still running. */
+function waitForExit(processes: readonly ProcessId[], deadline: Deadline): Promise<boolean> {
+  return pollUntil(
+    deadlineAfter(Math.min(deadline.remainingMs(), RELIST_INTERVAL_MS)),
+    1,
+    () => !processes.some(isRunning),
+  );
+}
+
+/** Opens client access. Resolves when PostgreSQL requests a password from the probe. */
+export async function openClientAccess(options: ClientAccessOptions): Promise<void> {
+  const deadline = deadlineAfter(options.deadlineMs);
+  await applyClientAccess("open", options);
+  for (;;) {
+    const probeResult = await probe(options.target, PROBE_TIMEOUT_MS);
+    if (probeResult.kind === "open") return;
+    if (deadline.hasPassed()) throw notConfirmedError("open", options, probeResult);
+    await delay(PROBE_PAUSE_MS);
+  }
+}
+
+async function applyClientAccess(clientAccess: "shut" | "open", options: ClientAccessOptions): Promise<void> {
+  await writeHba(options.hbaFile, { ...options.hba, clientAccess }, options.user);
+  const postmaster = identify(options.postmasterPid);
+  if (postmaster === null || !signal(postmaster, "SIGHUP")) {
+    throw new Error(
+      `could not ${clientAccess === "shut" ? "close" : "open"} client access: postmaster ${options.postmasterPid} is not ` +
+        "running",
+    );
+  }
+}
+
+/** A reload with an invalid pg_hba.conf keeps the old rules without failing. Only the probe detects this. */
+function notConfirmedError(
+  clientAccess: "shut" | "open",
+  options: ClientAccessOptions,
+  probeResult: ProbeResponse,
+): Error {
+  const detail =
+    probeResult.kind === "unknown"
+      ? probeResult.reason
+      : `PostgreSQL still ${probeResult.kind === "open" ? "accepts" : "rejects"} clients`;
+  return new Error(
+    `could not ${clientAccess === "shut" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${detail}. ` +
+      `Hint: search the PostgreSQL log for "${options.hbaFile}", and check postgres.hba.`,
+  );
+}

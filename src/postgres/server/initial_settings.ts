@@ -1,0 +1,61 @@
+/**
+ * initdb records its own values, such as max_connections = 100, in pg_control. Every start is a standby start, which
+ * requires at least the recorded values, so lower ones must be recorded beforehand:
+ * docs/development/postgres.md#safe-start
+ */
+
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { lookUp } from "../../core/lookup.js";
+import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
+import { childEnvironment } from "../../platform/child_environment.js";
+import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import type { Binaries } from "../binaries/binaries.js";
+import { readControlData } from "../data_directory/control_data.js";
+
+const TIMEOUT_MS = 60_000;
+const OUTPUT_TAIL_CHARS = 2_000;
+
+interface InitialSettingsOptions {
+  readonly binaries: Binaries;
+  readonly user: OsUser;
+  /** A data directory that has never been started. */
+  readonly dataDir: string;
+  /** The `-c name=value` arguments of the first start. */
+  readonly startArgs: readonly string[];
+}
+
+/** Runs PostgreSQL in single-user mode to record the configured values, if any is lower than initdb's. */
+export async function recordInitialSettings({
+  binaries,
+  user,
+  dataDir,
+  startArgs,
+}: InitialSettingsOptions): Promise<void> {
+  const { primarySettings } = await readControlData(dataDir);
+  const lower = startArgs.filter((argument) => {
+    const [, name = "", value] = /^(\w+)=(\d+)$/.exec(argument) ?? [];
+    return HOT_STANDBY_SETTINGS.has(name) && Number(value) < (lookUp(primarySettings, name) ?? 0);
+  });
+  if (lower.length === 0) return;
+  const args = ["--single", "-D", dataDir, ...lower.flatMap((argument) => ["-c", argument]), "template1"];
+  const child = spawn(join(binaries.binDir, "postgres"), args, {
+    ...spawnIdentity(user),
+    cwd: dataDir,
+    env: childEnvironment(process.env),
+    timeout: TIMEOUT_MS,
+    killSignal: "SIGKILL" as const,
+    stdio: ["ignore", "ignore", "pipe"] as const,
+  });
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => {
+    stderr = (stderr + chunk.toString()).slice(-OUTPUT_TAIL_CHARS);
+  });
+  // Null if the process succeeded.
+  const failure = await new Promise<string | null>((done, fail) => {
+    child.once("error", fail);
+    child.once("close", (code, signal) => done(code === 0 ? null : (signal ?? `exit code ${code}`)));
+  });
+  if (failure !== null)
+    throw new Error(`could not start the new cluster with ${lower.join(", ")} (${failure}): ${stderr.trim()}`);
+}

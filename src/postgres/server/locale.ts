@@ -1,0 +1,77 @@
+/** Chooses the locale and collation of a new cluster: docs/installation/configuration.md#locale-and-collation */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import type { NodeId } from "../../core/ruleset/ruleset.js";
+import { childEnvironment } from "../../platform/child_environment.js";
+import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import type { Binaries } from "../binaries/binaries.js";
+
+/**
+ * Unicode character classification with byte order, so that a C library upgrade cannot invalidate an index on a column.
+ */
+export const DEFAULT_LOCALE = "C.UTF-8";
+/** Classifies only ASCII characters, but exists on every host. */
+const FALLBACK_LOCALE = "C";
+
+/** First major version whose builtin provider offers C.UTF-8 independently of the host. */
+const BUILTIN_PROVIDER_MIN_MAJOR = 17;
+const TIMEOUT_MS = 10_000;
+
+/** What the bootstrap node needs to choose a locale. */
+export interface LocaleRequirements {
+  /** Null if the configuration specifies none. */
+  readonly configured: string | null;
+  /** Nodes that have not confirmed the locale. A clone would be unusable on a host without it. */
+  readonly lacking: readonly NodeId[];
+}
+
+/** No node has reported its locales. */
+export const LOCALE_UNCONFIRMED: LocaleRequirements = { configured: null, lacking: ["the other nodes"] };
+
+/** Whether the C library of this host provides the locale. */
+export function hasLocale({ binDir }: Binaries, user: OsUser, locale: string): Promise<boolean> {
+  // PostgreSQL validates a locale parameter against the C library, and needs no data directory for that.
+  const files = ["config_file", "hba_file", "ident_file"].flatMap((name) => ["-c", `${name}=/dev/null`]);
+  const args = ["-C", "lc_monetary", ...files, "-c", "data_directory=/", "-c", `lc_monetary=${locale}`];
+  const options = { ...spawnIdentity(user), cwd: "/", env: childEnvironment(process.env), timeout: TIMEOUT_MS };
+  return new Promise((done) => {
+    execFile(join(binDir, "postgres"), args, options, (error) => done(error === null));
+  });
+}
+
+/**
+ * Returns the locale for a new cluster, and any warning about it.
+ * @throws if the configured locale is not confirmed on every host.
+ */
+export function chooseLocale(
+  major: number,
+  { configured, lacking }: LocaleRequirements,
+): { readonly locale: string; readonly problems: readonly Problem[] } {
+  const locale = configured ?? DEFAULT_LOCALE;
+  if (lacking.length === 0 || locale === FALLBACK_LOCALE || isBuiltin(major, locale)) return { locale, problems: [] };
+  const hosts = lacking.join(", ");
+  if (configured !== null)
+    throw new Error(
+      `could not bootstrap the cluster: locale "${locale}" (postgres.locale) could not be confirmed on ${hosts}. ` +
+        "Hint: install the locale or configure another one, then restart these sidecars.",
+    );
+  const text =
+    `cluster initialized with locale "C" because "${locale}" could not be confirmed on ${hosts}. Case conversion ` +
+    "applies to ASCII only";
+  const next =
+    "if you need other characters, install the locale on those hosts, then create a database with lc_ctype " +
+    `'${locale}' or bootstrap the cluster again`;
+  return { locale: FALLBACK_LOCALE, problems: [{ code: "few_letters", text, next }] };
+}
+
+function isBuiltin(major: number, locale: string): boolean {
+  return major >= BUILTIN_PROVIDER_MIN_MAJOR && locale === DEFAULT_LOCALE;
+}
+
+/** Returns initdb's locale options. Messages stay in English, because the sidecar parses the server log. */
+export function localeArguments(major: number, locale: string): readonly string[] {
+  if (isBuiltin(major, locale)) return ["--locale=C", "--locale-provider=builtin", `--builtin-locale=${locale}`];
+  if (locale === DEFAULT_LOCALE) return ["--locale=C", `--lc-ctype=${locale}`];
+  return [`--locale=${locale}`, "--lc-messages=C"];
+}

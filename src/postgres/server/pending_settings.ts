@@ -1,0 +1,108 @@
+/**
+ * Determines which parameters are pending a restart (`pending`), and which would not take effect even after one
+ * (`held`). The inputs come from `settings_monitor.ts`.
+ */
+import { lookUp } from "../../core/lookup.js";
+import { type HeldSetting, HOT_STANDBY_SETTINGS, type PendingSetting } from "../../core/messages/postgres_facts.js";
+import { checkSetting } from "../managed_settings.js";
+import type { PendingSettingRow } from "../sql/configuration.js";
+import { SLOT_TIMEOUT } from "./settings.js";
+import { LEADER_TIMEOUTS } from "./timeouts.js";
+
+export interface Settings {
+  /** Command line of the running server. */
+  readonly running: ReadonlyMap<string, string>;
+  /** Command line of the next start. `filed` is its generated postgresql.conf. */
+  readonly wanted: ReadonlyMap<string, string>;
+  readonly filed: Readonly<Record<string, string>>;
+  readonly userSettings: Readonly<Record<string, string>>;
+}
+
+const SLOT_TIMEOUT_REASON =
+  "the timeout would invalidate the slots of unreachable nodes and of the archive; use rejoin.keep_wal to limit " +
+  "the WAL that a slot retains";
+/** Displayed for an unset parameter, since PostgreSQL's default may be a number in a different unit. */
+export const THE_DEFAULT = "the default";
+
+/**
+ * Returns the parameters that differ between the running server and the next start. The caller queries their values.
+ */
+export function changedParameterNames({ running, wanted, filed }: Settings): string[] {
+  const names = new Set([...running.keys(), ...wanted.keys(), ...Object.keys(filed)]);
+  // The path of the generated file is not a user parameter.
+  names.delete("config_file");
+  // Older sidecars put these on the command line. They now depend on the server's role.
+  for (const name of Object.keys(LEADER_TIMEOUTS)) if (lookUp(filed, name) === undefined) names.delete(name);
+  // PostgreSQL itself reports changes in the generated file, unless the parameter was on the command line at the last
+  // start or an older sidecar started the server without the file.
+  const fromFile = (name: string) =>
+    running.has("config_file") && !wanted.has(name) ? lookUp(filed, name) : undefined;
+  return [...names].filter(
+    (name) => (running.get(name) ?? fromFile(name)) !== (wanted.get(name) ?? lookUp(filed, name)),
+  );
+}
+
+export function pendingAndHeld(
+  settings: Settings,
+  rows: readonly PendingSettingRow[],
+): { readonly pending: readonly PendingSetting[]; readonly held: readonly HeldSetting[] } {
+  const changed = new Set(changedParameterNames(settings));
+  const pending: PendingSetting[] = [];
+  const held = overriddenSettings(settings);
+  for (const row of rows) {
+    if (row.error !== null && row.filed !== null) {
+      held.push({ name: row.name, wanted: row.filed, runs: row.shown, why: `rejected by PostgreSQL: ${row.error}` });
+      continue;
+    }
+    const to = changed.has(row.name)
+      ? valueAfterRestart(settings, row)
+      : row.on_command_line
+        ? null
+        : (row.filed ?? THE_DEFAULT);
+    if (to !== null && to !== row.shown && to !== row.raw && (changed.has(row.name) || row.pending))
+      pending.push({ name: row.name, from: row.shown, to });
+    const altered =
+      row.altered && settings.wanted.has(row.name) && !RESTORE_PARAMETER.test(row.name) ? row.filed : null;
+    if (altered !== null && ![to, row.shown, row.raw].includes(altered))
+      held.push({ name: row.name, wanted: altered, runs: row.shown, why: describeOverride(row.name, altered) });
+  }
+  return { pending: pending.sort(byName), held: held.sort(byName) };
+}
+
+/** Parameters that a restore leaves in postgresql.auto.conf and that are irrelevant afterwards. */
+const RESTORE_PARAMETER = /^(recovery_target|recovery_end_command$|restore_command$|archive_cleanup_command$)/;
+
+/**
+ * Explains why an ALTER SYSTEM value is not in effect. An adopted server may have values that the configuration
+ * forbids.
+ */
+function describeOverride(name: string, value: string): string {
+  const refused = checkSetting(name, value, 0)?.reason;
+  return refused === undefined
+    ? "set by ALTER SYSTEM but overridden by the sidecar's command line; set it in postgres.settings instead"
+    : `set by ALTER SYSTEM but not allowed by Quorate: ${refused}; remove it from postgresql.auto.conf`;
+}
+
+function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name < b.name ? -1 : 1;
+}
+
+/** Returns the value after the next start, or null if it is unchanged. */
+function valueAfterRestart({ wanted, filed }: Settings, row: PendingSettingRow): string | null {
+  const configured = wanted.get(row.name) ?? lookUp(filed, row.name) ?? row.filed;
+  return configured ?? (row.raw === row.boot ? null : THE_DEFAULT);
+}
+
+/**
+ * Returns user parameters that Quorate overrides: those below a standby's required minimum, and the idle slot timeout.
+ */
+function overriddenSettings({ wanted, userSettings }: Settings): HeldSetting[] {
+  return Object.entries(userSettings).flatMap(([name, value]) => {
+    const used = wanted.get(name);
+    if (name === SLOT_TIMEOUT && used !== undefined && Number.parseFloat(value) !== 0)
+      return [{ name, wanted: value, runs: used, why: SLOT_TIMEOUT_REASON }];
+    if (used === undefined || !HOT_STANDBY_SETTINGS.has(name) || !(Number(used) > Number(value))) return [];
+    const why = `the WAL was written with ${used}, and PostgreSQL starts as a standby, which requires at least that value`;
+    return [{ name, wanted: value, runs: used, why }];
+  });
+}

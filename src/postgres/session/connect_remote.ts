@@ -1,0 +1,73 @@
+/** Connects the sidecar's clients to another node's PostgreSQL server. */
+import { lookup } from "node:dns";
+import { isIP, type LookupFunction, Socket } from "node:net";
+import { type Client, type ClientConfig, DatabaseError } from "pg";
+import { type KnownAddress, preferDns, type ServerAddress } from "./server_address.js";
+
+/** The `pg` options for connecting to an address. */
+export interface Target extends Pick<ClientConfig, "stream"> {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** @param make creates an unconnected client. */
+export async function connectRemote<C extends Client>(
+  address: ServerAddress,
+  createClient: (target: Target) => C,
+): Promise<{ readonly client: C; readonly address: ServerAddress }> {
+  try {
+    return await connectOnce(address, createClient);
+  } catch (error) {
+    // A name may have several IP addresses, and PostgreSQL may be unreachable at the one where the sidecar responds.
+    if (address.known?.current !== true || error instanceof DatabaseError) throw error;
+    return connectOnce(preferDns(address), createClient);
+  }
+}
+
+async function connectOnce<C extends Client>(address: ServerAddress, createClient: (target: Target) => C) {
+  const client = createClient(targetOf(address));
+  // An unhandled error event would terminate the sidecar. The pending call rejects anyway.
+  client.on("error", () => undefined);
+  try {
+    await client.connect();
+    return { client, address };
+  } catch (error) {
+    await client.end().catch(() => undefined);
+    throw error;
+  }
+}
+
+function targetOf({ host, port, known }: ServerAddress): Target {
+  return known == null ? { host, port } : { host, port, stream: () => new KnownAddressSocket(known) };
+}
+
+/** A socket that resolves the host name with the known IP address. `pg` keeps the name for TLS verification. */
+class KnownAddressSocket extends Socket {
+  constructor(private readonly known: KnownAddress) {
+    super();
+  }
+
+  /** `pg` calls it with a port and a host. */
+  override connect(...[port, host]: unknown[]): this {
+    return super.connect({ port: Number(port), host: String(host), lookup: lookupWith(this.known) });
+  }
+}
+
+export function lookupWith({ ip, current }: KnownAddress): LookupFunction {
+  return (host, options, done) => {
+    const useKnown = () => {
+      const family = isIP(ip);
+      if (options.all === true) done(null, [{ address: ip, family }]);
+      else done(null, ip, family);
+    };
+    // A socket expects the callback to be asynchronous.
+    if (current) {
+      setImmediate(useKnown);
+      return;
+    }
+    lookup(host, options, (error, ...resolved) => {
+      if (error === null) done(null, ...resolved);
+      else useKnown();
+    });
+  };
+}

@@ -1,0 +1,151 @@
+/**
+ * Connects the sidecar to the local server, even if an administrator has disabled one role or database:
+ * docs/security/roles.md#automatic-repair
+ *
+ * The sidecar has its own role, which pg_hba.conf admits on the private socket. A server that an older sidecar started
+ * or bootstrapped has only the configured superuser, so each role is a fallback for the other.
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { terminateIdleSessions } from "./idle_sessions.js";
+import { ScramRequired } from "./scram_client.js";
+import { Session, type SessionOptions } from "./session.js";
+import { type ProbeResponse, probe } from "./startup_probe.js";
+
+/** The superuser for the sidecar's sessions. It has no password. */
+export const SIDECAR_ROLE = "quorate_sidecar";
+/** The database that contains the sidecar's tables. */
+export const MAIN_DATABASE = "postgres";
+/** Exists in every cluster, and lets the sidecar repair the main database. */
+export const FALLBACK_DATABASE = "template1";
+
+export interface LoginTarget {
+  readonly role: string;
+  readonly database: string;
+}
+
+export interface LocalConnectorOptions extends Pick<SessionOptions, "socketDir" | "port" | "major"> {
+  readonly superuser: string;
+  readonly warn: (text: string, cause: unknown) => void;
+}
+
+const PROBE_TIMEOUT_MS = 1_000;
+const FREE_SLOT_ATTEMPTS_MAX = 10;
+/** A terminated session frees its connection slot within this time. */
+const FREE_SLOT_WAIT_MS = 10;
+
+export class LocalConnector {
+  private readonly options: LocalConnectorOptions;
+  private targets: readonly LoginTarget[];
+
+  constructor(options: LocalConnectorOptions) {
+    this.options = options;
+    const roles = [...new Set([SIDECAR_ROLE, options.superuser])];
+    this.targets = [MAIN_DATABASE, FALLBACK_DATABASE].flatMap((database) => roles.map((role) => ({ role, database })));
+  }
+
+  /** Opens a session. If all connection slots are in use, the longest-idle client sessions are terminated. */
+  async open(
+    overrides: Pick<SessionOptions, "lockTimeoutMs" | "synchronousCommit" | "database"> = {},
+  ): Promise<Session> {
+    const { socketDir, port, major } = this.options;
+    const open = () =>
+      this.tryLogins(({ role, database }) =>
+        Session.open({ socketDir, port, major, superuser: role, database, ...overrides }),
+      );
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await open();
+      } catch (error) {
+        if (!isFull(error) || attempt > FREE_SLOT_ATTEMPTS_MAX) throw error;
+        await this.freeConnectionSlots(attempt);
+        await delay(FREE_SLOT_WAIT_MS);
+      }
+    }
+  }
+
+  /** Logs in as a non-superuser. SET ROLE would not be enough, since code running in the session can undo it. */
+  openUnprivileged(role: string, overrides: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
+    const { socketDir, port, major } = this.options;
+    return Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...overrides });
+  }
+
+  /**
+   * Probes client access. If all connection slots are in use, the result is inconclusive, so an idle session is
+   * terminated first.
+   */
+  async probe(): Promise<ProbeResponse> {
+    const { socketDir, port } = this.options;
+    for (let attempt = 1; ; attempt++) {
+      const probeResult = await probe({ host: socketDir, port }, PROBE_TIMEOUT_MS);
+      const full = probeResult.kind === "unknown" && probeResult.code === TOO_MANY_CONNECTIONS;
+      if (!full || attempt > FREE_SLOT_ATTEMPTS_MAX) return probeResult;
+      await this.freeConnectionSlots(attempt);
+      await delay(FREE_SLOT_WAIT_MS);
+    }
+  }
+
+  /** Terminates this many idle client sessions from a walsender, which does not count against max_connections. */
+  private async freeConnectionSlots(sessions: number): Promise<void> {
+    const { socketDir, port, warn } = this.options;
+    const terminated = await this.tryLogins(({ role, database }) =>
+      terminateIdleSessions({ socketDir, port, role, database, sessions }),
+    );
+    for (const client of terminated)
+      warn(`all connection slots were in use, including reserved ones; terminated ${client}`, client);
+  }
+
+  /** Tries each role and database until a login succeeds, and tries that combination first next time. */
+  async tryLogins<T>(attempt: (target: LoginTarget) => Promise<T>): Promise<T> {
+    const refusals: string[] = [];
+    let targets = this.targets;
+    for (let target = targets[0]; target !== undefined; target = targets[0]) {
+      const { role, database } = target;
+      try {
+        const result = await attempt(target);
+        this.targets = [target, ...this.targets.filter((other) => other !== target)].sort(byDatabase);
+        return result;
+      } catch (error) {
+        const refused = rejectedPart(error);
+        if (refused === null) throw error;
+        targets = targets.filter((other) => (refused === "role" ? other.role !== role : other.database !== database));
+        refusals.push(errorMessage(error));
+      }
+    }
+    throw new Error(
+      `could not log in to PostgreSQL with any of the sidecar's roles and databases: ${refusals.join("; ")}`,
+    );
+  }
+}
+
+/** Always try the main database first, since the fallback has none of the sidecar's tables. */
+function byDatabase(a: LoginTarget, b: LoginTarget): number {
+  return Number(a.database !== MAIN_DATABASE) - Number(b.database !== MAIN_DATABASE);
+}
+
+const ROLE_REFUSED = ["28000", "28P01", "42501"];
+/** The database does not exist or does not allow connections. */
+export const DATABASE_REFUSED = ["3D000", "55000"];
+const TOO_MANY_CONNECTIONS = "53300";
+
+/** Returns whether the role or the database was rejected, or null if any other login would fail too. */
+function rejectedPart(error: unknown): keyof LoginTarget | null {
+  const cause = causeOf(error);
+  if (hasCode(cause, ...DATABASE_REFUSED)) return "database";
+  if (hasCode(cause, ...ROLE_REFUSED)) return "role";
+  // Per-role and per-database limits apply only to a role that is no longer a superuser.
+  if (hasCode(cause, TOO_MANY_CONNECTIONS)) return /for (role|database)/.test(errorMessage(cause)) ? "role" : null;
+  if (cause instanceof ScramRequired) return "role";
+  // `pg` itself fails when a password is required, with an error that has no code.
+  return cause instanceof Error && !("code" in cause) && /password/.test(cause.message) ? "role" : null;
+}
+
+/** Whether even the superuser connection slots are exhausted. */
+function isFull(error: unknown): boolean {
+  return hasCode(causeOf(error), TOO_MANY_CONNECTIONS);
+}
+
+function causeOf(error: unknown): unknown {
+  return error instanceof Error && error.cause !== undefined ? error.cause : error;
+}

@@ -1,0 +1,162 @@
+import { readFile } from "node:fs/promises";
+import { basename } from "node:path";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
+import { hasCode } from "../../platform/errors.js";
+import { REJECT_ALL } from "../server/client_access.js";
+import type { Instance } from "../server/instance.js";
+import { type HbaErrorRow, hbaErrorsQuery } from "../sql/configuration.js";
+
+export interface AcceptedHbaOptions {
+  readonly path: string;
+  readonly reportProblems: (problems: readonly Problem[]) => void;
+  readonly warn: (text: string, cause: unknown) => void;
+}
+
+interface Outcome {
+  readonly version: string;
+  readonly wanted: readonly string[];
+  readonly lines: readonly string[];
+  readonly refused: readonly RefusedLine[];
+}
+
+export interface RefusedLine {
+  /** Zero-based. */
+  readonly index: number;
+  readonly error: string;
+}
+
+/** Prefix of the comment that replaces a rejected line and all following lines. */
+const REFUSED = "# refused: ";
+/** Separates the effective rules from lines that are only being validated, which no connection can reach. */
+const TRIED = "# Quorate tries the lines below; nobody gets as far as that.";
+
+/**
+ * Determines which `postgres.hba` lines PostgreSQL accepts. One invalid line makes it ignore a reload and load no rules
+ * at the next start: docs/development/postgres.md#client-access
+ */
+export class AcceptedHba {
+  private known: Outcome | null | undefined;
+  private lastReported = "";
+
+  constructor(private readonly options: AcceptedHbaOptions) {}
+
+  /**
+   * Returns the lines to use while client access is open. The running server first validates new lines without applying
+   * them.
+   */
+  async validate(instance: Instance, desired: readonly string[]): Promise<readonly string[]> {
+    const { version } = instance.start.binaries;
+    this.known ??= await this.read();
+    const before = this.known;
+    const same = before !== null && before.version === version && sameLines(before.wanted, desired);
+    // Referenced files may have changed.
+    const outcome =
+      same && !desired.some(refersToFile)
+        ? before
+        : {
+            version,
+            wanted: desired,
+            ...(await chooseHbaLines(desired, before?.lines ?? null, (lines) => validateLines(instance, lines))),
+          };
+    // Clients are waiting, so skip the write on a first start without lines.
+    if (before === null && desired.length === 0) this.known = outcome;
+    else if (outcome !== before) await this.write(outcome, instance);
+    this.reportProblems(outcome);
+    return outcome.lines;
+  }
+
+  private reportProblems({ wanted: desired, lines, refused }: Outcome): void {
+    const problems = refused.slice(0, 1).map((first) => hbaProblem(first, desired, lines));
+    const text = JSON.stringify(problems);
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    for (const problem of problems) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+    this.options.reportProblems(problems);
+  }
+
+  private async read(): Promise<Outcome | null> {
+    try {
+      return JSON.parse(await readFile(this.options.path, "utf8")) as Outcome;
+    } catch (error) {
+      if (error instanceof SyntaxError || hasCode(error, "ENOENT")) return null;
+      throw error;
+    }
+  }
+
+  private async write(outcome: Outcome, { user }: Instance): Promise<void> {
+    const content = `${JSON.stringify(outcome, null, 1)}\n`;
+    await writeFileDurably({ path: this.options.path, content, user, sync: "file" });
+    this.known = outcome;
+  }
+}
+
+/**
+ * If PostgreSQL rejects a line, the last working lines are kept. If there are none, only the lines above the rejected
+ * one are used, since it may have been a `reject` rule.
+ */
+export async function chooseHbaLines(
+  desired: readonly string[],
+  worked: readonly string[] | null,
+  attempt: (lines: readonly string[]) => Promise<readonly RefusedLine[]>,
+): Promise<Pick<Outcome, "lines" | "refused">> {
+  if (desired.length === 0) return { lines: desired, refused: [] };
+  const refused = await attempt(desired);
+  const [first] = refused;
+  if (first === undefined) return { lines: desired, refused };
+  if (worked !== null && (await attempt(worked)).length === 0) return { lines: worked, refused };
+  // The comment keeps the list from being empty, which would select the default rules.
+  return { lines: [...desired.slice(0, first.index), `${REFUSED}line ${first.index + 1} of postgres.hba`], refused };
+}
+
+/** Appends the lines below rules that reject everyone, has PostgreSQL parse the file, and restores it. */
+async function validateLines(instance: Instance, lines: readonly string[]): Promise<readonly RefusedLine[]> {
+  const { user, session, start } = instance;
+  const path = instance.running.hbaFile;
+  const [present = ""] = (await readFile(path, "utf8")).split(TRIED);
+  const above = `${present}${TRIED}\n${REJECT_ALL.join("\n")}\n`;
+  const write = (content: string) => writeFileDurably({ path, content, user, sync: "none" });
+  try {
+    await write(`${above}${lines.join("\n")}\n`);
+    const rows = await session.query<HbaErrorRow>(hbaErrorsQuery(start.binaries.major));
+    const offset = above.split("\n").length;
+    return rows.map((row) => ({ index: indexOf(row, path, offset, lines), error: row.error }));
+  } finally {
+    await write(present);
+  }
+}
+
+function indexOf({ line, file }: HbaErrorRow, path: string, offset: number, lines: readonly string[]): number {
+  if (file === null || file === path) return Math.max(0, line - offset);
+  const includingIndex = lines.findIndex((text) => refersToFile(text) && text.includes(basename(file)));
+  return Math.max(0, includingIndex === -1 ? lines.findIndex(refersToFile) : includingIndex);
+}
+
+function refersToFile(line: string): boolean {
+  return /^\s*include|(^|[\s,"])@/.test(line);
+}
+
+function sameLines(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((line, index) => line === b[index]);
+}
+
+export function hbaProblem(
+  { index, error }: RefusedLine,
+  desired: readonly string[],
+  lines?: readonly string[],
+): Problem {
+  const above = lines?.at(-1)?.startsWith(REFUSED) === true;
+  const fallback =
+    lines === undefined
+      ? ""
+      : above
+        ? `; ${index === 0 ? "no client can connect" : "only the preceding lines are in effect"}`
+        : "; the last working lines remain in effect";
+  return {
+    code: "hba_refused",
+    text:
+      `PostgreSQL rejects line ${index + 1} of postgres.hba, ${JSON.stringify(desired[index] ?? "")}: ` +
+      `${error}${fallback}`,
+    next: "correct the line in the configuration, and restart the sidecar",
+  };
+}

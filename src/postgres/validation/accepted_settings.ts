@@ -1,0 +1,302 @@
+import { join, resolve } from "node:path";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { sameItems } from "../../core/shallow_equal.js";
+import { errorMessage } from "../../platform/errors.js";
+import { setRejectedLines } from "../data_directory/auto_conf.js";
+import { DamagedWal } from "../data_directory/wal_damage.js";
+import { Instance } from "../server/instance.js";
+import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
+import { dataDirConfLinesOf, dryStart, removeValidationDirs, settingsOf } from "./dry_start.js";
+import { type Attempt, BaselineStartFailed, familyOf, findRefused, type Refused } from "./find_rejected.js";
+import { digestOf, fingerprintFiles, type Part, readConfigParts, referencedFiles } from "./parts.js";
+import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
+import { AcceptedFile, type StoredValidation } from "./stored.js";
+import { savedTlsSettings, saveTlsFiles } from "./tls_copies.js";
+
+export interface AcceptedSettingsOptions {
+  readonly reportProblems: (problems: readonly Problem[]) => void;
+  readonly warn: (text: string, cause: unknown) => void;
+  /** Called after removing a line that may have made the running server ignore reloads. */
+  readonly onLinesChanged: () => void;
+}
+
+interface CachedResult {
+  readonly wanted: SafeStartOptions;
+  /** Directory and version of the PostgreSQL binaries. */
+  readonly binaryVersion: string;
+  /** All files and directories on which the outcome depends. */
+  readonly paths: readonly string[];
+  /** Their fingerprint, taken before they were read. */
+  readonly fingerprint: string;
+  readonly outcome: SafeStartOptions;
+}
+
+/**
+ * Determines the settings with which PostgreSQL starts: the configured ones that it accepts, and the last working value
+ * for each rejected one: docs/development/postgres.md#parameter-validation
+ *
+ * Settings are validated whenever an input changes. A start needs no separate validation. Rejected settings are
+ * searched for only if it fails with settings that have never worked.
+ */
+export class AcceptedSettings {
+  private readonly options: AcceptedSettingsOptions;
+  private readonly folder: string;
+  private readonly file: AcceptedFile;
+  private last: Promise<unknown> = Promise.resolve();
+  /** The settings of the start in progress. */
+  private starting: StoredValidation | null = null;
+  /** Digest of the last inconclusive validation, which is not repeated immediately. */
+  private inconclusiveDigest = "";
+  private validatedOnce = false;
+  private lastReported = "";
+  /** Cached result of the last check. */
+  private cached: CachedResult | null = null;
+
+  constructor(desired: SafeStartOptions, options: AcceptedSettingsOptions) {
+    this.options = options;
+    this.folder = join(resolve(desired.stateDir), "postgres");
+    this.file = new AcceptedFile(join(this.folder, "accepted.json"), desired.user);
+  }
+
+  /**
+   * Validates these settings and the data directory's configuration files. Returns the settings that a running server
+   * may reload.
+   *
+   * @param again validates even if no known input has changed, since a library may have been removed.
+   */
+  validate(desired: SafeStartOptions, force = false): Promise<SafeStartOptions> {
+    return this.serialized(() => this.validateIfChanged(desired, force));
+  }
+
+  /** Returns the settings for a start: the validated ones if they are current, otherwise all configured ones. */
+  begin(desired: SafeStartOptions): Promise<SafeStartOptions> {
+    return this.serialized(async () => {
+      const { parts, digest } = await this.readInputs(desired);
+      const stored = await this.file.read();
+      if (stored?.digest === digest) this.starting = stored;
+      else {
+        this.starting = { digest, accepted: parts, refused: [], worked: stored?.worked ?? null };
+        // Previously rejected ALTER SYSTEM values are retried in this start.
+        await disableRejectedLines(desired, []);
+      }
+      return withParts(desired, this.starting.accepted);
+    });
+  }
+
+  /** Records that the last start succeeded. */
+  async worked(desired: SafeStartOptions): Promise<void> {
+    await this.serialized(async () => {
+      const { starting } = this;
+      if (starting === null) return;
+      await this.applyOutcome(desired, { ...starting, worked: starting.accepted });
+      await saveTlsFiles(desired, starting.accepted);
+    });
+  }
+
+  /**
+   * Called when the last start has failed. Returns the settings to retry with: the accepted ones, or if these just
+   * failed, those of the last successful start. Returns null if the settings are not the cause.
+   */
+  async fallback(desired: SafeStartOptions, output: string): Promise<SafeStartOptions | null> {
+    const tried = this.starting;
+    if (tried === null) return null;
+    await this.validate(desired, true);
+    return this.serialized(async () => {
+      const stored = await this.file.read();
+      if (stored === null) return null;
+      this.starting = stored;
+      if (!sameParts(stored.accepted, tried.accepted)) return withParts(desired, stored.accepted);
+      const { worked } = stored;
+      if (worked === null || sameParts(worked, tried.accepted)) return null;
+      const parts = stored.accepted.filter((part) => !worked.some((other) => isSame(part, other)));
+      const refused = [...stored.refused, { parts, said: output }];
+      this.starting = { ...stored, accepted: worked, refused };
+      await disableRejectedLines(desired, refused);
+      return withParts(desired, worked);
+    });
+  }
+
+  private serialized<T>(run: () => Promise<T>): Promise<T> {
+    const done = this.last.then(run, run);
+    this.last = done.catch(() => undefined);
+    return done;
+  }
+
+  private async readInputs(desired: SafeStartOptions) {
+    const paths = [join(resolve(desired.dataDir), "postgresql.auto.conf"), resolve(desired.stateDir), this.folder];
+    const parts = await readConfigParts(desired.dataDir, desired.userSettings, (path) => paths.push(path));
+    return { parts, digest: await digestOf(desired, parts), paths: [...paths, ...referencedFiles(desired, parts)] };
+  }
+
+  /**
+   * Runs every two seconds. Reading the files takes about thirty system calls, so a few parallel stats first check for
+   * changes.
+   */
+  private async validateIfChanged(desired: SafeStartOptions, force: boolean): Promise<SafeStartOptions> {
+    const { cached } = this;
+    const binaryVersion = `${desired.binaries.binDir} ${desired.binaries.version}`;
+    const fingerprint = cached === null ? "" : await fingerprintFiles(cached.paths);
+    if (
+      !force &&
+      cached?.fingerprint === fingerprint &&
+      cached.wanted === desired &&
+      cached.binaryVersion === binaryVersion
+    )
+      return cached.outcome;
+    await makeServerDir(desired.stateDir, desired.user);
+    const inputs = await this.readInputs(desired);
+    const outcome = await this.validateParts(desired, inputs, force);
+    // The fingerprint is valid only if the same files were known before reading, or one could have changed unnoticed.
+    const complete = cached !== null && sameItems(cached.paths, inputs.paths);
+    this.cached = {
+      wanted: desired,
+      binaryVersion,
+      paths: inputs.paths,
+      fingerprint: complete ? fingerprint : "",
+      outcome,
+    };
+    return outcome;
+  }
+
+  private async validateParts(
+    desired: SafeStartOptions,
+    { parts, digest }: Pick<StoredValidation, "digest"> & { readonly parts: readonly Part[] },
+    force: boolean,
+  ): Promise<SafeStartOptions> {
+    const stored = await this.file.read();
+    // Revalidate after a sidecar restart, since the operator may have fixed the cause.
+    const mayBeFixed = !this.validatedOnce && (stored?.refused ?? []).length > 0;
+    this.validatedOnce = true;
+    if (!force && !mayBeFixed && stored?.digest === digest) return this.applyOutcome(desired, stored);
+    const known = stored === null ? desired : withParts(desired, stored.accepted);
+    if (!force && this.inconclusiveDigest === digest) return known;
+    await removeValidationDirs(this.folder);
+    const attempt: Attempt = (tried) => dryStart(desired, tried, this.folder);
+    const worked = stored?.worked ?? null;
+    try {
+      const { accepted, refused } = await findRefused(parts, attempt);
+      const kept = await withLastWorkingValues(accepted, refused, worked ?? [], attempt, () =>
+        savedTlsSettings(desired, worked ?? []),
+      );
+      this.inconclusiveDigest = "";
+      return await this.applyOutcome(desired, { digest, accepted: kept, refused, worked });
+    } catch (error) {
+      if (error instanceof BaselineStartFailed) this.reportProblems([wouldNotStartProblem(error.message)]);
+      else this.options.warn(`could not validate the PostgreSQL settings: ${errorMessage(error)}`, error);
+      this.inconclusiveDigest = digest;
+      return known;
+    }
+  }
+
+  private async applyOutcome(desired: SafeStartOptions, outcome: StoredValidation): Promise<SafeStartOptions> {
+    const { accepted, refused } = outcome;
+    this.cached = null;
+    if (await disableRejectedLines(desired, refused)) this.options.onLinesChanged();
+    await this.file.write(outcome);
+    this.reportProblems(refused.map((each) => rejectedSettingProblem(each, accepted)));
+    return withParts(desired, withLoadedValues(outcome));
+  }
+
+  private reportProblems(problems: readonly Problem[]): void {
+    const text = JSON.stringify(problems);
+    if (text === this.lastReported) return;
+    this.lastReported = text;
+    for (const problem of problems) this.options.warn(`${problem.text}. Hint: ${problem.next}`, problem.code);
+    this.options.reportProblems(problems);
+  }
+}
+
+/** Disables the rejected lines in postgresql.auto.conf. Returns whether any line changed. */
+function disableRejectedLines({ dataDir, user }: SafeStartOptions, refused: readonly Refused[]): Promise<boolean> {
+  const altered = refused.flatMap(({ parts }) => parts.filter(({ from }) => from === "altered"));
+  return setRejectedLines(
+    dataDir,
+    altered.map(({ text }) => text),
+    user,
+  );
+}
+
+function withParts(desired: SafeStartOptions, parts: readonly Part[]): SafeStartOptions {
+  return { ...desired, userSettings: settingsOf(parts), dataDirConfLines: dataDirConfLinesOf(parts) };
+}
+
+/**
+ * Includes values that the running server has loaded but could not start with again. A certificate keeps working after
+ * its file is damaged, and a reload without it would reject all TLS clients.
+ */
+function withLoadedValues({ accepted, refused, worked }: StoredValidation): readonly Part[] {
+  const rejected = refused.flatMap(({ parts }) => parts);
+  const kept = (worked ?? []).filter(
+    (part) =>
+      part.from !== "altered" &&
+      !accepted.some(({ name }) => name === part.name) &&
+      rejected.some((other) => isRelated(part, other)),
+  );
+  return [...accepted, ...kept];
+}
+
+/** Replaces rejected values with the last working ones, if PostgreSQL still accepts them. */
+async function withLastWorkingValues(
+  accepted: readonly Part[],
+  refused: readonly Refused[],
+  worked: readonly Part[],
+  attempt: Attempt,
+  keptFiles: () => Promise<readonly Part[]>,
+): Promise<readonly Part[]> {
+  let parts = accepted;
+  for (const { parts: rejected } of refused) {
+    const before = worked.filter(
+      (part) => rejected.some((other) => isRelated(part, other)) && !parts.some((other) => other.name === part.name),
+    );
+    // The sidecar does not add user values to postgresql.auto.conf, so the value goes into postgresql.conf.
+    const restored = before.map((part) => (part.from === "altered" ? { ...part, from: "own" as const } : part));
+    const unchanged = before.every((part) => rejected.some((other) => isSame(part, other)));
+    const files = rejected.some(({ name }) => familyOf(name) === "ssl") ? await keptFiles() : [];
+    for (const more of [unchanged ? [] : restored, files]) {
+      if (more.length === 0 || (await attempt([...parts, ...more])) !== null) continue;
+      parts = [...parts, ...more];
+      break;
+    }
+  }
+  return parts;
+}
+
+function isRelated(part: Part, other: Part): boolean {
+  return part.name === other.name || (familyOf(part.name) !== null && familyOf(part.name) === familyOf(other.name));
+}
+
+function isSame(part: Part, other: Part): boolean {
+  return part.from === other.from && part.name === other.name && part.text === other.text;
+}
+
+function sameParts(some: readonly Part[], others: readonly Part[]): boolean {
+  return JSON.stringify(some) === JSON.stringify(others);
+}
+
+/** The second attempt omits rejected settings, and the third all changed ones. */
+const ATTEMPTS = 3;
+
+/** Starts PostgreSQL with the configured settings, falling back to those that it accepts. */
+export async function startAccepted(
+  accepted: AcceptedSettings,
+  desired: SafeStartOptions,
+  warn: (text: string, cause: unknown) => void,
+  closing: AbortSignal,
+): Promise<Instance> {
+  const { superuser } = desired.hba;
+  let start = await accepted.begin(desired);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const instance = await Instance.start({ start, superuser, warn });
+      await accepted.worked(desired);
+      return instance;
+    } catch (error) {
+      // Do not discard new settings for a failure that they did not cause.
+      if (error instanceof DamagedWal) throw error;
+      const fallback =
+        closing.aborted || attempt === ATTEMPTS ? null : await accepted.fallback(desired, errorMessage(error));
+      if (fallback === null) throw error;
+      start = fallback;
+    }
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Validates a node's settings and hba lines for `quorate config check`, without a sidecar and without changing
+ * anything.
+ */
+import { spawn } from "node:child_process";
+import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { childEnvironment } from "../../platform/child_environment.js";
+import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
+import { initdb } from "../server/initdb.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { hbaErrorsQuery } from "../sql/configuration.js";
+import { hbaProblem, type RefusedLine } from "./accepted_hba.js";
+import { dryStart } from "./dry_start.js";
+import { BaselineStartFailed, findRefused } from "./find_rejected.js";
+import { type Part, readConfigParts } from "./parts.js";
+import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
+
+const TIMEOUT_MS = 30_000;
+
+export interface Refusal extends Problem {
+  /** Path of the key under `postgres` in the configuration, or empty if the cause is elsewhere. */
+  readonly key: readonly (string | number)[];
+}
+
+/** Creates a temporary cluster, because PostgreSQL needs a catalog to report errors in hba lines. */
+export async function validateConfiguration(start: SafeStartOptions): Promise<readonly Refusal[]> {
+  const dir = await mkdtemp(join(tmpdir(), "quorate-check-"));
+  try {
+    await chownToUser(start.user, dir);
+    const { binaries, user, hba } = start;
+    const empty = { ...start, dataDir: join(dir, "pgdata") };
+    await initdb({ binaries, user, dataDir: empty.dataDir, superuser: hba.superuser, sync: false });
+    const present = await access(join(start.dataDir, "global", "pg_control")).then(
+      () => true,
+      () => false,
+    );
+    const settings = await validateSettings(present ? start : empty, dir);
+    return [...settings, ...(await validateHba(empty, hba.userLines ?? [], dir))];
+  } finally {
+    await rm(dir, { recursive: true, force: true });
+  }
+}
+
+async function validateSettings(start: SafeStartOptions, dir: string): Promise<readonly Refusal[]> {
+  const parts = await readConfigParts(start.dataDir, start.userSettings);
+  try {
+    const { refused } = await findRefused(parts, (tried) => dryStart(start, tried, dir));
+    return refused.map((each) => ({ ...rejectedSettingProblem(each), key: keyOf(each.parts[0], start.userSettings) }));
+  } catch (error) {
+    if (error instanceof BaselineStartFailed) return [{ ...wouldNotStartProblem(error.message), key: [] }];
+    throw error;
+  }
+}
+
+/** Part names are lowercased, whereas the configuration keeps the user's spelling. */
+function keyOf(part: Part | undefined, settings: SafeStartOptions["userSettings"] = {}): Refusal["key"] {
+  const name = Object.keys(settings).find((each) => each.toLowerCase() === part?.name);
+  return part?.from === "settings" && name !== undefined ? ["settings", name] : [];
+}
+
+async function validateHba(
+  start: SafeStartOptions,
+  lines: readonly string[],
+  dir: string,
+): Promise<readonly Refusal[]> {
+  if (lines.length === 0) return [];
+  const path = join(dir, "pg_hba.conf");
+  await writeFile(path, `${lines.join("\n")}\n`);
+  await chownToUser(start.user, path);
+  const queryOutput = await querySingleUser(start, path, hbaErrorsQuery(start.binaries.major));
+  const first = parseHbaErrors(queryOutput)[0];
+  return first === undefined ? [] : [{ ...hbaProblem(first, lines), key: ["hba", first.index] }];
+}
+
+/** Parses rows as single-user mode prints them: `1: line = "2"`, and so on. */
+export function parseHbaErrors(queryOutput: string): readonly RefusedLine[] {
+  const lines = [...queryOutput.matchAll(/\bline = "(\d+)"/g)].map(([, line]) => Number(line));
+  const errors = [...queryOutput.matchAll(/\berror = "(.*)"\t\(typeid/g)].map(([, error = ""]) => error);
+  return errors.map((error, row) => ({ index: (lines[row] ?? 1) - 1, error }));
+}
+
+function querySingleUser(
+  { binaries, user, dataDir }: SafeStartOptions,
+  hbaFile: string,
+  query: string,
+): Promise<string> {
+  return new Promise((done, fail) => {
+    const args = ["--single", "-D", dataDir, "-c", `hba_file=${hbaFile}`, "postgres"];
+    const child = spawn(join(binaries.binDir, "postgres"), args, {
+      ...spawnIdentity(user),
+      cwd: dataDir,
+      env: childEnvironment(process.env),
+      timeout: TIMEOUT_MS,
+      killSignal: "SIGKILL" as const,
+      stdio: ["pipe", "pipe", "pipe"] as const,
+    });
+    let output = "";
+    let stderr = "";
+    child.stdout.on("data", (chunk: Buffer) => {
+      output += chunk.toString();
+    });
+    child.stderr.on("data", (chunk: Buffer) => {
+      stderr += chunk.toString();
+    });
+    child.once("error", fail);
+    child.once("close", (code) => {
+      if (code === 0) done(output);
+      else fail(new Error(`could not validate the hba lines: ${stderr.trim()}`));
+    });
+    child.stdin.end(`${query.replaceAll(/\s+/g, " ")};\n`);
+  });
+}

@@ -1,0 +1,50 @@
+/** Builds the output of `quorate history`: each term known to this node, with its leader, time and cause. */
+
+import type { State } from "../core/state/state.js";
+import type { LeadershipLog, LoggedRecord } from "../core/status/leaderships.js";
+import { type Leadership, leaderships } from "../core/status/leaderships.js";
+import { formatLsn } from "../core/wal/lsn.js";
+
+export function buildHistoryJson(state: State, log: LeadershipLog, cluster: string) {
+  const { leading, following } = state.volatile;
+  const timelines = leading?.history ?? following?.ready?.history ?? null;
+  return {
+    schema: "quorate.history/1",
+    cluster,
+    node: state.config.self,
+    terms: leaderships(log, timelines).map(termJson),
+  };
+}
+
+function termJson(leadership: Leadership) {
+  const { evidence } = leadership;
+  return {
+    term: leadership.term,
+    leader: leadership.leader,
+    at: leadership.at,
+    ended_at: leadership.endedAt,
+    lsn: leadership.lsn === null ? null : formatLsn(leadership.lsn),
+    established: leadership.established,
+    cause: leadership.cause,
+    chosen: evidence?.chosen ?? null,
+    founding: evidence?.founding ?? null,
+    ...(evidence?.adopted === true ? { adopted: true } : {}),
+    coordinator: evidence?.coordinator ?? null,
+    recruited: evidence === null ? null : [...evidence.recruited],
+    started_unix_ms: evidence?.startedUnixMs ?? null,
+    phases:
+      evidence === null
+        ? null
+        : {
+            detect_ms: evidence.detectMs,
+            recruit_ms: evidence.recruitMs,
+            promote_ms: evidence.promoteMs,
+            establish_ms: evidence.establishMs,
+          },
+    changes: leadership.changes.map(changeJson),
+  };
+}
+
+function changeJson({ number, state, cause, at }: LoggedRecord) {
+  return { number: [Number(number.term), number.subterm], state, cause, at };
+}

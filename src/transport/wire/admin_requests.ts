@@ -1,0 +1,417 @@
+import type {
+  AdminRefusal,
+  AdminRefusalCode,
+  AdoptionPlan,
+  AdoptRequest,
+  AdoptResult,
+  CancelOutcome,
+  CancelRequest,
+  CancelResult,
+  ChangeResult,
+  ForceRemoveRequest,
+  HandoverRequest,
+  HandoverResult,
+  MembershipRequest,
+  MemberUpdate,
+  PauseResult,
+  ReloadRequest,
+  ReloadResult,
+  RestartRequest,
+  RestartResult,
+  RulesetChangePlan,
+  RulesetChangeRequest,
+} from "../../core/messages/admin_requests.js";
+import * as pb from "../gen/quorate/v1/admin.js";
+import { codec } from "./codec.js";
+import { enforced } from "./facts.js";
+import {
+  count,
+  flag,
+  leaderTerm,
+  nodeId,
+  requestTimeout,
+  systemIdentifier,
+  text,
+  trueOrAbsent,
+  wordOf,
+} from "./kinds.js";
+import { WIRE_LIMITS } from "./limits.js";
+import { Malformed } from "./malformed.js";
+import { labels, policy, ruleset, rulesetNumber } from "./rulesets.js";
+import { pause } from "./status.js";
+import {
+  arranged,
+  type Case,
+  listOf,
+  type Message,
+  message,
+  named,
+  oneOf,
+  orAbsent,
+  orEmpty,
+  orNull,
+  when,
+} from "./table.js";
+
+/** A record, so that the compiler checks that every code is listed. */
+const CODES: Readonly<Record<AdminRefusalCode, true>> = {
+  not_leader: true,
+  handover_under_way: true,
+  change_under_way: true,
+  not_decided: true,
+  target_unknown: true,
+  target_not_eligible: true,
+  target_leads: true,
+  target_not_streaming: true,
+  target_lags: true,
+  target_without_vote: true,
+  nobody_to_lead: true,
+  not_possible: true,
+  not_member: true,
+  no_vote: true,
+  no_cluster: true,
+  stopping: true,
+  cancelled: true,
+  not_needed: true,
+  not_gone: true,
+  not_here: true,
+  nothing_to_adopt: true,
+  not_adoptable: true,
+  cluster_exists: true,
+  earlier_version: true,
+  restart_under_way: true,
+  no_postgres: true,
+  not_running: true,
+  no_leader: true,
+  commits_would_wait: true,
+  followers_first: true,
+  leads_now: true,
+  not_looked: true,
+  setting_refused: true,
+  would_not_start: true,
+  too_slow: true,
+  paused: true,
+  invalid_ruleset: true,
+  member_unknown: true,
+  not_enforceable: true,
+  not_connected: true,
+  lease_not_held: true,
+  joint_rules_not_in_force: true,
+  configuration_refused: true,
+  starts_anew: true,
+  others_away: true,
+  reload_under_way: true,
+  needs_its_host: true,
+};
+
+const refusalFields = {
+  code: wordOf(CODES, "is not known to this Quorate version"),
+  reason: text,
+  missing: listOf(nodeId, WIRE_LIMITS.members),
+  nextStep: text,
+};
+
+const refusal = message<AdminRefusal, pb.ChangeRefusal>(refusalFields);
+const handoverRefusal = message<AdminRefusal, pb.HandoverRefused>(refusalFields);
+
+type Result = { readonly kind: string };
+type Rest<T extends Result, K extends T["kind"]> = Omit<Extract<T, { readonly kind: K }>, "kind">;
+
+/** The result with this `kind`. Its other fields are those of the message. */
+function kind<T extends Result, K extends T["kind"], W>(word: K, fields: Message<Rest<T, K>, W>): Case<T, W> {
+  return when<T, Rest<T, K>, W>(
+    fields,
+    (value) => (value.kind === word ? (value as unknown as Rest<T, K>) : undefined),
+    (read) => ({ kind: word, ...read }) as unknown as T,
+  );
+}
+
+/** Maps the whole message to one field of the result. */
+const under = <K extends string, T, W>(key: K, inner: Message<T, W>): Message<Readonly<Record<K, T>>, W> =>
+  arranged(
+    inner,
+    (value: Readonly<Record<K, T>>) => value[key],
+    (read) => ({ [key]: read }) as Readonly<Record<K, T>>,
+  );
+
+const unknown = message<{ readonly reason: string; readonly nextStep: string }, pb.HandoverUnknown>({
+  reason: text,
+  nextStep: text,
+});
+
+export const handoverRequest = codec(
+  "Handover",
+  pb.HandoverRequest,
+  message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force">, pb.HandoverRequest>({
+    to: orNull(nodeId),
+    deadlineMs: requestTimeout,
+    cause: text,
+    force: trueOrAbsent,
+  }),
+);
+
+type ForceRemoveFailover = HandoverRequest & { readonly giveUp: ForceRemoveRequest };
+
+/**
+ * A failover with force-removal has its own message, because an older version would ignore an added field and run a
+ * plain failover.
+ */
+export const forceRemoveRequest = codec(
+  "GiveUp",
+  pb.GiveUpRequest,
+  arranged(
+    message<ForceRemoveRequest & Pick<HandoverRequest, "deadlineMs" | "cause">, pb.GiveUpRequest>(
+      {
+        nodes: listOf(nodeId, WIRE_LIMITS.members),
+        policy: orNull(policy),
+        deadlineMs: requestTimeout,
+        cause: text,
+      },
+      ({ nodes }) => (nodes.length === 0 ? "nodes is empty" : undefined),
+    ),
+    ({ giveUp, deadlineMs, cause }: ForceRemoveFailover) => ({ ...giveUp, deadlineMs, cause }),
+    ({ nodes, policy: rule, deadlineMs, cause }) => ({
+      to: null,
+      deadlineMs,
+      cause,
+      giveUp: { nodes, policy: rule },
+    }),
+  ),
+);
+
+export const adoptRequest = codec(
+  "Adopt",
+  pb.AdoptRequest,
+  message<AdoptRequest, pb.AdoptRequest>({
+    dryRun: flag,
+    emptyUnlogged: flag,
+    waitForClones: flag,
+    deadlineMs: requestTimeout,
+    cause: text,
+  }),
+);
+
+type AdoptedNode = AdoptionPlan["nodes"][number];
+
+const adoptionPlan = message<AdoptionPlan, pb.AdoptionPlan>({
+  leader: nodeId,
+  systemIdentifier,
+  term: leaderTerm,
+  nodes: listOf(
+    message<AdoptedNode, pb.AdoptedNode>({
+      id: named("node", nodeId),
+      does: wordOf({ leads: true, follows: true, clones: true }, "has an unknown value"),
+    }),
+    WIRE_LIMITS.members,
+  ),
+  toDo: orEmpty(
+    listOf(
+      message<NonNullable<AdoptionPlan["toDo"]>[number], pb.AdoptionStep>({ reason: text, nextStep: text }),
+      WIRE_LIMITS.troubles,
+    ),
+  ),
+});
+
+type RefusedAdoption = Rest<AdoptResult, "refused">;
+
+const refusedAdoption = arranged(
+  message<AdminRefusal & { readonly plan: RefusedAdoption["plan"] }, pb.HandoverRefused>({
+    ...refusalFields,
+    plan: orAbsent(adoptionPlan),
+  }),
+  ({ refusal: of, plan }: RefusedAdoption) => ({ ...of, plan }),
+  ({ plan, ...of }): RefusedAdoption => ({ refusal: of, ...(plan === undefined ? {} : { plan }) }),
+);
+
+const leaderFields = { leader: nodeId, term: leaderTerm };
+
+const adoptResult = oneOf<AdoptResult, pb.HandoverResponse>("result", {
+  done: kind("done", message<Rest<AdoptResult, "done">, pb.HandoverDone>(leaderFields)),
+  refused: kind("refused", refusedAdoption),
+  failed: kind("failed", message<Rest<AdoptResult, "failed">, pb.HandoverFailed>({ ...leaderFields, reason: text })),
+  unknown: kind("unknown", unknown),
+  planned: kind("planned", under("plan", adoptionPlan)),
+});
+
+export const adoptResponse = codec("Adopt response", pb.HandoverResponse, adoptResult);
+
+export const handoverResponse = codec(
+  "Handover response",
+  pb.HandoverResponse,
+  arranged(
+    adoptResult,
+    (result: HandoverResult) => result,
+    (read) => {
+      if (read.kind === "planned") throw new Malformed("result is a dry-run plan");
+      return read;
+    },
+  ),
+);
+
+export const restartRequest = codec(
+  "Restart",
+  pb.RestartRequest,
+  message<RestartRequest, pb.RestartRequest>({
+    force: flag,
+    pendingOnly: flag,
+    deadlineMs: requestTimeout,
+    cause: text,
+  }),
+);
+
+export const restartResponse = codec(
+  "Restart response",
+  pb.RestartResponse,
+  oneOf<RestartResult, pb.RestartResponse>("result", {
+    done: kind("done", message<Rest<RestartResult, "done">, pb.RestartDone>({ ...leaderFields, handedOver: flag })),
+    notNeeded: kind("not_needed", message<Rest<RestartResult, "not_needed">, pb.RestartNotNeeded>({})),
+    refused: kind("refused", under("refusal", handoverRefusal)),
+    unknown: kind("unknown", unknown),
+  }),
+);
+
+export const reloadRequest = codec(
+  "Reload",
+  pb.ReloadRequest,
+  message<ReloadRequest, pb.ReloadRequest>({ force: flag, cause: text }),
+);
+
+export const reloadResponse = codec(
+  "Reload response",
+  pb.ReloadResponse,
+  oneOf<ReloadResult, pb.ReloadResponse>("result", {
+    begun: kind("begun", message<Rest<ReloadResult, "begun">, pb.ReloadBegun>({})),
+    refused: kind("refused", under("refusal", handoverRefusal)),
+  }),
+);
+
+/** Returns an error if a node appears twice in `join` and `remove`. */
+function checkDuplicateNodes({ join, remove }: MembershipRequest): string | undefined {
+  const named = [...join, ...remove];
+  return new Set(named).size === named.length ? undefined : "a node appears twice in join and remove";
+}
+
+export const changeCohortRequest = codec(
+  "ChangeCohort",
+  pb.ChangeCohortRequest,
+  message<MembershipRequest, pb.ChangeCohortRequest>(
+    {
+      join: listOf(nodeId, WIRE_LIMITS.members),
+      remove: listOf(nodeId, WIRE_LIMITS.members),
+      waitMs: requestTimeout,
+      cause: text,
+    },
+    (order) =>
+      order.join.length + order.remove.length === 0 ? "join and remove are both empty" : checkDuplicateNodes(order),
+  ),
+);
+
+type Labels = NonNullable<MemberUpdate["labels"]>;
+
+const labelled = arranged(
+  message<{ readonly labels: Labels }, pb.Labels>({ labels }),
+  (of: Labels) => ({ labels: of }),
+  (read) => read.labels,
+);
+
+const memberChange = message<MemberUpdate, pb.MemberChange>({
+  id: nodeId,
+  labels: orNull(labelled),
+  eligible: orNull(flag),
+  priority: orNull(count),
+});
+
+export const changeRulesRequest = codec(
+  "ChangeRules",
+  pb.ChangeRulesRequest,
+  message<RulesetChangeRequest, pb.ChangeRulesRequest>(
+    {
+      policy: orNull(policy),
+      members: listOf(memberChange, WIRE_LIMITS.members),
+      join: listOf(nodeId, WIRE_LIMITS.members),
+      remove: listOf(nodeId, WIRE_LIMITS.members),
+      dryRun: flag,
+      waitMs: requestTimeout,
+      cause: text,
+    },
+    (order) => {
+      const ids = new Set(order.members.map(({ id }) => id));
+      return ids.size === order.members.length ? checkDuplicateNodes(order) : "a node appears twice in members";
+    },
+  ),
+);
+
+type Enforcing = RulesetChangePlan["enforced"][keyof RulesetChangePlan["enforced"]];
+
+const rulesetPlan = arranged(
+  message<
+    Omit<RulesetChangePlan, "enforced"> & {
+      readonly enforcedBefore: Enforcing;
+      readonly enforcedJoint: Enforcing;
+      readonly enforcedAfter: Enforcing;
+    },
+    pb.RulesPlan
+  >({
+    before: ruleset,
+    after: ruleset,
+    enforcedBefore: orNull(enforced),
+    enforcedJoint: orNull(enforced),
+    enforcedAfter: orNull(enforced),
+    refusal: orNull(refusal),
+  }),
+  ({ enforced: { before, joint, after }, ...plan }: RulesetChangePlan) => ({
+    ...plan,
+    enforcedBefore: before,
+    enforcedJoint: joint,
+    enforcedAfter: after,
+  }),
+  ({ enforcedBefore: before, enforcedJoint: joint, enforcedAfter: after, ...plan }) => ({
+    ...plan,
+    enforced: { before, joint, after },
+  }),
+);
+
+export const changeCohortResponse = codec(
+  "ChangeCohort response",
+  pb.ChangeCohortResponse,
+  oneOf<ChangeResult, pb.ChangeCohortResponse>("result", {
+    done: kind("done", under("number", rulesetNumber)),
+    refused: kind("refused", under("refusal", refusal)),
+    voided: kind("voided", under("refusal", refusal)),
+    unknown: kind("unknown", unknown),
+    planned: kind("planned", under("plan", rulesetPlan)),
+  }),
+);
+
+export const setPauseRequest = codec(
+  "SetPause",
+  pb.SetPauseRequest,
+  arranged(
+    message<{ readonly paused: boolean }, pb.SetPauseRequest>({ paused: flag }),
+    (paused: boolean) => ({ paused }),
+    (read) => read.paused,
+  ),
+);
+
+export const setPauseResponse = codec(
+  "SetPause response",
+  pb.SetPauseResponse,
+  message<PauseResult, pb.SetPauseResponse>({ pause }),
+);
+
+export const cancelOrderRequest = codec(
+  "CancelOrder",
+  pb.CancelOrderRequest,
+  message<CancelRequest, pb.CancelOrderRequest>({ cause: orNull(text) }),
+);
+
+/** A node runs at most a ruleset change, a leader change and a restart at the same time. */
+const REQUESTS_MAX = 3;
+
+const cancelled = message<CancelOutcome, pb.CancelledOrder>({ order: text, takenBack: flag, reason: text });
+
+export const cancelOrderResponse = codec(
+  "CancelOrder response",
+  pb.CancelOrderResponse,
+  message<CancelResult, pb.CancelOrderResponse>({ orders: listOf(cancelled, REQUESTS_MAX) }),
+);

@@ -1,0 +1,121 @@
+/** Codecs for rulesets and timeline histories. */
+
+import { type Policy, plainCopyCount } from "../../core/ruleset/policy.js";
+import { readPolicy } from "../../core/ruleset/read_policy.js";
+import type { Member, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../../core/ruleset/ruleset.js";
+import { type History, validateHistory } from "../../core/wal/history.js";
+import * as pb from "../gen/quorate/v1/cluster.js";
+import { checked, count, enumOf, exact, flag, leaderTerm, lsn, name, nodeId, term, token } from "./kinds.js";
+import { WIRE_LIMITS } from "./limits.js";
+import { Malformed } from "./malformed.js";
+import { type Kind, listOf, message, oneOf, orAbsent, orEmpty, orNull, when } from "./table.js";
+
+type Labels = Readonly<Record<string, string>>;
+
+const pairs = listOf(message<pb.Label, pb.Label>({ key: name, value: name }), WIRE_LIMITS.labels);
+
+const UNLABELLED: Labels = Object.freeze({});
+
+export const labels: Kind<Labels, pb.Label[]> = {
+  write: (all) => Object.entries(all).map(([key, value]) => ({ key, value })),
+  read: (wire) => {
+    if (wire.length === 0) return UNLABELLED;
+    const byKey = Object.fromEntries(pairs.read(wire).map(({ key, value }) => [key, value]));
+    if (Object.keys(byKey).length < wire.length) throw new Malformed("contains a duplicate label");
+    return byKey;
+  },
+};
+
+/** A message without fields. */
+export const empty = message<object, object>({});
+
+const copies = checked(count, (required) =>
+  required >= 1 && required <= WIRE_LIMITS.members ? undefined : `is out of range: ${required}`,
+);
+
+/** The first versions support only the first two cases, and reject a message with any other. */
+export const policy = oneOf<Policy, pb.Policy>(
+  "rule",
+  {
+    majority: when(
+      empty,
+      (rule) => (rule === "majority" ? {} : undefined),
+      (): Policy => "majority",
+    ),
+    atLeast: when(
+      message<pb.AtLeast, pb.AtLeast>({ copies }),
+      (rule) => {
+        const alone = rule === "majority" ? null : plainCopyCount(rule);
+        return alone === null ? undefined : { copies: alone };
+      },
+      (rule): Policy => ({ at_least: rule.copies }),
+    ),
+    tree: when(exact(WIRE_LIMITS.policyChars), (rule) => JSON.stringify(rule), policyOf),
+  },
+  "is missing or of an unsupported kind",
+);
+
+function policyOf(json: string): Policy {
+  let value: unknown;
+  try {
+    value = JSON.parse(json);
+  } catch {
+    throw new Malformed("is not valid JSON");
+  }
+  const read = readPolicy(value);
+  if (!read.ok) throw new Malformed(`${read.path.map((part) => `.${part}`).join("")}: ${read.message}`);
+  return read.policy;
+}
+
+const member = message<Member, pb.Member>({
+  id: nodeId,
+  incarnation: token,
+  labels,
+  eligible: flag,
+  priority: orAbsent(count),
+  witness: orAbsent<true, boolean>({ write: () => true, read: () => true }),
+});
+
+export const ruleset = message<Ruleset, pb.Ruleset>(
+  { policy, cohort: listOf(member, WIRE_LIMITS.members) },
+  ({ cohort }) => {
+    if (cohort.length === 0) return ".cohort is empty";
+    // Rulesets are compared member by member, so a different order would be a different ruleset.
+    const unsorted = cohort.findIndex(({ id }, i) => i > 0 && (cohort[i - 1]?.id ?? "") >= id);
+    return unsorted === -1
+      ? undefined
+      : `.cohort: not sorted, ${cohort[unsorted]?.id} comes after ${cohort[unsorted - 1]?.id}`;
+  },
+);
+
+export const rulesetNumber = message<RulesetNumber, pb.RulesetNumber>({ term, subterm: count });
+
+const identity = message<NodeIdentity, pb.NodeIdentity>({ id: nodeId, incarnation: token });
+
+/** An empty list is equivalent to none: no node was force-removed. */
+export const givenUp = orEmpty(listOf(identity, WIRE_LIMITS.givenUp));
+
+const record = message<RulesetRecord, pb.RulesetRecord>(
+  {
+    number: rulesetNumber,
+    state: enumOf(pb.RulesetState),
+    ruleset: orNull(ruleset),
+    writtenBy: nodeId,
+    givenUp,
+  },
+  (read) => (read.state === "proposed" && read.ruleset === null ? ".ruleset of a proposal is missing" : undefined),
+);
+
+export const records = listOf(record, WIRE_LIMITS.rulesetRecords);
+
+const ancestor = message<History["ancestors"][number], pb.Ancestor>({ timeline: term, end: lsn }, ({ timeline }) =>
+  timeline === 0n ? "has no timeline" : undefined,
+);
+
+export const history = message<History, pb.History>(
+  { timeline: leaderTerm, ancestors: listOf(ancestor, WIRE_LIMITS.ancestors) },
+  (read) => {
+    const fault = validateHistory(read);
+    return fault === undefined ? undefined : `is invalid: ${fault}`;
+  },
+);

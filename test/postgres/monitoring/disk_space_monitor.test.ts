@@ -1,0 +1,66 @@
+import { mkdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { Problem } from "../../../src/core/messages/postgres_facts.js";
+import { DiskSpaceMonitor } from "../../../src/postgres/monitoring/disk_space_monitor.js";
+import { tempDir } from "../../temp_dir.js";
+
+const MB = 2 ** 20;
+let shutdown = new AbortController();
+beforeEach(() => {
+  shutdown = new AbortController();
+});
+afterEach(() => {
+  shutdown.abort();
+  vi.useRealTimers();
+});
+
+async function createMonitor(free?: (path: string) => Promise<number | null>) {
+  const top = await tempDir();
+  const [dataDir, stateDir, wal] = ["pgdata", "state", "wal"].map((name) => join(top, name)) as [
+    string,
+    string,
+    string,
+  ];
+  for (const path of [dataDir, stateDir, wal]) mkdirSync(path);
+  symlinkSync(wal, join(dataDir, "pg_wal"));
+  const reports: unknown[] = [];
+  let troubles: readonly Problem[] = [];
+  const monitor = new DiskSpaceMonitor(
+    {
+      start: { dataDir, stateDir } as never,
+      report: (report) => reports.push(report),
+      reportProblems: (_, reported) => {
+        troubles = reported;
+      },
+    },
+    shutdown.signal,
+    free,
+  );
+  return { monitor, reports, troubles: () => troubles, wal };
+}
+
+test("checks the real disk and reports only changes", async () => {
+  const { monitor, reports } = await createMonitor();
+  await monitor.check();
+  await monitor.check();
+  expect(reports).toEqual([{ kind: "room_seen", room: { freeBytes: expect.any(Number), lacking: false } }]);
+});
+
+test("follows the pg_wal symlink to its disk", async () => {
+  const { monitor, troubles, wal } = await createMonitor(async (path) => (path.endsWith("/wal") ? 3 : 900) * MB);
+  await monitor.check();
+  expect(troubles()).toMatchObject([{ code: "disk_full", text: expect.stringContaining(wal) }]);
+});
+
+test("checks a hung disk only once and reports it", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const freeSpace = vi.fn(() => new Promise<null>(() => undefined));
+  const { monitor, troubles } = await createMonitor(freeSpace);
+  void monitor.start();
+  void monitor.check();
+  await vi.waitFor(() => expect(freeSpace).toHaveBeenCalled());
+  vi.advanceTimersByTime(60_000);
+  expect(freeSpace).toHaveBeenCalledOnce();
+  expect(troubles().map(({ code }) => code)).toEqual(["disk_silent"]);
+});

@@ -1,0 +1,25 @@
+import { expect, it } from "vitest";
+import { ProblemRegistry } from "../../src/runtime/problem_registry.js";
+
+const OLD = { code: "old", text: "a password expired", next: "set a new one" };
+const FULL = { code: "full", text: "the archive lacks 3 files", next: "look at archive_command" };
+
+it("publishes the problems of all sources, only when they change", () => {
+  const published: unknown[] = [];
+  const registry = new ProblemRegistry();
+  registry.report("roles", [OLD]);
+  registry.connect(({ problems }) => published.push(problems));
+  registry.report("archive", [FULL]);
+  registry.report("archive", [FULL]);
+  registry.report("slots", []);
+  registry.report("roles", []);
+  registry.report("archive", []);
+  expect(published).toEqual([[OLD], [FULL, OLD], [FULL], []]);
+});
+
+it("publishes nothing while there are no problems", () => {
+  const published: unknown[] = [];
+  const registry = new ProblemRegistry();
+  registry.connect(({ problems }) => published.push(problems));
+  expect(published).toEqual([]);
+});

@@ -1,0 +1,159 @@
+/** Determines which sets of machines must be able to elect a leader (a "core"), and which are too small to commit. */
+
+import { buildInitialRuleset } from "../../../src/core/proposal/decide.js";
+import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
+import type { Position } from "../../../src/core/wal/position.js";
+import { hasCaughtUp } from "../schedule/faults.js";
+import type { Machine } from "../world/machine.js";
+import type { Tip } from "../world/wal.js";
+import { holds, lsnOf, positionOf, rulesetsOf } from "../world/wal.js";
+import type { World } from "../world/world.js";
+import type { Leader } from "./oracle.js";
+import { hasQuorum, isRevoked, rulesetsInEffect } from "./oracle.js";
+
+/** Whether the machine is a voter. After a rewind, it regains its vote only when it has caught up. */
+export function canVote(machine: Machine): boolean {
+  return canParticipate(machine) && machine.disk?.nonVoter !== true;
+}
+
+/** Whether the machine can participate again, having lost neither its state file nor its data. */
+export function canParticipate(machine: Machine): boolean {
+  if (machine.stateTorn || machine.refused !== null || !hasCaughtUp(machine)) return false;
+  if (machine.disk === null) return true;
+  return machine.disk.founding !== 0n || machine.postgres.hasData || !machine.disk.hadData;
+}
+
+/**
+ * Whether these machines must be able to elect a leader once repaired and connected. Considers both their flushed WAL
+ * and the WAL that they are about to flush.
+ */
+export function mustElectLeader(world: World, set: readonly Machine[]): boolean {
+  const voters = set.filter(canVote);
+  // The current leader continues its ruleset change, and a decided marker is final.
+  const targetRulesets = voters.flatMap((m) => {
+    const change = m.loop?.state.volatile.leading?.change;
+    return change == null || change.stage === "waiting" || change.stage === "voided" ? [] : [change.target];
+  });
+  return (
+    targetRulesets.every((ruleset) => voters.some((candidate) => suffices(ruleset, candidate, voters, true))) &&
+    mustElectLeaderWith(world, voters, (m) => m.postgres.flushed) &&
+    mustElectLeaderWith(world, voters, (m) => m.postgres.pending)
+  );
+}
+
+type WalOf = (machine: Machine) => Tip | null;
+
+/**
+ * Whether one of the machines can lead, given the rulesets in its own WAL or in a WAL that it catches up with, and the
+ * votes of machines that are not ahead of it.
+ */
+function mustElectLeaderWith(world: World, voters: readonly Machine[], walOf: WalOf): boolean {
+  const withRulesets = voters.filter((m) => rulesetsOf(walOf(m)).length > 0);
+  if (withRulesets.length === 0) {
+    // No WAL contains a ruleset. Bootstrap requires all initial members, none of which may have had data before.
+    const initialMembers = voters.filter((m) => world.initial.nodes.some((n) => n.id === m.id));
+    return (
+      initialMembers.length === world.initial.nodes.length &&
+      voters.every((m) => m.incarnations <= 1 && m.disk?.hadData !== true)
+    );
+  }
+  return withRulesets.some((source) => {
+    const own = positionOf(walOf(source));
+    const notNewer = voters.filter((m) => !isNewer(positionOf(walOf(m)), own));
+    // An election never uses an observer's WAL.
+    const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ cohort }) =>
+      cohort.some(({ id }) => id === source.id),
+    );
+    const candidates = notNewer.filter(
+      (m) => m === source || (isMember && canCatchUp(walOf(m), walOf(source)) && retainsWalFor(source, m, walOf(m))),
+    );
+    return candidates.some((candidate) =>
+      rulesetsInEffect(rulesetsOf(walOf(source))).every((ruleset, i, all) =>
+        suffices(ruleset, candidate, notNewer, i === all.length - 1),
+      ),
+    );
+  });
+}
+
+/** A candidate can catch up only if its WAL is a prefix of the source's. */
+function canCatchUp(log: Tip | null, source: Tip | null): boolean {
+  return log !== null && rulesetsOf(log).length > 0 && holds(source, log);
+}
+
+/** Whether the source still retains the WAL that the candidate is missing. */
+function retainsWalFor(source: Machine, candidate: Machine, log: Tip | null): boolean {
+  if (log === null) return false;
+  const { replication, witnessWal } = source.postgres;
+  return replication.slots.retainsWalFrom(candidate.id, lsnOf(log)) && witnessWal.covers(lsnOf(log));
+}
+
+function suffices(ruleset: Ruleset, candidate: Machine, set: readonly Machine[], mustBeEligible: boolean): boolean {
+  const own = ruleset.cohort.find((m) => m.id === candidate.id);
+  const isMember = own !== undefined && own.incarnation === incarnationOf(candidate);
+  // A member with a different incarnation does not count.
+  if (own !== undefined && !isMember) return false;
+  if (mustBeEligible && own?.eligible !== true) return false;
+  const known = (id: string, incarnation: string) => set.some((m) => m.id === id && incarnationOf(m) === incarnation);
+  const members = new Set(ruleset.cohort.filter((m) => known(m.id, m.incarnation)).map((m) => m.id));
+  return isRevoked(ruleset, members) && hasQuorum(ruleset, asLeader(candidate), known);
+}
+
+export function incarnationOf(machine: Machine): string {
+  return machine.disk?.incarnation ?? "";
+}
+
+function asLeader(machine: Machine): Leader {
+  return { id: machine.id, incarnation: incarnationOf(machine) };
+}
+
+function isNewer(x: Position, y: Position): boolean {
+  return x.timeline !== y.timeline ? x.timeline > y.timeline : x.lsn > y.lsn;
+}
+
+/** Picks a random, usually minimal, set of machines that must elect a leader once repaired. Null if no set suffices. */
+export function chooseCore(world: World): Machine[] | null {
+  if (!mustElectLeader(world, world.machines)) return null;
+  const rng = world.rng("core");
+  let core = [...world.machines];
+  const order = [...core];
+  for (let i = order.length - 1; i > 0; i--) {
+    const j = rng.below(i + 1);
+    [order[i], order[j]] = [order[j] as Machine, order[i] as Machine];
+  }
+  for (const machine of order) {
+    if (rng.below(4) === 0) continue;
+    const smaller = core.filter((m) => m !== machine);
+    if (mustElectLeader(world, smaller)) core = smaller;
+  }
+  return core;
+}
+
+/** Removes random machines until the rest cannot acknowledge a commit. Null if none remain. */
+export function chooseTooFew(world: World): Machine[] | null {
+  const rng = world.rng("too few");
+  let few = [...world.machines];
+  while (few.length > 0 && mayCommit(world, few)) {
+    const out = rng.pick(few);
+    few = few.filter((m) => m !== out);
+  }
+  return few.length === 0 ? null : few;
+}
+
+/**
+ * Whether these machines might acknowledge a commit under the current leader or a new one. A non-voter still counts
+ * toward the current leader's quorum. An undecided ruleset may become void, or be decided and supersede the earlier
+ * ones.
+ */
+function mayCommit(world: World, set: readonly Machine[]): boolean {
+  const inSet = (id: string) => set.some((m) => m.id === id);
+  const withRulesets = world.machines.filter((m) => rulesetsOf(m.postgres.flushed).length > 0);
+  if (withRulesets.length === 0) {
+    // All initial members may have responded already, in which case a quorum is enough to proceed.
+    const rules = buildInitialRuleset(world.initial);
+    return set.some((m) => hasQuorum(rules, { id: m.id, incarnation: "" }, inSet));
+  }
+  return withRulesets.some((m) => {
+    const live = rulesetsInEffect(rulesetsOf(m.postgres.flushed));
+    return live.some((ruleset) => set.some((by) => hasQuorum(ruleset, asLeader(by), inSet)));
+  });
+}

@@ -1,0 +1,79 @@
+import type { Mutant } from "./mutant.js";
+
+const COORDINATOR = "src/core/coordinator/coordinator.ts";
+
+/** Guards of administrative requests: switchover, failover and pause. */
+export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
+  {
+    name: "resumes-after-handover",
+    file: "src/core/operations/failover.ts",
+    find: 'stepDown(ctx, "handover_ended",',
+    replace: 'if (Boolean(0)) stepDown(ctx, "handover_ended",',
+    why: "Once client access is closed for a handover, the old term is never resumed (docs/development/protocol.md#operator-requests)",
+    script: "sim_i9_14436.txt",
+  },
+  {
+    name: "elects-while-paused",
+    file: COORDINATOR,
+    find: "  if (ctx.durable.pause.paused && requested === null && detected !== null) return reportPausedElection(ctx, detected);\n",
+    replace: "",
+    why: "While elections are paused, no sidecar starts one automatically (docs/development/protocol.md#operator-requests)",
+    script: "paused.txt",
+  },
+  {
+    name: "pause-from-another-cluster",
+    file: "src/core/operations/pause.ts",
+    find: "  if (systemIdMismatch(ctx, { node, incarnation, systemIdentifier }) !== null) return;\n",
+    replace: "",
+    why: "A node with another system identifier cannot pause this cluster (docs/development/protocol.md#restored-and-foreign-data)",
+    script: "pause_of_another_cluster.txt",
+  },
+  {
+    name: "client-access-reopened",
+    file: "src/core/leader/leader.ts",
+    find: "  if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);\n",
+    replace: "",
+    why: "A leader that is handing over does not reopen client access (docs/development/protocol.md#operator-requests)",
+    script: "switchover_deadline.txt",
+  },
+  {
+    name: "setting-unenforced-during-handover",
+    file: "src/core/leader/leader.ts",
+    find: "if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);",
+    replace: "if (isSwitchingOver(ctx)) return;",
+    why: "A leader that is handing over still reverts external changes to synchronous_standby_names (docs/development/protocol.md#i6)",
+    script: "switchover_names_set_by_hand.txt",
+  },
+  {
+    name: "drain-skipped",
+    file: "src/core/operations/switchover.ts",
+    find: "looks >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn",
+    replace: "looks >= POLLS_NEEDED",
+    why: "The leader steps down only when the target has all WAL (docs/development/protocol.md#operator-requests)",
+    script: "switchover_drains.txt",
+  },
+  {
+    name: "ruleset-changed-during-handover",
+    file: "src/core/leader/change/readiness.ts",
+    find: "if (leaderTransfer !== null)",
+    replace: "if (Boolean(0) && leaderTransfer !== null)",
+    why: "The ruleset does not change while the leader is being replaced (docs/development/protocol.md#operator-requests)",
+    script: "switchover_twice.txt",
+  },
+  {
+    name: "old-leader-keeps-serving",
+    file: "src/core/operations/switchover.ts",
+    find: 'stepDown(ctx, "switchover",',
+    replace: 'if (Boolean(0)) stepDown(ctx, "switchover",',
+    why: "A leader that is handing over steps down before it requests a higher term (docs/development/protocol.md#operator-requests)",
+    script: "switchover.txt",
+  },
+  {
+    name: "paused-leader-without-lease",
+    file: "src/core/leader/lease.ts",
+    find: "  if (!hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
+    replace: "  if (ctx.durable.pause.paused || !hasPassed(ctx, servesUntilMs(ctx.state(), leading))) return;\n",
+    why: "A leader without a lease is also fenced during a pause, because an operator may request a failover (docs/development/protocol.md#i8)",
+    script: "paused_lease_lost.txt",
+  },
+];

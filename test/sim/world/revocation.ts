@@ -1,0 +1,231 @@
+import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.js";
+import { comparePositions } from "../../../src/core/wal/position.js";
+import { markCaughtUp } from "../checks/lease_coverage.js";
+import { CATCH_UP_SUFFIX, hasRemovedWal } from "./admission.js";
+import type { Range } from "./operation_queue.js";
+import { FOLLOW, OperationQueue } from "./operation_queue.js";
+import type { Postgres } from "./postgres.js";
+import { parseSyncStandbyNames } from "./postgres.js";
+import { holds, lsnOf, sameTip } from "./wal.js";
+import { walFromOf } from "./witness_wal.js";
+
+/** Duration of fencing, in microseconds. */
+export const FENCE: Range = [5_000, 150_000];
+export const START: Range = [20_000, 150_000];
+const REVOKE: Range = [4_000, 30_000];
+const KILL: Range = [1_000, 20_000];
+/** Operations that use a session, and so fail when PostgreSQL exits. */
+const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_door", "set_names", "set_followers"]);
+
+type Revocation = Extract<PostgresAction, { kind: "revoke" }>;
+
+function rejoinOptionsOf(postgres: Postgres) {
+  const means = postgres.rewind.rejoinOptions();
+  return means === undefined ? {} : { rejoinOptions: means };
+}
+
+/** Operations that end with replication stopped or PostgreSQL terminated: revocation, catch-up and fencing. */
+export abstract class RevocationOperations extends OperationQueue {
+  private waitingReplay: (() => void)[] = [];
+  /** Reports the end of a replay that a revocation did not wait for. */
+  private replayEnded: (() => void) | null = null;
+  /** When emergency fencing completes. PostgreSQL does not start earlier. */
+  private fencedAtUs = 0;
+  /** True once a promotion has been requested. */
+  protected maybePrimary = false;
+  /** Whether the sidecar has an open session, through which it detects that PostgreSQL exited. */
+  watched = false;
+
+  sidecarGone(): void {
+    this.queue = [];
+    this.current = null;
+    this.watched = false;
+    this.waitingReplay = [];
+    this.stopAwaitingReplay();
+    if (this.postgres.replication.isInterim) this.postgres.replication.stopReceiving();
+  }
+
+  protected stopAwaitingReplay(): void {
+    this.replayEnded = null;
+  }
+
+  replayedTo(): void {
+    if (!this.postgres.replayedAll) return;
+    this.replayEnded?.();
+    this.stopAwaitingReplay();
+    this.postgres.replication.replayed();
+    const waiting = this.waitingReplay;
+    this.waitingReplay = [];
+    for (const run of waiting) run();
+  }
+
+  /**
+   * Sends SIGKILL immediately, which fails any operation that uses a session. On a busy machine, fencing may take the
+   * whole remaining lease. It is guaranteed to be fast only when it starts at the end of the lease.
+   */
+  protected emergencyFence(boot: number): void {
+    const { postgres, world } = this;
+    const { rng, watchdog } = postgres.machine;
+    let us = rng.between(KILL[0], KILL[1]);
+    if (!world.network.faultsDisabled && rng.below(4) === 0 && watchdog.remainingUs > us) {
+      us = rng.between(us, watchdog.remainingUs);
+      world.mark("fence_took_long");
+    }
+    this.fencedAtUs = world.nowUs + us;
+    world.after(us, () => {
+      postgres.kill("emergency fence");
+      this.maybePrimary = false;
+      if (this.current !== null && SESSIONS.has(this.current.action.kind)) this.fail("the session was closed");
+      postgres.report({ kind: "gone" }, boot);
+    });
+  }
+
+  protected killed(reason: string): void {
+    this.watched = false;
+    this.maybePrimary = false;
+    this.postgres.kill(reason);
+  }
+
+  protected revoke(action: Revocation): void {
+    const { postgres } = this;
+    if (!postgres.hasData) return this.fail("there is no data directory");
+    if (postgres.unmanagedRole !== null)
+      return this.takeStep(FENCE, () => {
+        this.world.mark("taken_over");
+        postgres.unmanagedRole = null;
+        this.revoke(action);
+      });
+    const fencingUs = this.fencedAtUs - this.world.nowUs;
+    if (fencingUs > 0) return this.step(fencingUs, () => this.revoke(action));
+    const afresh = action.afresh === true && postgres.walTail.isPresent;
+    if (afresh || this.maybePrimary || !this.watched || !postgres.running) {
+      this.takeStep(postgres.running ? FENCE : [0, 1_000], () => {
+        this.killed("fenced to be started as a standby");
+        if (afresh) {
+          for (const cause of Object.keys(postgres.walTail.reportFields)) this.world.mark(`started_afresh ${cause}`);
+          postgres.walTail.cut();
+        }
+        this.takeStep(START, () => {
+          if (!postgres.hasData) return this.fail("there is no data directory");
+          postgres.start();
+          this.watched = true;
+          this.stopReplication(action);
+        });
+      });
+      return;
+    }
+    this.running(REVOKE, () => this.stopReplication(action));
+  }
+
+  private stopReplication({ syncStandbyNames: names, acceptsUnreplayed }: Revocation): void {
+    const { postgres } = this;
+    postgres.replication.stopReceiving();
+    this.stopAwaitingReplay();
+    if (names !== null) postgres.syncStandbyNames = parseSyncStandbyNames(names);
+    if (acceptsUnreplayed === true && postgres.replaysSlowly) this.reportUnreplayed();
+    else this.whenReplayed(() => this.finish(this.revoked()));
+  }
+
+  /** Reports the flush position, but only the rulesets replayed so far (docs/development/protocol.md#h6). */
+  private revoked() {
+    const { postgres } = this;
+    return {
+      kind: "revoked",
+      position: postgres.position(),
+      rulesets: postgres.rulesets(),
+      systemIdentifier: postgres.system ?? "",
+      clientAccess: postgres.clientAccess,
+      ...postgres.walTail.reportFields,
+      ...postgres.walTail.receivedMore,
+      ...rejoinOptionsOf(postgres),
+      ...walFromOf(postgres),
+    } as const;
+  }
+
+  /** Waits only until the last bytes are flushed. */
+  private reportUnreplayed(): void {
+    const { postgres } = this;
+    const { epoch, replayed, machine } = postgres;
+    if (!sameTip(postgres.pending, postgres.flushed)) return this.running(REVOKE, () => this.reportUnreplayed());
+    if (postgres.replayedAll || replayed === null) return this.whenReplayed(() => this.finish(this.revoked()));
+    const { boot } = machine;
+    this.world.mark("revoked_before_replay");
+    this.replayEnded = () => {
+      if (postgres.epoch === epoch) postgres.report({ kind: "replay_ended" }, boot);
+    };
+    this.finish({ ...this.revoked(), replayLsn: BigInt(lsnOf(replayed)) });
+  }
+
+  private whenReplayed(run: () => void): void {
+    const { postgres } = this;
+    const operation = this.current;
+    if (postgres.replayedAll) return run();
+    this.world.mark("waited_for_replay");
+    const { epoch } = postgres;
+    this.waitingReplay.push(() => {
+      if (this.current === operation && postgres.epoch === epoch) run();
+    });
+    // Fail if PostgreSQL dies meanwhile.
+    this.failOnExit(epoch);
+  }
+
+  private failOnExit(epoch: number): void {
+    this.step(20_000, () => {
+      if (this.postgres.epoch !== epoch || !this.postgres.running) this.fail("Postgres died meanwhile");
+      else if (!this.postgres.replayedAll || this.waitingReplay.length > 0) this.failOnExit(epoch);
+    });
+  }
+
+  /**
+   * Streams from another standby whose replication is stopped, up to its position, and then stops replication again.
+   */
+  protected catchUp(action: Extract<PostgresAction, { kind: "catch_up" }>): void {
+    const { postgres, world } = this;
+    this.running(FOLLOW, () => {
+      const source = world.machineById(action.source);
+      if (source === undefined) return this.fail(`no address is known for ${action.source}`);
+      if (!holds(source.postgres.flushed, postgres.flushed)) return this.fail("its log is no part of the other one");
+      postgres.replication.connect(source, `${postgres.machine.id}@${action.term}${CATCH_UP_SUFFIX}`);
+      const operation = this.current;
+      const { epoch } = postgres;
+      const poll = () => {
+        if (this.current !== operation) return;
+        if (!postgres.running || postgres.epoch !== epoch) return this.fail("Postgres died meanwhile");
+        const hasReachedTarget = comparePositions(postgres.position(), action.position) >= 0 && postgres.replayedAll;
+        if (hasReachedTarget) {
+          markCaughtUp(source.postgres);
+          this.caughtUpTerm = action.term;
+        }
+        if (hasReachedTarget || this.cancelled === operation?.op) return this.caughtUp();
+        if (!postgres.replication.streams && hasRemovedWal(source.postgres, postgres))
+          return this.fail(`${action.source} says that it has removed WAL that is needed here`);
+        this.step(5_000, poll);
+      };
+      poll();
+    });
+  }
+
+  private cancelled: OpId | null = null;
+  protected caughtUpTerm = 0n;
+
+  protected cancelCatchUp(): void {
+    const all = this.current === null ? this.queue : [this.current, ...this.queue];
+    this.cancelled = all.find((q) => q.action.kind === "catch_up")?.op ?? null;
+  }
+
+  private caughtUp(): void {
+    const { postgres } = this;
+    postgres.replication.stopReceiving();
+    this.whenReplayed(() => {
+      this.finish({
+        kind: "caught_up",
+        position: postgres.position(),
+        rulesets: postgres.rulesets(),
+        systemIdentifier: postgres.system ?? "",
+        clientAccess: postgres.clientAccess,
+        ...postgres.walTail.reportFields,
+        ...postgres.walTail.receivedMore,
+      });
+    });
+  }
+}

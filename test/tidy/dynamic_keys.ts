@@ -1,0 +1,54 @@
+import { relative } from "node:path";
+import ts from "typescript";
+
+/** The rows of a CDC stream are created without a prototype, so they inherit no properties. */
+const PROTOTYPE_FREE_DIR = "src/feed/";
+
+/**
+ * Finds reads of an object by a dynamic string key that bypass `lookUp`, and could therefore return an inherited
+ * property. Arrays and statically known keys are exempt.
+ */
+export function findDynamicKeyReads(program: ts.Program, root: string): readonly string[] {
+  const checker = program.getTypeChecker();
+  const found: string[] = [];
+  const isString = (node: ts.Node) => {
+    const type = checker.getTypeAtLocation(node);
+    return (type.isUnion() ? type.types : [type]).some(
+      ({ flags }) => (flags & (ts.TypeFlags.String | ts.TypeFlags.Any)) !== 0,
+    );
+  };
+  const isList = (node: ts.Node) => {
+    const type = checker.getNonNullableType(checker.getTypeAtLocation(node));
+    return (type.isUnion() ? type.types : [type]).every(
+      (member) => checker.isArrayType(member) || checker.isTupleType(member),
+    );
+  };
+  for (const file of program.getSourceFiles()) {
+    const path = relative(root, file.fileName).replaceAll("\\", "/");
+    if (!path.startsWith("src/") || path.startsWith(PROTOTYPE_FREE_DIR) || path === "src/core/lookup.ts") continue;
+    const visit = (node: ts.Node): void => {
+      const reads =
+        ts.isElementAccessExpression(node) &&
+        !isWritten(node) &&
+        isString(node.argumentExpression) &&
+        !isList(node.expression);
+      const usesIn =
+        ts.isBinaryExpression(node) && node.operatorToken.kind === ts.SyntaxKind.InKeyword && isString(node.left);
+      if (reads || usesIn)
+        found.push(
+          `${path}:${file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1}: ${node.getText(file)}`,
+        );
+      ts.forEachChild(node, visit);
+    };
+    visit(file);
+  }
+  return found;
+}
+
+function isWritten(node: ts.Node): boolean {
+  const { parent } = node;
+  if (ts.isDeleteExpression(parent)) return true;
+  return (
+    ts.isBinaryExpression(parent) && parent.left === node && parent.operatorToken.kind === ts.SyntaxKind.EqualsToken
+  );
+}
