@@ -7,8 +7,8 @@ const eventsIn = (path: string, text: string) => logEvents([{ path, text }]);
 
 describe("log events", () => {
   test.for([
-    ["src/core/a.ts", 'ctx.note("warn", "planted", text);'],
-    ["src/core/a.ts", 'function log(name: string) { ctx.note("warn", name, text); } log("planted");'],
+    ["src/core/a.ts", 'ctx.logEvent("warn", "planted", text);'],
+    ["src/core/a.ts", 'function log(name: string) { ctx.logEvent("warn", name, text); } log("planted");'],
     ["src/sidecar/a.ts", 'logger.warn({ mark: "planted" }, text);'],
     ["src/sidecar/a.ts", 'const fields = { mark: "planted" }; logger.warn(fields, text);'],
     ["src/pooler/a.ts", 'log.warn(text, "planted");'],
@@ -19,7 +19,7 @@ describe("log events", () => {
 });
 
 describe("generating the reference fails for", () => {
-  const events = eventsIn("src/core/a.ts", 'ctx.note("warn", "planted", text);');
+  const events = eventsIn("src/core/a.ts", 'ctx.logEvent("warn", "planted", text);');
 
   test("a log event without a description", () => {
     expect(() => logEventsPage(events, { All: {} })).toThrow("planted");
@@ -30,7 +30,7 @@ describe("generating the reference fails for", () => {
   });
 
   test("a log event whose name is computed", () => {
-    expect(() => eventsIn("src/core/a.ts", 'ctx.note("warn", nameOf(cause), text);')).toThrow("nameOf");
+    expect(() => eventsIn("src/core/a.ts", 'ctx.logEvent("warn", nameOf(cause), text);')).toThrow("nameOf");
   });
 
   test("a configuration key without a description", () => {

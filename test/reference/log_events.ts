@@ -10,7 +10,7 @@ export type Meanings = Readonly<Record<string, Readonly<Record<string, string>>>
 export type LogEvents = ReadonlyMap<string, ReadonlySet<string>>;
 
 const LEVELS = ["trace", "debug", "info", "warn", "error"];
-const MAY_LOG = /\.note\(|\bmark\b|\.(info|warn)\(|\bBlocked\b|\bblocked\(/;
+const MAY_LOG = /\.logEvent\(|\bmark\b|\.(info|warn)\(|\bBlocked\b|\bblocked\(/;
 
 function nodesOf(root: ts.Node): readonly ts.Node[] {
   const nodes: ts.Node[] = [];
@@ -63,7 +63,7 @@ function blockedCodes(files: readonly ts.SourceFile[]): readonly string[] {
   });
 }
 
-/** The names that the second argument of `note()` can have. A variable is resolved within its file. */
+/** The names that the second argument of `logEvent()` can have. A variable is resolved within its file. */
 function namesOf(argument: ts.Expression, files: readonly ts.SourceFile[]): readonly string[] {
   if (ts.isTemplateExpression(argument) && argument.head.text === "blocked_")
     return blockedCodes(files).map((reason) => `blocked_${reason}`);
@@ -76,7 +76,7 @@ function namesOf(argument: ts.Expression, files: readonly ts.SourceFile[]): read
 
 type Logged = readonly [name: string, level: string];
 
-/** `ctx.note(level, name, ...)` in the core, and `log.info(text, name)` in the pooler. */
+/** `ctx.logEvent(level, name, ...)` in the core, and `log.info(text, name)` in the pooler. */
 function eventsOfCall(call: ts.CallExpression, files: readonly ts.SourceFile[]): readonly Logged[] {
   const [first, second] = call.arguments;
   const callee = calleeOf(call);
@@ -86,7 +86,7 @@ function eventsOfCall(call: ts.CallExpression, files: readonly ts.SourceFile[]):
     return stringsOf(second)
       .filter((name) => /^\w+$/.test(name))
       .map((name) => [name, callee]);
-  if (callee !== "note" || !fileName.startsWith("src/core/") || call.arguments.length < 3) return [];
+  if (callee !== "logEvent" || !fileName.startsWith("src/core/") || call.arguments.length < 3) return [];
   const [levels, names] = [stringsOf(first), namesOf(second, files)];
   if (levels.length === 0 || names.length === 0)
     throw new Error(`${fileName}: could not determine the log event ${second.getText()}`);
