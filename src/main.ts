@@ -43,10 +43,7 @@ function localHostNames(): readonly string[] {
  * Loads both functions at once: the first switches from root to the PostgreSQL user, who may be unable to read modules.
  */
 async function loadValidators() {
-  const [{ validateNode }, { postgresRestartReason }] = await Promise.all([
-    import("./sidecar/reload/dry_run.js"),
-    import("./sidecar/reload/dry_run.js"),
-  ]);
+  const { validateNode, postgresRestartReason } = await import("./sidecar/reload/dry_run.js");
   return { tryNode: validateNode, whyStartsAnew: postgresRestartReason };
 }
 

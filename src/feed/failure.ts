@@ -42,8 +42,7 @@ export function decodingError(error: Error): FeedError {
   if (codeOf(error) === UNDEFINED_OBJECT) return missingChangesError(connectionErrorMessage(error));
   return new FeedError(
     "place_lost",
-    `could not continue decoding at the current WAL position: ${connectionErrorMessage(error)}. Hint: restart the feed with a ` +
-      "copy of the tables (snapshot), or without one (now).",
+    `could not continue decoding at the current WAL position: ${connectionErrorMessage(error)}. ${RESTART_HINT}`,
   );
 }
 
