@@ -139,7 +139,7 @@ function dispatch(ctx: StepContext, event: Event): void {
     case "tick":
       if (event.lateMs !== undefined) onLocalStall(ctx, event.lateMs);
       return;
-    case "found":
+    case "running_server":
       return onRunningServerFound(ctx, event.postgres);
     case "peer_status":
       return onPeerStatus(ctx, event.peer, event.status);
@@ -177,9 +177,9 @@ function dispatch(ctx: StepContext, event: Event): void {
       return onRestart(ctx, event.call, event.request);
     case "set_pause":
       return onSetPause(ctx, event.call, event.paused);
-    case "change_rules":
+    case "change_ruleset":
       return onChangeRuleset(ctx, event.call, event.request);
-    case "cancel_order":
+    case "cancel_request":
       return onCancelRequest(ctx, event.call, event.request);
     case "poolers":
       return ctx.set({ poolers: event.poolers });
@@ -250,7 +250,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     case "checkpointed":
       onRestartCheckpointed(ctx, report.op);
       return onCheckpointed(ctx, report.op);
-    case "records_seen":
+    case "records_observed":
       return onRecordsObserved(ctx, report.records);
     case "unanswered":
       return onPollUnanswered(ctx, report.ms);

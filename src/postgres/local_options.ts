@@ -45,7 +45,7 @@ export interface LocalPostgresOptions {
   readonly credentials: Passwords & {
     /** @param adopted true if the superuser already exists. It keeps its password unless one is configured. */
     ensure(adopted?: boolean): Promise<BootstrapCredentials>;
-    /** Calls `told` whenever the passwords in effect change. */
+    /** Calls `listener` whenever the passwords in effect change. */
     onChange(listener: () => void): void;
   };
   /** Returns the address of a node's server. `idAt` is the inverse. */

@@ -92,7 +92,7 @@ export class LocalPostgres implements PostgresPort {
       const diskProblem = this.diskSpace.last?.problem;
       report({ kind: "exited", reason: diskProblem == null ? reason : `${reason}; ${diskProblem.text}` });
     });
-    lifecycle.on("heard", (isReachable) => options.onReachable?.(isReachable));
+    lifecycle.on("reachable", (isReachable) => options.onReachable?.(isReachable));
     const sources = new Sources({
       self: options.self,
       replicationUser: options.start.hba.replicationUser,
@@ -286,11 +286,11 @@ export class LocalPostgres implements PostgresPort {
       case "set_door": {
         const { open } = action;
         const set = () => (open ? leading.openClientAccess() : clientAccess.close("end"));
-        return enqueueOperation(() => set().then(() => ({ kind: "door_set", op, open })));
+        return enqueueOperation(() => set().then(() => ({ kind: "client_access_set", op, open })));
       }
       case "drain":
         return enqueueOperation(() =>
-          clientAccess.drain(action.deadlineMs).then(() => ({ kind: "door_set", op, open: false })),
+          clientAccess.drain(action.deadlineMs).then(() => ({ kind: "client_access_set", op, open: false })),
         );
       case "write_wal_heartbeat":
         return this.background("WAL heartbeat", () => leading.writeWalHeartbeat());

@@ -33,7 +33,7 @@ const MAILBOX_MAX = 10_000;
  */
 const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   tick: "here",
-  found: "here",
+  running_server: "here",
   postgres: "here",
   peer_lost: "here",
   shutdown: "here",
@@ -53,8 +53,8 @@ const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   adopt: "outside",
   restart: "outside",
   set_pause: "outside",
-  change_rules: "outside",
-  cancel_order: "outside",
+  change_ruleset: "outside",
+  cancel_request: "outside",
 };
 
 export class Loop {
@@ -85,9 +85,9 @@ export class Loop {
     return !this.ended && !this.persisting && !this.pumping;
   }
 
-  /** Runs the first step. @param found the PostgreSQL server that was already running, if any. */
+  /** Runs the first step. @param runningPostgres the PostgreSQL server that was already running, if any. */
   start(runningPostgres: RunningPostgres | null = null): void {
-    this.deliver(runningPostgres === null ? { kind: "tick" } : { kind: "found", postgres: runningPostgres });
+    this.deliver(runningPostgres === null ? { kind: "tick" } : { kind: "running_server", postgres: runningPostgres });
   }
 
   /** Enqueues an event. It is handled synchronously unless another step or a write is in progress. */

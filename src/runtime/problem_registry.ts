@@ -1,7 +1,7 @@
 import type { PostgresReport } from "../core/messages/postgres.js";
 import type { Problem } from "../core/messages/postgres_facts.js";
 
-type ProblemsReport = Extract<PostgresReport, { kind: "troubles_seen" }>;
+type ProblemsReport = Extract<PostgresReport, { kind: "problems_observed" }>;
 
 /**
  * Collects the problems detected by the sidecar's components, and reports the combined list to the core when it
@@ -31,6 +31,6 @@ export class ProblemRegistry {
     const text = JSON.stringify(problems);
     if (text === this.lastDelivered) return;
     this.lastDelivered = text;
-    this.deliver({ kind: "troubles_seen", problems });
+    this.deliver({ kind: "problems_observed", problems });
   }
 }

@@ -88,7 +88,7 @@ export async function switchOverBeforeShutdown({
   if (leading?.stage !== "established") return;
   // An operator's switchover can wait for minutes, for example for a transaction behind a pooler. A shutdown cannot.
   if (leaderTransfer?.stage === "waiting")
-    loop.deliver({ kind: "cancel_order", call: randomUUID(), request: { cause: leaderTransfer.cause } });
+    loop.deliver({ kind: "cancel_request", call: randomUUID(), request: { cause: leaderTransfer.cause } });
   const call = randomUUID();
   const request = {
     to: null,

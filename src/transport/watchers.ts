@@ -52,7 +52,7 @@ export class Watchers {
   /**
    * Returns false if there are too many subscribers. A peer's new stream replaces its old one, which may be half-open.
    * A node that keeps presenting new incarnations displaces only its own streams.
-   * @param place the subscriber's address. Duplicate instances get separate streams, or they would keep ending each
+   * @param origin the subscriber's address. Duplicate instances get separate streams, or they would keep ending each
    * other's.
    */
   add({ node, incarnation }: Pick<Sender, "node" | "incarnation">, stream: Stream, origin = ""): boolean {

@@ -75,7 +75,7 @@ export class Retention {
     const freeBytes = quantizeBytes(free);
     // A witness is never a candidate, so elections ignore its disk space.
     if (freeBytes !== this.reportedBytes)
-      this.options.report({ kind: "room_seen", diskSpace: { freeBytes, lacking: false } });
+      this.options.report({ kind: "disk_space_observed", diskSpace: { freeBytes, lacking: false } });
     this.reportedBytes = freeBytes;
     const isLow = free < LOW_SPACE_BYTES;
     const text =

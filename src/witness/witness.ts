@@ -165,7 +165,7 @@ export class Witness implements PostgresPort {
       position,
       rulesets: parseStoredRulesets(wal.storedRulesets),
       systemIdentifier: wal.systemIdentifier,
-      clientAccess: "shut" as const,
+      clientAccess: "closed" as const,
       walFrom: wal.from,
       rejoinOptions: { bytes: null, noRewind: NO_DATABASE },
     };

@@ -62,7 +62,7 @@ export class PostgresModel {
   primary: Term | null = null;
   receiver: { readonly leader: NodeId; readonly term: Term } | null = null;
   streaming = false;
-  door: "open" | "shut" = "shut";
+  door: "open" | "closed" = "closed";
   names = "";
   /** The restart record that a sidecar left for its successor, with the lease expiry. */
   left: RestartRecord | null = null;
@@ -146,7 +146,7 @@ export class PostgresModel {
     this.primary = null;
     this.receiver = null;
     this.streaming = false;
-    this.door = "shut";
+    this.door = "closed";
     this.senders.clear();
   }
 
@@ -267,11 +267,11 @@ export class PostgresModel {
       case "write_record":
         return { kind: "record_written", op, lsn: this.write(action) };
       case "set_door":
-        this.door = action.open ? "open" : "shut";
-        return { kind: "door_set", op, open: action.open };
+        this.door = action.open ? "open" : "closed";
+        return { kind: "client_access_set", op, open: action.open };
       case "drain":
-        this.door = "shut";
-        return { kind: "door_set", op, open: false };
+        this.door = "closed";
+        return { kind: "client_access_set", op, open: false };
       case "set_names":
         this.names = action.syncStandbyNames;
         this.foreignNames = null;
@@ -408,7 +408,7 @@ export class PostgresModel {
     this.slots = new Map(action.followers.map((f) => [f.id, f.incarnation]));
     this.names = action.syncStandbyNames;
     this.foreignNames = null;
-    this.door = "shut";
+    this.door = "closed";
     this.primary = action.term;
     this.append(action.term, {});
     return { kind: "promoted", op, history: this.history, systemIdentifier: this.system ?? "?" };

@@ -191,7 +191,7 @@ export class Script {
         first().loop?.deliver({ kind: "postgres", report: { kind: "exited", reason: "killed by the script" } });
         return this.world.settle();
       case "rulesets-gone":
-        first().loop?.deliver({ kind: "postgres", report: { kind: "records_seen", records: [] } });
+        first().loop?.deliver({ kind: "postgres", report: { kind: "records_observed", records: [] } });
         return this.world.settle();
       case "drop-rulesets": {
         const { postgres } = first();
@@ -214,7 +214,7 @@ export class Script {
         const target = args[0] === "leader" ? newestLeader(this.world) : first();
         const now = target.loop === null ? undefined : reportedRuleset(target.loop.state);
         const request = parseChange(args.slice(2).join(" "), now);
-        target.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request });
+        target.loop?.deliver({ kind: "change_ruleset", call: args[1] ?? "", request });
         return this.world.settle();
       }
       case "switchover":
@@ -241,18 +241,22 @@ export class Script {
       case "cancel": {
         const target = args[0] === "leader" ? newestLeader(this.world) : first();
         const cause = args.length > 2 ? args.slice(2).join(" ") : null;
-        target.loop?.deliver({ kind: "cancel_order", call: args[1] ?? "", request: { cause } });
+        target.loop?.deliver({ kind: "cancel_request", call: args[1] ?? "", request: { cause } });
         return this.world.settle();
       }
       case "cohort": {
         const target = args[0] === "leader" ? newestLeader(this.world) : first();
         const request = { ...parseMembershipChange(args.slice(2)), policy: null, members: [], dryRun: false };
-        target.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request });
+        target.loop?.deliver({ kind: "change_ruleset", call: args[1] ?? "", request });
         return this.world.settle();
       }
       case "rules": {
         const target = args[0] === "leader" ? newestLeader(this.world) : first();
-        target.loop?.deliver({ kind: "change_rules", call: args[1] ?? "", request: parseRulesetChange(args.slice(2)) });
+        target.loop?.deliver({
+          kind: "change_ruleset",
+          call: args[1] ?? "",
+          request: parseRulesetChange(args.slice(2)),
+        });
         return this.world.settle();
       }
       case "poolers":
@@ -371,17 +375,20 @@ export class Script {
           pending: name === "none" ? [] : [{ name, from, to }],
           held: [],
         };
-        first().loop?.deliver({ kind: "postgres", report: { kind: "settings_seen", settings } });
+        first().loop?.deliver({ kind: "postgres", report: { kind: "settings_observed", settings } });
         return world.settle();
       }
       case "free": {
         const freeBytes = Number(args[1]) * 2 ** 20;
         const room = { freeBytes, lacking: freeBytes < 32 * 2 ** 20 };
-        first().loop?.deliver({ kind: "postgres", report: { kind: "room_seen", diskSpace: room } });
+        first().loop?.deliver({ kind: "postgres", report: { kind: "disk_space_observed", diskSpace: room } });
         return world.settle();
       }
       case "cannot-follow": {
-        first().loop?.deliver({ kind: "postgres", report: { kind: "reach_seen", unreached: args.slice(1) } });
+        first().loop?.deliver({
+          kind: "postgres",
+          report: { kind: "reachability_observed", unreached: args.slice(1) },
+        });
         return world.settle();
       }
       case "takes":

@@ -41,7 +41,7 @@ export function inspectUnmanaged(world: World): void {
       return [{ node: id, digest: sample.digest, result }];
     });
     const { unadopted } = unmanagedReport(postgres, compared);
-    if (unadopted !== undefined) loop.deliver({ kind: "postgres", report: { kind: "unadopted_seen", unadopted } });
+    if (unadopted !== undefined) loop.deliver({ kind: "postgres", report: { kind: "unmanaged_observed", unadopted } });
   }
   world.settle();
 }

@@ -69,7 +69,7 @@ describe("client routing by core state", () => {
 
   test("an established leader that rejects clients, or whose PostgreSQL is stopped or unresponsive", () => {
     const leadership = { leading: leading("established") };
-    expect(serves(stateOf(leadership, { ...UP, clientAccess: "shut" }))).toBe("--");
+    expect(serves(stateOf(leadership, { ...UP, clientAccess: "closed" }))).toBe("--");
     expect(serves(stateOf(leadership, { ...UP, process: "stopped" }))).toBe("--");
     expect(serves(stateOf(leadership, UP), 60_000)).toBe("--");
     expect(serves(stateOf({ ...leadership, stopping: true }, UP))).toBe("--");
@@ -117,7 +117,7 @@ describe("client routing by core state", () => {
     expect(serves(stateOf({}, { ...UP, receiver: RECEIVER }))).toBe("-r");
     expect(serves(stateOf({}, { ...UP, finalPosition: FINAL_POSITION }))).toBe("-r");
     expect(serves(stateOf({}, UP))).toBe("--");
-    expect(serves(stateOf({}, { ...UP, receiver: RECEIVER, clientAccess: "shut" }))).toBe("--");
+    expect(serves(stateOf({}, { ...UP, receiver: RECEIVER, clientAccess: "closed" }))).toBe("--");
     expect(serves(stateOf({ leading: leading("promoting") }, { ...UP, finalPosition: FINAL_POSITION }))).toBe("--");
   });
 });

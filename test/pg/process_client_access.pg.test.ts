@@ -49,7 +49,7 @@ describe("client access", () => {
   }
 
   it("rejects clients until it is opened, and then accepts them", async () => {
-    expect(await probe({ host: "127.0.0.1", port: instance.port }, 60_000)).toEqual({ kind: "shut" });
+    expect(await probe({ host: "127.0.0.1", port: instance.port }, 60_000)).toEqual({ kind: "closed" });
     await expect(instance.client()).rejects.toThrow(/pg_hba.conf/);
     await openClientAccess(accessOptions());
     const client = await instance.client();
@@ -110,7 +110,7 @@ describe("client access", () => {
       deadlineMs: 300,
     };
     await expect(openClientAccess(broken)).rejects.toThrow(broken.hbaFile);
-    expect(await probe(accessOptions().target, 60_000)).toEqual({ kind: "shut" });
+    expect(await probe(accessOptions().target, 60_000)).toEqual({ kind: "closed" });
   });
 
   it("reports a frozen session that it could not terminate, which fencing then kills", async () => {

@@ -80,7 +80,7 @@ describe("an emergency fence does not wait for other operations", () => {
     postgres.permitPromotion(1);
     postgres.perform(2, { kind: "write_record", term, record, effectiveRecords: [], founding: true, cause: "a test" });
     postgres.perform(3, { kind: "set_door", open: true });
-    await reported("client access to open", (r) => r.kind === "door_set");
+    await reported("client access to open", (r) => r.kind === "client_access_set");
 
     const processes = listByDataDir(dataDir);
     const pids = new Set(processes.map(({ pid }) => pid));
@@ -107,7 +107,7 @@ describe("an emergency fence does not wait for other operations", () => {
     expect(reports.find(ended(6))).toMatchObject({
       kind: "revoked",
       position: { timeline: term },
-      clientAccess: "shut",
+      clientAccess: "closed",
     });
   });
 });

@@ -28,7 +28,7 @@ describe("the sidecar's sessions on PostgreSQL", () => {
       warn: (text) => warnings.push(text),
     });
     postgres.on("gone", (reason) => exitReasons.push(reason));
-    postgres.on("heard", (isReachable) => reachability.push(isReachable));
+    postgres.on("reachable", (isReachable) => reachability.push(isReachable));
     await instance.promote(postgres.session);
   });
   afterAll(async () => {

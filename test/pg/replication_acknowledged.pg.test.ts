@@ -69,7 +69,7 @@ describe("commit acknowledgement", () => {
     await n1.promote(2n, { names: syncStandbyNamesOf([n2], 2n), followers: ["n2"] });
     await n2.follow(n1, 2n);
     const strict = 'ANY 1 ("quorate_nobody")';
-    expect(await applyNames(strict)).toMatchObject({ kind: "in_force" });
+    expect(await applyNames(strict)).toMatchObject({ kind: "applied" });
     const client = await n1.connect();
     let acknowledged = false;
     const waiting = client.query("create table public.late(i int)").then(() => {
@@ -81,7 +81,7 @@ describe("commit acknowledgement", () => {
       return waits.length === 1 && walsenders[0]?.flushLsn === flushLsn;
     });
     expect(acknowledged).toBe(false);
-    expect(await applyNames(syncStandbyNamesOf([n2], 2n))).toMatchObject({ kind: "in_force" });
+    expect(await applyNames(syncStandbyNamesOf([n2], 2n))).toMatchObject({ kind: "applied" });
     await waiting;
     await client.close();
   });
@@ -119,7 +119,7 @@ describe("commit acknowledgement", () => {
       process.kill(frozen, "SIGCONT");
     }
     await n1.write("create table public.t(i int)");
-    expect(await applyNames(after, before)).toEqual({ kind: "in_force" });
+    expect(await applyNames(after, before)).toEqual({ kind: "applied" });
     await n1.write("insert into public.t values (1)");
     expect(await walsenderOf("n2@2"), "no connection was terminated").toBe(frozen);
   });

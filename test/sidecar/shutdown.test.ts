@@ -43,7 +43,7 @@ test("a leader that is shutting down cancels a switchover that is still waiting"
   };
   await switchOverBeforeShutdown({ loop: loop as unknown as Loop, clock: new SystemClock() });
   expect(delivered).toMatchObject([
-    { kind: "cancel_order", request: { cause: "a new disk" } },
+    { kind: "cancel_request", request: { cause: "a new disk" } },
     { kind: "switchover", request: { to: null, force: true } },
   ]);
 });

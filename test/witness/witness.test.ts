@@ -47,7 +47,7 @@ it("keeps running but does not vote if a newer version wrote the stored rulesets
     keepBytes: 2 ** 32,
     holdRoom: () => Promise.resolve(),
     report: (report) => {
-      if (report.kind !== "room_seen") reports.push(report);
+      if (report.kind !== "disk_space_observed") reports.push(report);
       events.emit(report.kind);
     },
     troubles: () => undefined,

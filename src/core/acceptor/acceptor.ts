@@ -269,7 +269,7 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
     // A term has only one leader (docs/development/protocol.md#i3), and this request names a second.
     return reply("already_follows", `${ctx.self} is following ${following.leader} in term ${request.term}`);
   }
-  if (ctx.postgres.data === "unadopted")
+  if (ctx.postgres.data === "unmanaged")
     return reply("not_ready", `${ctx.self} has existing PostgreSQL data that has not been adopted`);
   if (hasLostData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged") {
     return reply(

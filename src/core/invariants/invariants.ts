@@ -62,7 +62,7 @@ export function checkInvariants(before: State, after: State): void {
   // I10: a leader accepts clients only once it is established. A candidate may still accept them as a standby, because
   // the promotion closes client access as its first step.
   if (leading !== null && leading.stage !== "established" && leading.stage !== "promoting")
-    assert(postgres.clientAccess === "shut", "I10: client access is open before the leader is established");
+    assert(postgres.clientAccess === "closed", "I10: client access is open before the leader is established");
   assert(
     postgres.data !== "rewind_incomplete" || durable.nonVoter,
     "a node is a voter although its rewind is incomplete",

@@ -42,7 +42,7 @@ export function onCheckpointed(ctx: StepContext, op: OpId): void {
 /** The promotion is complete and verified. Followers may connect, and the first record is written next. */
 export function onPromoted(ctx: StepContext, history: NonNullable<Leading["history"]>, systemIdentifier: string): void {
   const { leading } = ctx.volatile;
-  ctx.setPostgres({ data: "present", process: "running", clientAccess: "shut" });
+  ctx.setPostgres({ data: "present", process: "running", clientAccess: "closed" });
   if (leading === null || leading.stage !== "promoting") return;
   assert(history.timeline === leading.term, `promoted to timeline ${history.timeline} in term ${leading.term}`);
   updateLeading(ctx, { stage: "writing", history, systemIdentifier, promotedMs: ctx.nowMs });
@@ -211,7 +211,7 @@ export function advanceLeader(ctx: StepContext): void {
   // During a switchover, the leader only maintains `synchronous_standby_names` (I6).
   if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);
   if (leading.stage !== "established") return;
-  if (postgres.clientAccess === "shut") {
+  if (postgres.clientAccess === "closed") {
     // A failed follower in `synchronous_standby_names` would stall the first commits.
     applySyncStandbyNames(ctx);
     if (ctx.volatile.postgres.op !== null) return;

@@ -21,7 +21,7 @@ export interface HandoverRequest {
   readonly cause: string;
   /** Switchover only: terminate long-running transactions instead of refusing the request. */
   readonly force?: boolean;
-  /** Failover only: permanently lost members without which no leader can be elected. */
+  /** Failover only: force-removes permanently lost members without which no leader can be elected. */
   readonly giveUp?: ForceRemoveRequest;
 }
 
@@ -217,12 +217,14 @@ export interface CancelRequest {
 }
 
 export interface CancelResult {
+  /** One entry per request that was in progress. */
   readonly orders: readonly CancelOutcome[];
 }
 
 export interface CancelOutcome {
   /** Description of the request and its reason, for display. */
   readonly order: string;
+  /** Whether the request was cancelled. */
   readonly takenBack: boolean;
   /** Why the request continues; empty if it was cancelled. */
   readonly reason: string;

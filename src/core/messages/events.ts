@@ -41,7 +41,7 @@ export type Event =
   /** A timer expired. */
   | { readonly kind: "tick"; readonly lateMs?: number }
   /** The first event of a sidecar that started while PostgreSQL was running. */
-  | { readonly kind: "found"; readonly postgres: RunningPostgres }
+  | { readonly kind: "running_server"; readonly postgres: RunningPostgres }
   | { readonly kind: "peer_status"; readonly peer: NodeId; readonly status: NodeStatus }
   | { readonly kind: "peer_lost"; readonly peer: NodeId; readonly reason: string; readonly refused: boolean }
   | { readonly kind: "recruit"; readonly call: string; readonly from: Sender; readonly request: RecruitRequest }
@@ -84,9 +84,9 @@ export type Event =
   /** An operator pauses or resumes elections. Any node accepts this request. */
   | { readonly kind: "set_pause"; readonly call: string; readonly paused: boolean }
   /** An operator requests a ruleset change. Only an established leader performs it. */
-  | { readonly kind: "change_rules"; readonly call: string; readonly request: RulesetChangeRequest }
+  | { readonly kind: "change_ruleset"; readonly call: string; readonly request: RulesetChangeRequest }
   /** An operator cancels a request that is in progress on this node. */
-  | { readonly kind: "cancel_order"; readonly call: string; readonly request: CancelRequest }
+  | { readonly kind: "cancel_request"; readonly call: string; readonly request: CancelRequest }
   /** The poolers connected to this node. Sent whenever they or their responses change. */
   | { readonly kind: "poolers"; readonly poolers: readonly Pooler[] }
   /** The sidecar shuts down, and fences PostgreSQL first. */

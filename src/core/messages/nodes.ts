@@ -83,7 +83,7 @@ export interface PeerRecord extends PromiseRecord {
  */
 export interface Relocation extends PromiseRecord {
   readonly number: number;
-  /** See `NodeConfig.place`. */
+  /** The location of the state directory. See `NodeConfig.place`. */
   readonly place: string;
 }
 
@@ -307,10 +307,11 @@ export interface NodeStatus extends Findings {
   readonly knowsWitnesses?: boolean;
   /** Set if this node is a witness. */
   readonly witness?: WitnessWal;
+  /** An unmanaged PostgreSQL server, which is waiting to be adopted. */
   readonly unadopted?: UnmanagedPostgres;
-  /** Absent if there are none. */
+  /** Detected problems. Absent if there are none. */
   readonly troubles?: readonly Problem[];
-  /** Absent before the first disk check, and from earlier versions. */
+  /** Free disk space. Absent before the first disk check, and from earlier versions. */
   readonly room?: DiskSpace;
   /** Nodes that this node could not follow, because it cannot log in to their servers. Absent if there are none. */
   readonly unreached?: readonly NodeId[];

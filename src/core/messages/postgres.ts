@@ -75,6 +75,7 @@ export type PostgresAction =
       readonly syncStandbyNames: string;
       /** The followers whose slots are created before any of them connects. All other slots are dropped. */
       readonly followers: readonly NodeIdentity[];
+      /** This term bootstraps the cluster. */
       readonly founding: boolean;
     }
   /** Write a ruleset record. The bootstrap record creates the roles and the schema in the same transaction. */
@@ -87,11 +88,13 @@ export type PostgresAction =
        * same transaction.
        */
       readonly effectiveRecords: readonly RulesetRecord[];
+      /** This term bootstraps the cluster. */
       readonly founding: boolean;
       /** Bootstrap from existing data: the superuser keeps its password. */
       readonly adopted?: true;
       readonly cause: string;
     }
+  /** Opens or closes client access. The name appears in logs. */
   | { readonly kind: "set_door"; readonly open: boolean }
   /**
    * Leader only: reject new clients, and terminate each session once it has no commit waiting for the quorum. Followers
@@ -168,7 +171,7 @@ export type LeaderReport =
   /**
    * Unsolicited: the newest records in the leader's ruleset table, oldest first. Empty if a user has dropped the table.
    */
-  | { readonly kind: "records_seen"; readonly records: readonly RulesetRecord[] }
+  | { readonly kind: "records_observed"; readonly records: readonly RulesetRecord[] }
   | { readonly kind: "followers_set"; readonly op: OpId }
   /** Unsolicited: the passwords have changed. The passwords themselves never reach the core. */
   | { readonly kind: "passwords_changed" };
@@ -185,7 +188,7 @@ export type ServerReport =
       readonly position: Position;
       readonly rulesets: readonly RulesetRecord[];
       readonly systemIdentifier: string;
-      readonly clientAccess: "open" | "shut";
+      readonly clientAccess: "open" | "closed";
       /**
        * A partial record follows the position, and its remainder would be in a later segment. PostgreSQL requests that
        * segment from every leader (docs/development/protocol.md#partial-wal-records).
@@ -206,7 +209,7 @@ export type ServerReport =
       readonly walFrom?: Lsn;
     }
   | { readonly kind: "following"; readonly op: OpId }
-  | { readonly kind: "door_set"; readonly op: OpId; readonly open: boolean }
+  | { readonly kind: "client_access_set"; readonly op: OpId; readonly open: boolean }
   | { readonly kind: "names_set"; readonly op: OpId }
   | { readonly kind: "cloned"; readonly op: OpId; readonly position: Position; readonly systemIdentifier: string }
   | {
@@ -233,17 +236,17 @@ export type ServerReport =
   /** Unsolicited: replay has finished after an unreplayed `revoked`. */
   | { readonly kind: "replay_ended" }
   /** Unsolicited, on every change: the settings that are pending a restart. */
-  | { readonly kind: "settings_seen"; readonly settings: ObservedSettings }
+  | { readonly kind: "settings_observed"; readonly settings: ObservedSettings }
   /** Unsolicited, on every change: all problems of this node. */
-  | { readonly kind: "troubles_seen"; readonly problems: readonly Problem[] }
+  | { readonly kind: "problems_observed"; readonly problems: readonly Problem[] }
   /** Unsolicited, on every change: the free disk space of this node. */
-  | { readonly kind: "room_seen"; readonly diskSpace: DiskSpace }
+  | { readonly kind: "disk_space_observed"; readonly diskSpace: DiskSpace }
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
-  | { readonly kind: "reach_seen"; readonly unreached: readonly NodeId[] }
+  | { readonly kind: "reachability_observed"; readonly unreached: readonly NodeId[] }
   /** Unsolicited: a new inspection of an unmanaged server. */
-  | { readonly kind: "unadopted_seen"; readonly unadopted: UnmanagedPostgres }
+  | { readonly kind: "unmanaged_observed"; readonly unadopted: UnmanagedPostgres }
   /** Unsolicited, on every change: the results of the informational checks on the primary. */
-  | { readonly kind: "found"; readonly findings: Partial<Findings> }
+  | { readonly kind: "findings"; readonly findings: Partial<Findings> }
   /** Unsolicited: the postmaster has exited, or the sidecar's session ended and a new one could not be opened. */
   | { readonly kind: "exited"; readonly reason: string }
   /** Unsolicited: all children of the exited postmaster have exited too, so no client is being served. */
@@ -286,7 +289,7 @@ export interface RunningPostgres {
   readonly postmasterPid: number;
   readonly systemIdentifier: string;
   /** As a connecting client would experience it. */
-  readonly clientAccess: "open" | "shut";
+  readonly clientAccess: "open" | "closed";
   /** The history of the timeline that it writes or receives. */
   readonly history: History;
   readonly flushLsn: Lsn;

@@ -301,7 +301,7 @@ export function onSwitchoverPoll(ctx: StepContext, observation: Observation): vo
     leaderTransfer === null ||
     leaderTransfer.stage !== "draining" ||
     !isSwitchingOver(ctx) ||
-    ctx.postgres.clientAccess !== "shut"
+    ctx.postgres.clientAccess !== "closed"
   )
     return;
   const looks = Math.min(leaderTransfer.polls + 1, POLLS_NEEDED);

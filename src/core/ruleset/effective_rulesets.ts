@@ -36,6 +36,7 @@ export interface RulesetProposal {
   readonly number: RulesetNumber;
   readonly ruleset: Ruleset;
   readonly writtenBy: NodeId;
+  /** The force-removed nodes. */
   readonly givenUp?: readonly NodeIdentity[];
 }
 

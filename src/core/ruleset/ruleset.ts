@@ -29,7 +29,7 @@ export interface Member {
 /** The members and the durability policy. */
 export interface Ruleset {
   readonly policy: Policy;
-  /** Sorted by id. */
+  /** The members, sorted by id. */
   readonly cohort: readonly Member[];
 }
 

@@ -114,7 +114,7 @@ function resumeAsLeader(ctx: StepContext, server: RunningPostgres, primary: Runn
       `the newest ruleset is not the last one decided in term ${promise.term}`,
     );
   // A term in which client access was closed for a switchover never resumes.
-  if (server.clientAccess === "shut")
+  if (server.clientAccess === "closed")
     return reattachBlocker(
       "clients_rejected",
       "the server rejects client connections: a switchover was in progress, or client access had not been opened yet",

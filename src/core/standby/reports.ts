@@ -20,8 +20,8 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "following":
     case "names_set":
       return;
-    case "door_set":
-      ctx.setPostgres({ clientAccess: report.open ? "open" : "shut" });
+    case "client_access_set":
+      ctx.setPostgres({ clientAccess: report.open ? "open" : "closed" });
       return;
     case "cloned":
       onCloned(ctx, report);
@@ -44,23 +44,23 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       // Stopping replication again reads the rulesets as of the final position.
       if (ctx.postgres.finalPosition?.replayLsn != null) ctx.setPostgres({ finalPosition: null });
       return;
-    case "settings_seen":
+    case "settings_observed":
       ctx.setPostgres({ settings: report.settings });
       return;
-    case "troubles_seen":
+    case "problems_observed":
       ctx.setPostgres({ troubles: report.problems });
       return;
-    case "room_seen":
+    case "disk_space_observed":
       ctx.setPostgres({ room: report.diskSpace });
       return;
-    case "reach_seen":
+    case "reachability_observed":
       ctx.setPostgres({ unreached: report.unreached });
       return;
-    case "unadopted_seen":
+    case "unmanaged_observed":
       // The last inspection may be reported after the recruitment that took over the server.
-      if (ctx.postgres.data === "unadopted") ctx.setPostgres({ unadopted: report.unadopted });
+      if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unadopted: report.unadopted });
       return;
-    case "found":
+    case "findings":
       ctx.setPostgres({ findings: { ...ctx.postgres.findings, ...report.findings } });
       return;
     case "fenced":
@@ -173,9 +173,9 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
 }
 
 /** Leaves a data directory untouched and unreported if its system identifier differs from the one in the state file. */
-function quarantine(ctx: StepContext, found: string): void {
+function quarantine(ctx: StepContext, actual: string): void {
   const reason =
-    `the data directory has system identifier ${found}, expected ` +
+    `the data directory has system identifier ${actual}, expected ` +
     `${ctx.durable.systemIdentifier ?? "that of this node's data"}. Hint: restore the correct data directory.`;
   ctx.setPostgres({
     data: "wrong_system_id",
@@ -183,7 +183,7 @@ function quarantine(ctx: StepContext, found: string): void {
     ...NOT_STREAMING,
     fault: reason,
   });
-  ctx.logEvent("error", "foreign_data", reason, { found, expected: ctx.durable.systemIdentifier });
+  ctx.logEvent("error", "foreign_data", reason, { found: actual, expected: ctx.durable.systemIdentifier });
 }
 
 function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "cloned" }>): void {

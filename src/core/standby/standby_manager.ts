@@ -47,7 +47,7 @@ export function manageStandby(ctx: StepContext): void {
   if (!hasPassed(ctx, postgres.retryAtMs)) return;
   if (delaysRestart(ctx)) return;
   const { following } = volatile;
-  if (postgres.data === "wrong_system_id" || postgres.data === "unadopted") return;
+  if (postgres.data === "wrong_system_id" || postgres.data === "unmanaged") return;
   if (postgres.data === "rewind_incomplete") {
     if (following?.ready != null) cloneOrSwap(ctx, following);
     return;
@@ -351,7 +351,7 @@ function describeUnavailableWal(local: FinalPosition | null): string {
 function finishRejoin(ctx: StepContext): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;
-  if (postgres.clientAccess === "shut" && ctx.config.witness !== true) {
+  if (postgres.clientAccess === "closed" && ctx.config.witness !== true) {
     ctx.operate({ kind: "set_door", open: true }, postgres.receiver.term);
     return;
   }

@@ -98,6 +98,7 @@ export interface Proposal {
   readonly ruleset: Ruleset;
   /** The newest proposal that this recruitment proved void, or null. */
   readonly voids: RulesetNumber | null;
+  /** This proposal bootstraps the cluster. */
   readonly founding: boolean;
   readonly recruited: readonly NodeId[];
   /** Set if this proposal force-removes nodes: all nodes ever force-removed. */

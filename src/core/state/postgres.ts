@@ -30,14 +30,14 @@ export interface LocalPostgres {
    * - `wrong_system_id`: the system identifier differs from the state file. The directory is left untouched.
    * - `rewind_incomplete`: a rewind started and is not known to have succeeded. The data has no valid position,
    *   PostgreSQL is never started on it, and only a clone replaces it.
-   * - `unadopted`: no sidecar created the data. It is left untouched until an operator adopts it.
+   * - `unmanaged`: no sidecar created the data. It is left untouched until an operator adopts it.
    * - `wal_damaged`: the last start failed because of damaged WAL, so the position is unknown
-   *   (`keeper/damaged_wal.ts`).
+   *   (`standby/damaged_wal.ts`).
    */
-  readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unadopted" | "wal_damaged";
-  /** Set while `data` is `wal_damaged`. */
+  readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unmanaged" | "wal_damaged";
+  /** The unmanaged server. Set while `data` is `wal_damaged`. */
   readonly walDamage: WalDamage | null;
-  /** Set while `data` is `unadopted`. */
+  /** The unmanaged server. Set while `data` is `unmanaged`. */
   readonly unadopted: UnmanagedPostgres | null;
   readonly process: "stopped" | "running";
   /**
@@ -63,10 +63,10 @@ export interface LocalPostgres {
   readonly streaming: boolean;
   /** As of the last poll. */
   readonly receiverBusy: boolean;
-  readonly clientAccess: "shut" | "open";
+  readonly clientAccess: "closed" | "open";
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
   readonly retryAtMs: number;
-  /** The latest time at which a failed primary is restarted. See `delaysRestart` in `keeper/standby_manager.ts`. */
+  /** The latest time at which a failed primary is restarted. See `delaysRestart` in `standby/standby_manager.ts`. */
   readonly restartAtMs: number;
   readonly failures: number;
   readonly fault: string | null;
@@ -85,8 +85,9 @@ export interface LocalPostgres {
   readonly observing: string;
   /** Settings pending a restart, from the running process or an earlier one. */
   readonly settings: ObservedSettings | null;
+  /** Detected problems. */
   readonly troubles: readonly Problem[];
-  /** Null until the first disk check. */
+  /** Free disk space. Null until the first disk check. */
   readonly room: DiskSpace | null;
   /** Nodes that this node could not follow. */
   readonly unreached: readonly NodeId[];
@@ -124,10 +125,10 @@ export interface Clone {
 export const NOT_STREAMING = Object.freeze({ finalPosition: null, receiver: null, streaming: false });
 
 /** No postmaster is running. */
-export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, clientAccess: "shut" });
+export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, clientAccess: "closed" });
 
 function initialDataState(data: StartupData): LocalPostgres["data"] {
-  if (data.unadopted !== undefined) return "unadopted";
+  if (data.unadopted !== undefined) return "unmanaged";
   return data.rewindIncomplete === true ? "rewind_incomplete" : data.present ? "present" : "absent";
 }
 
@@ -147,7 +148,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     rejoinOptions: null,
     streaming: false,
     receiverBusy: false,
-    clientAccess: "shut",
+    clientAccess: "closed",
     op: null,
     retryAtMs: 0,
     restartAtMs: 0,

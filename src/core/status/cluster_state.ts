@@ -50,6 +50,7 @@ export interface HealthInput {
     readonly role: string;
     readonly term: number | null;
     readonly streaming?: boolean | undefined;
+    /** Detected problems. */
     readonly troubles?: readonly { readonly code?: unknown }[] | null | undefined;
   })[];
 }

@@ -12,6 +12,7 @@ type Labels = Readonly<Record<string, string>>;
 export interface RulesetOutput {
   readonly ruleset: {
     readonly policy?: PolicyOutput | undefined;
+    /** The members. */
     readonly cohort: readonly string[];
     /** Absent in responses from earlier versions, whose policies use no labels. */
     readonly members?: readonly { readonly id: string; readonly labels: Labels; readonly lead: boolean }[] | undefined;

@@ -47,7 +47,7 @@ export function sampleTriggerKey(state: State): string {
   return [known?.leader, known?.term, stage, ...waits].join(" ");
 }
 
-/** @param sights oldest first. */
+/** @param samples oldest first. */
 export function appendSample(samples: readonly StatusSample[], sample: StatusSample): readonly StatusSample[] {
   // Also drop samples from the future, in case the clock was set back.
   const kept = samples.filter(({ at_ms: atMs }) => atMs > sample.at_ms - SAMPLE_RETENTION_MS && atMs < sample.at_ms);

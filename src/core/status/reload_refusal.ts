@@ -10,7 +10,7 @@ export interface ReloadClusterStatus {
 
 /**
  * Returns why this node's sidecar should not restart now, or null. Only a restart on the leader can interrupt writes.
- * @param anew why PostgreSQL would also restart; null if it keeps running.
+ * @param restartReason why PostgreSQL would also restart; null if it keeps running.
  */
 export function checkReloadSafety(
   status: ReloadClusterStatus,

@@ -31,7 +31,7 @@ export function flushedPositionOf(ctx: StepContext): FinalPosition | null {
   // this node.
   if (postgres.data === "rewind_incomplete" || postgres.data === "wal_damaged") return NO_WAL;
   if (postgres.op !== null) return null;
-  if (postgres.data === "unadopted") return null;
+  if (postgres.data === "unmanaged") return null;
   if (postgres.data !== "present") return NO_WAL;
   return postgres.finalPosition;
 }
@@ -71,7 +71,7 @@ export function postgresState(state: State): PostgresState {
   if (postgres.process === "running") return "running";
   if (postgres.data === "absent") return hasLostData(state) ? "failed" : "stopped";
   // Earlier versions do not count a node whose PostgreSQL is starting. This keeps them from treating the node as empty.
-  if (postgres.data === "unadopted") return "starting";
+  if (postgres.data === "unmanaged") return "starting";
   if (postgres.failures >= 3 || postgres.data === "wal_damaged") return "failed";
   return postgres.op !== null || neverStarted(state) ? "starting" : "stopped";
 }

@@ -143,7 +143,7 @@ export class AdoptedPostgres implements PostgresPort {
     if (this.stopped || !this.isUnmanaged) return;
     try {
       const unadopted = await inspect();
-      if (this.isUnmanaged) this.options.report({ kind: "unadopted_seen", unadopted });
+      if (this.isUnmanaged) this.options.report({ kind: "unmanaged_observed", unadopted });
     } catch (error) {
       this.options.warn(`could not inspect the unmanaged PostgreSQL server: ${errorMessage(error)}`, error);
     }

@@ -113,7 +113,7 @@ export class DiskSpaceMonitor {
     options.reportProblems("room", status?.problem ? [status.problem] : []);
     if (status === null) return;
     const text = JSON.stringify(status.room);
-    if (text !== this.lastReported) options.report({ kind: "room_seen", diskSpace: status.room });
+    if (text !== this.lastReported) options.report({ kind: "disk_space_observed", diskSpace: status.room });
     this.lastReported = text;
   }
 

@@ -64,7 +64,7 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     lastTableProblem = problem;
     // A damaged table counts as empty, so the leader rewrites its records.
     if (read.kind !== "unreadable" && read.kind !== "locked")
-      report({ kind: "records_seen", records: read.kind === "rows" ? read.rows : [] });
+      report({ kind: "records_observed", records: read.kind === "rows" ? read.rows : [] });
     await leaderships.record(instance);
     await unlogged.check(instance).catch((error: unknown) => warn("could not count unlogged tables", error));
   };

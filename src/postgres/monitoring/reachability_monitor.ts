@@ -74,7 +74,7 @@ export class ReachabilityMonitor {
       })),
     );
     const unreached = persistent.map(([node]) => node).sort();
-    if (unreached.join() !== this.lastReported) this.options.report({ kind: "reach_seen", unreached });
+    if (unreached.join() !== this.lastReported) this.options.report({ kind: "reachability_observed", unreached });
     this.lastReported = unreached.join();
   }
 }

@@ -118,7 +118,7 @@ export class SettingsMonitor {
     if (this.running.instance() !== instance) return;
     this.last = { instance, loadedAt };
     const text = JSON.stringify(settings);
-    if (text !== this.told) report({ kind: "settings_seen", settings });
+    if (text !== this.told) report({ kind: "settings_observed", settings });
     this.told = text;
   }
 }

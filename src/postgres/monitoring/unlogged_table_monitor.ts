@@ -27,7 +27,7 @@ export class UnloggedTableMonitor {
       // Most databases have none, and checking their files avoids a connection to each.
       if (await mayHaveUnloggedTables(instance.start.dataDir, oid)) tables += await countUnloggedTables(instance, name);
     }
-    if (tables !== this.lastReported) this.report({ kind: "found", findings: { unloggedTables: tables } });
+    if (tables !== this.lastReported) this.report({ kind: "findings", findings: { unloggedTables: tables } });
     this.lastReported = tables;
   }
 }

@@ -18,7 +18,7 @@ const DEADLINE_MS = 5_000;
 
 /** Controls whether the running server accepts client connections, and under which hba lines. */
 export class ClientAccessManager {
-  private currentState: "open" | "shut" = "shut";
+  private currentState: "open" | "closed" = "closed";
   private readonly hba: AcceptedHba;
 
   constructor(
@@ -26,7 +26,7 @@ export class ClientAccessManager {
     private readonly lifecycle: ServerLifecycle,
   ) {
     lifecycle.on("over", () => {
-      this.currentState = "shut";
+      this.currentState = "closed";
     });
     this.hba = new AcceptedHba({
       path: join(resolve(options.start.stateDir), "postgres", "accepted_hba.json"),
@@ -36,12 +36,12 @@ export class ClientAccessManager {
   }
 
   /** Becomes open before the first client can connect, and closed only once that has been verified. */
-  get state(): "open" | "shut" {
+  get state(): "open" | "closed" {
     return this.currentState;
   }
 
   /** Sets the state of a server that the sidecar has reattached to. */
-  adopt(currentState: "open" | "shut"): void {
+  adopt(currentState: "open" | "closed"): void {
     this.currentState = currentState;
   }
 
@@ -62,7 +62,7 @@ export class ClientAccessManager {
     const instance = this.lifecycle.requireInstance();
     const { session, observer } = instance;
     await closeClientAccess({ ...this.optionsFor(instance), session, spare: [observer.backendPid], walsenders });
-    this.currentState = "shut";
+    this.currentState = "closed";
   }
 
   /** Closes client access on a leader during a switchover. Its followers keep streaming. */
@@ -70,7 +70,7 @@ export class ClientAccessManager {
     const instance = this.lifecycle.requireInstance();
     const { session, observer } = instance;
     await drain({ ...this.optionsFor(instance), deadlineMs, session, spare: [observer.backendPid] });
-    this.currentState = "shut";
+    this.currentState = "closed";
   }
 
   /**
@@ -79,7 +79,7 @@ export class ClientAccessManager {
    */
   async refreshHba(): Promise<void> {
     const { instance } = this.lifecycle;
-    if (instance === null || this.currentState === "shut") return;
+    if (instance === null || this.currentState === "closed") return;
     const common = this.optionsFor(instance);
     const hba = { ...common.hba, userLines: await this.userLines(instance) };
     if ((await readFile(common.hbaFile, "utf8")) !== hbaContent({ ...hba, clientAccess: "open" }))

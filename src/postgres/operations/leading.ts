@@ -147,7 +147,7 @@ export class Leading {
       locale,
       ...(walSegmentSizeMb === undefined ? {} : { walSegmentSizeMb }),
     });
-    reportProblems("letters", problems);
+    reportProblems("locale", problems);
     for (const { text } of problems) warn(text, null);
     if (movedTo !== null) warn(`moved a data directory that this node did not create to ${movedTo}`, null);
     return (await this.following.revoke()).position;

@@ -15,9 +15,9 @@ import type { FoundInstance } from "./find_running.js";
 
 /**
  * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
- * when all state about the previous instance becomes invalid, and forwards `heard` from the running instance.
+ * when all state about the previous instance becomes invalid, and forwards `reachable` from the running instance.
  */
-export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; heard: [boolean] }> {
+export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; reachable: [boolean] }> {
   private running: Instance | null = null;
   private promoted = false;
   /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
@@ -96,9 +96,9 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; he
 
   private watch(instance: Instance): void {
     this.running = instance;
-    this.emit("heard", true);
-    instance.on("heard", (isReachable) => {
-      if (this.running === instance) this.emit("heard", isReachable);
+    this.emit("reachable", true);
+    instance.on("reachable", (isReachable) => {
+      if (this.running === instance) this.emit("reachable", isReachable);
     });
     const gone = (reason: string) => {
       if (this.running !== instance) return;

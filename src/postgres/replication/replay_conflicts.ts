@@ -34,7 +34,7 @@ const REPLAY_CONFLICTS = `
   )
   select b.pid as startup_pid, c.pid,
          case when c.pid = any ($1::int[]) or c.state like 'idle%' then pg_terminate_backend(c.pid)
-              else pg_cancel_backend(c.pid) end as told
+              else pg_cancel_backend(c.pid) end as signalled
     from blocked b left join conflicting c on true`;
 
 /**

@@ -29,7 +29,7 @@ export interface SyncNamesOptions {
 
 /** `holdouts` lists walsenders that may still release commits under the previous value. */
 export type NamesOutcome =
-  | { readonly kind: "in_force" }
+  | { readonly kind: "applied" }
   | { readonly kind: "failed"; readonly reason: string; readonly holdouts: readonly string[] };
 
 const POLL_MS = 2;
@@ -51,7 +51,7 @@ export function isBarrier(names: string): boolean {
 /**
  * Changes the value on a running primary. Walsenders reload one at a time, and one with the new value still counts
  * those with the old one, so a mix of both lists could release a commit with too few acks. The value is therefore first
- * set to a barrier that no follower satisfies. The new value follows once no walsender counts. After `in_force`, no
+ * set to a barrier that no follower satisfies. The new value follows once no walsender counts. After `applied`, no
  * commit is released under the old value.
  *
  * @param options.proven the value known to be in effect, or null. It is restored if a walsender fails to load the
@@ -76,7 +76,7 @@ export async function applySyncStandbyNames(
       holdouts,
     );
   }
-  return (await liftBarrier(options, names, deadline)) ? { kind: "in_force" } : notLoaded(options);
+  return (await liftBarrier(options, names, deadline)) ? { kind: "applied" } : notLoaded(options);
 }
 
 type WalsenderNamedRow = { pid: number; application_name: string };
@@ -100,7 +100,7 @@ export async function applySyncStandbyNamesBeforePromotion(
 ): Promise<NamesOutcome> {
   const { session, names, confirmed } = options;
   const { names: current } = await oneRow<SyncNamesRow>(session, SYNC_NAMES);
-  if (confirmed && current === names) return { kind: "in_force" };
+  if (confirmed && current === names) return { kind: "applied" };
   const refused = rejectEmptyValue(names, current);
   if (refused !== null) return refused;
   const deadline = deadlineAfter(options.deadlineMs);
@@ -114,7 +114,7 @@ export async function applySyncStandbyNamesBeforePromotion(
     if (remaining.length > 0) await session.query(TERMINATE_BACKENDS, [remaining.map(({ pid }) => pid)]);
     return remaining.length === 0 || undefined;
   });
-  if (terminated === true) return { kind: "in_force" };
+  if (terminated === true) return { kind: "applied" };
   const holdouts = older.map((row) => row.application_name);
   return failed(
     `could not terminate the replication connections of ${holdouts.join(", ")}. Hint: kill their walsenders.`,

@@ -165,7 +165,7 @@ async function lockTable(session: SqlRunner): Promise<void> {
 
 /** Counts the proposals whose (term, subterm) is among the pairs from $1 and $2. */
 const RULESET_NUMBERS = `
-  select count(distinct (h.term, h.subterm))::integer as found
+  select count(distinct (h.term, h.subterm))::integer as matches
     from unnest($1::bigint[], $2::integer[]) as wanted (term, subterm)
     join quorate.ruleset_history h
       on h.state = 'proposed' and h.term = wanted.term and h.subterm = wanted.subterm`;
@@ -174,7 +174,7 @@ async function containsAll(session: SqlRunner, records: readonly RulesetRecord[]
   const numbers = records.filter(({ state }) => state === "proposed").map(({ number }) => number);
   if (numbers.length === 0) return true;
   const params = [numbers.map(({ term }) => String(term)), numbers.map(({ subterm }) => subterm)];
-  return (await oneRow<{ found: number }>(session, RULESET_NUMBERS, params)).found === numbers.length;
+  return (await oneRow<{ matches: number }>(session, RULESET_NUMBERS, params)).matches === numbers.length;
 }
 
 function asRewritten(record: RulesetRecord): RulesetRow {
@@ -257,11 +257,11 @@ const ROWS_MAX = 16;
 const RULESET_NEWEST = `
   select * from (
     select seq::text, term::text, subterm, state, ruleset::text, written_by, cause,
-           to_regclass('quorate.given_up') is not null as gave_up, seq as place
+           to_regclass('quorate.given_up') is not null as has_force_removed, seq as sort_key
       from quorate.ruleset_history
-     order by place desc
+     order by sort_key desc
      limit ${ROWS_MAX}) as youngest
-   order by place`;
+   order by sort_key`;
 
 /**
  * Reads the newest rows, so that the leader can check that its records still exist. `locked` means that a session held
@@ -314,13 +314,13 @@ type RulesetSelectRow = {
   written_by: string;
   cause: string;
   /** Whether the table of force-removed nodes exists. */
-  gave_up: boolean;
+  has_force_removed: boolean;
 };
 
 /** Returns the JSON as text for the parser to validate, since a user may have changed it. */
 const RULESET_SELECT = `
   select seq::text, term::text, subterm, state, ruleset::text, written_by, cause,
-         to_regclass('quorate.given_up') is not null as gave_up
+         to_regclass('quorate.given_up') is not null as has_force_removed
     from quorate.ruleset_history
    order by quorate.ruleset_history.seq`;
 
@@ -365,7 +365,10 @@ async function read(session: SqlRunner, statement: string): Promise<RulesetsRead
       return { kind: "damaged", reason: `row ${row.seq} of quorate.ruleset_history: ${parsed}` };
     rows.push(parsed);
   }
-  return { kind: "rows", rows: selected.some((row) => row.gave_up) ? await withForceRemoved(session, rows) : rows };
+  return {
+    kind: "rows",
+    rows: selected.some((row) => row.has_force_removed) ? await withForceRemoved(session, rows) : rows,
+  };
 }
 
 /** Whether this session is connected to a different database than the one with the sidecar's tables. */

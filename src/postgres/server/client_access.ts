@@ -19,7 +19,7 @@ import { MIGRATION_DATABASE } from "../sql/migration_state.js";
 import { listClients } from "./client_backends.js";
 
 export interface HbaOptions {
-  readonly clientAccess: "shut" | "open";
+  readonly clientAccess: "closed" | "open";
   readonly superuser: string;
   readonly replicationUser: string;
   /** The lines of `postgres.hba`. If there are none, all clients authenticate with SCRAM. */
@@ -73,7 +73,7 @@ export function hbaContent(options: HbaOptions): string {
   ];
   const userLines = options.userLines ?? [];
   const clientLines =
-    options.clientAccess === "shut"
+    options.clientAccess === "closed"
       ? REJECT_ALL
       : [
           // For pg_rewind, which reads files that this role can stream anyway.
@@ -147,13 +147,13 @@ export async function closeClientAccess(options: CloseClientAccessOptions): Prom
   const untitledCounts = new Map<string, number>();
   // Excludes the configured superuser, since a subscriber using it would receive changes that no quorum has.
   const ours = new Set([SIDECAR_ROLE, options.hba.replicationUser]);
-  await applyClientAccess("shut", options);
+  await applyClientAccess("closed", options);
   let confirmed = false;
   for (;;) {
     if (!confirmed) {
       const probeResult = await probe(options.target, PROBE_TIMEOUT_MS);
-      confirmed = probeResult.kind === "shut";
-      if (!confirmed && deadline.hasPassed()) throw notConfirmedError("shut", options, probeResult);
+      confirmed = probeResult.kind === "closed";
+      if (!confirmed && deadline.hasPassed()) throw notConfirmedError("closed", options, probeResult);
     }
     // Terminate sessions before the change is confirmed, since the probe needs a free connection slot. Repeat
     // afterwards, since an older connection may send its startup packet late and is not in pg_stat_activity until then.
@@ -194,12 +194,12 @@ export async function openClientAccess(options: ClientAccessOptions): Promise<vo
   }
 }
 
-async function applyClientAccess(clientAccess: "shut" | "open", options: ClientAccessOptions): Promise<void> {
+async function applyClientAccess(clientAccess: "closed" | "open", options: ClientAccessOptions): Promise<void> {
   await writeHba(options.hbaFile, { ...options.hba, clientAccess }, options.user);
   const postmaster = identify(options.postmasterPid);
   if (postmaster === null || !signal(postmaster, "SIGHUP")) {
     throw new Error(
-      `could not ${clientAccess === "shut" ? "close" : "open"} client access: postmaster ${options.postmasterPid} is not ` +
+      `could not ${clientAccess === "closed" ? "close" : "open"} client access: postmaster ${options.postmasterPid} is not ` +
         "running",
     );
   }
@@ -207,7 +207,7 @@ async function applyClientAccess(clientAccess: "shut" | "open", options: ClientA
 
 /** A reload with an invalid pg_hba.conf keeps the old rules without failing. Only the probe detects this. */
 function notConfirmedError(
-  clientAccess: "shut" | "open",
+  clientAccess: "closed" | "open",
   options: ClientAccessOptions,
   probeResult: ProbeResponse,
 ): Error {
@@ -216,7 +216,7 @@ function notConfirmedError(
       ? probeResult.reason
       : `PostgreSQL still ${probeResult.kind === "open" ? "accepts" : "rejects"} clients`;
   return new Error(
-    `could not ${clientAccess === "shut" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${detail}. ` +
+    `could not ${clientAccess === "closed" ? "close" : "open"} client access within ${options.deadlineMs} ms: ${detail}. ` +
       `Hint: search the PostgreSQL log for "${options.hbaFile}", and check postgres.hba.`,
   );
 }

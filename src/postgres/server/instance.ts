@@ -30,21 +30,21 @@ const REOPEN_MS = 1_000;
 /** Error codes of a server that is shutting down or has removed its socket. */
 const SHUTDOWN_ERROR_CODES = ["57P03", "ECONNREFUSED", "ENOENT"];
 
-type Purpose = "operations" | "looking";
+type Purpose = "operations" | "observer";
 
 const LOCK_TIMEOUTS_MS: Readonly<Record<Purpose, number>> = {
   /** After this timeout the operation fails and the core retries it. */
   operations: 5_000,
   /** A user's lock on a sidecar table must not delay the observations from which the leader evaluates its quorum. */
-  looking: 50,
+  observer: 50,
 };
 
 /**
  * A running PostgreSQL server with two sidecar sessions, one for operations and one for observation. Emits `gone` once
- * if the server exits unexpectedly. Emits `heard` with false when it appears to be exiting, a few milliseconds before
+ * if the server exits unexpectedly. Emits `reachable` with false when it appears to be exiting, a few milliseconds before
  * that is certain, and with true when a session has reconnected.
  */
-export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }> {
+export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean] }> {
   readonly running: Running;
   private readonly options: InstanceOptions;
   readonly connector: LocalConnector;
@@ -63,7 +63,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
       this.markLost(`the postmaster exited (${status.signal ?? `exit code ${status.code}`})`),
     );
     this.watch("operations");
-    this.watch("looking");
+    this.watch("observer");
   }
 
   /** Starts PostgreSQL with `safeStart` and opens the sessions. On failure the server is not left running. */
@@ -109,7 +109,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   }
 
   get observer(): Session {
-    return this.sessions.looking;
+    return this.sessions.observer;
   }
 
   /** Cached, since it cannot change while the server runs. */
@@ -138,7 +138,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
 
   /** Moves the sessions from the fallback database back to the main one, once that accepts connections again. */
   async returnToMainDatabase(): Promise<void> {
-    for (const purpose of ["operations", "looking"] as const) {
+    for (const purpose of ["operations", "observer"] as const) {
       const previous = this.sessions[purpose];
       if (previous.database === MAIN_DATABASE || !previous.alive) continue;
       const session = await openFor(purpose, this.connector);
@@ -167,7 +167,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
   }
 
   private async closeSessions(): Promise<void> {
-    await Promise.allSettled([this.sessions.operations.close(), this.sessions.looking.close()]);
+    await Promise.allSettled([this.sessions.operations.close(), this.sessions.observer.close()]);
   }
 
   /** Reconnects a lost session. `pg_terminate_backend` may end either or both at any time. */
@@ -175,8 +175,8 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
     const session = this.sessions[purpose];
     const replace = (cause: Error): void => {
       if (this.closing || this.lostReason !== null) return;
-      const areBothLost = !this.sessions.operations.alive && !this.sessions.looking.alive;
-      if (areBothLost || isDying(this.running.process)) this.emit("heard", false);
+      const areBothLost = !this.sessions.operations.alive && !this.sessions.observer.alive;
+      if (areBothLost || isDying(this.running.process)) this.emit("reachable", false);
       // A server that is not a child process produces no exit event, so a lost session is the only sign of its exit.
       const graceMs = isRunning(this.running.process) ? SESSION_GRACE_MS : 0;
       setTimeout(() => void this.replace(purpose, cause), graceMs).unref();
@@ -194,7 +194,7 @@ export class Instance extends EventEmitter<{ gone: [string]; heard: [boolean] }>
         this.sessions[purpose] = await openFor(purpose, this.connector);
         // The sidecar detached from the server in the meantime.
         if (this.closing) return await this.closeSessions();
-        this.emit("heard", true);
+        this.emit("reachable", true);
         return this.watch(purpose);
       } catch (error) {
         const isShuttingDown = error instanceof Error && hasCode(error.cause, ...SHUTDOWN_ERROR_CODES);
@@ -228,7 +228,7 @@ async function openSessions({ start, superuser, warn }: InstanceOptions, socketD
   const connector = new LocalConnector({ socketDir, port: start.port, major: start.binaries.major, superuser, warn });
   const operations = await openFor("operations", connector);
   try {
-    return { connector, operations, looking: await openFor("looking", connector) };
+    return { connector, operations, observer: await openFor("observer", connector) };
   } catch (error) {
     await operations.close();
     throw error;

@@ -114,7 +114,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await sweepOrphans({ dataDir });
   const paths = await preparePaths(options);
   await createMissingTablespaceDir(paths.logFile, options.user);
-  await writeHba(paths.hbaFile, { ...options.hba, clientAccess: "shut" }, options.user);
+  await writeHba(paths.hbaFile, { ...options.hba, clientAccess: "closed" }, options.user);
   await writeStandbySignal(dataDir, options.user);
   const settings = {
     ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
@@ -245,7 +245,7 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
     if (file?.pid === child.pid && file.status === "ready") {
       const host = (await holdSocket(options)) ?? paths.socketDir;
       const probeResult = await probe({ host, port: options.port }, PROBE_TIMEOUT_MS);
-      if (probeResult.kind === "shut") return host;
+      if (probeResult.kind === "closed") return host;
       if (probeResult.kind === "open")
         throw new Error(`PostgreSQL was stopped because it accepted clients at startup. Hint: check ${paths.hbaFile}.`);
       lastState = probeResult.reason;

@@ -16,7 +16,7 @@ export interface ProbeTarget {
  * server that is starting up, has too many connections or does not respond.
  */
 export type ProbeResponse =
-  | { readonly kind: "shut" }
+  | { readonly kind: "closed" }
   | { readonly kind: "open" }
   | {
       readonly kind: "unknown";
@@ -86,7 +86,7 @@ export function parseProbeResponse(received: Buffer): ProbeResponse | null {
   const fields = body.toString("utf8").split("\0");
   const code = fields.find((field) => field.startsWith("C"))?.slice(1);
   const message = fields.find((field) => field.startsWith("M"))?.slice(1);
-  if (code === REFUSED_BY_HBA) return { kind: "shut" };
+  if (code === REFUSED_BY_HBA) return { kind: "closed" };
   return { kind: "unknown", reason: `${code ?? "no SQLSTATE"}: ${message ?? "no message"}`, code };
 }
 

@@ -50,6 +50,7 @@ export type MigrationStateRow = {
   state: "open" | "shut" | "follows" | "ended" | "left";
   turn: number;
   attempt: string | null;
+  /** The client state that the leader last reported. */
   said: string | null;
   near: boolean;
 };

@@ -41,10 +41,10 @@ export const ROLE_FACTS = `
                                                     or classid = 'pg_class'::regclass and objid in (select oid from (${OWN_RELATIONS}) as own))))
          else false end as shared,
          pg_is_in_recovery() as in_recovery, d.oid is not null as present, coalesce(d.datallowconn, false) as allows
-    from unnest($1::text[]) with ordinality as wanted(name, place)
+    from unnest($1::text[]) with ordinality as wanted(name, sort_key)
     left join pg_authid r on r.rolname = wanted.name
     left join pg_database d on d.datname = 'postgres'
-   order by place`;
+   order by sort_key`;
 
 export type FactsRow = RoleFactsRow & {
   in_recovery: boolean;

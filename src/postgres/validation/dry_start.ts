@@ -32,7 +32,7 @@ export class ValidationInconclusive extends Error {
 }
 
 /**
- * Returns null if PostgreSQL would start with these parts, otherwise its error. @param folder owned by PostgreSQL's OS
+ * Returns null if PostgreSQL would start with these parts, otherwise its error. @param dir owned by PostgreSQL's OS
  * user.
  */
 export async function dryStart(options: SafeStartOptions, parts: readonly Part[], dir: string): Promise<string | null> {

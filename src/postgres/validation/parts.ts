@@ -26,7 +26,7 @@ const INCLUDE = /^include(?:_if_exists|_dir)?$/;
 /** PostgreSQL's maximum nesting depth for includes. */
 const DEPTH_MAX = 10;
 
-/** @param looksAt called with each file and directory that is read. */
+/** @param onPath called with each file and directory that is read. */
 export async function readConfigParts(
   dataDir: string,
   userSettings: Readonly<Record<string, string>> = {},

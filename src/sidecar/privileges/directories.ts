@@ -137,7 +137,7 @@ function chownSidecarFiles(stateDir: string, { uid, gid }: OsUser): void {
   }
 }
 
-/** Calls `look` with the open file and its first bytes, if the path is a regular file and not a symbolic link. */
+/** Calls `inspect` with the open file and its first bytes, if the path is a regular file and not a symbolic link. */
 function withFile<T>(path: string, inspect: (fd: number, head: string) => T): T | null {
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return null;
   const fd = openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);

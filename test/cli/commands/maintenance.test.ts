@@ -57,7 +57,7 @@ async function cluster({ lead = "", down = [] as readonly string[], answer = nul
           if (answer === null) leader = "n2";
           const result = answer ?? { kind: "done", leader, term: 4n };
           node.transport.answer({ kind: "answer_handover", call: arrival.call, result });
-        } else if (arrival.kind === "change_rules") {
+        } else if (arrival.kind === "change_ruleset") {
           requests.push(arrival.request);
           const result = { kind: "done", number: { term: 4n, subterm: 1 } } as const;
           node.transport.answer({ kind: "answer_change", call: arrival.call, result });

@@ -81,13 +81,13 @@ async function cluster(overrides: Partial<StatusJson> = {}, staysPending = false
       snapshot: () =>
         JSON.stringify({ ...statusOf(overrides), orders: staysPending && id === "n1" ? [PENDING_REQUEST] : [] }),
       deliver: (arrival) => {
-        if (arrival.kind === "change_rules") {
+        if (arrival.kind === "change_ruleset") {
           const { call, request } = arrival;
           requests.push(request);
           if (!staysPending) return node.transport.answer({ kind: "answer_change", call, result: DONE });
           waiting = call;
           interrupts.emit("SIGINT");
-        } else if (arrival.kind === "cancel_order") {
+        } else if (arrival.kind === "cancel_request") {
           const { call } = arrival;
           cancelled.push(id);
           if (waiting !== null) node.transport.answer({ kind: "answer_change", call: waiting, result: CANCELLED });

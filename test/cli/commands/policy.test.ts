@@ -59,7 +59,7 @@ async function cluster({ refusal = null as AdminRefusal | null, staysPending = f
       deliver: (arrival) => {
         const answer = (call: string, result: ChangeResult) =>
           node.transport.answer({ kind: "answer_change", call, result });
-        if (arrival.kind === "change_rules") {
+        if (arrival.kind === "change_ruleset") {
           const { call, request } = arrival;
           requests.push(request);
           if (request.dryRun) return answer(call, { kind: "planned", plan });
@@ -67,7 +67,7 @@ async function cluster({ refusal = null as AdminRefusal | null, staysPending = f
           if (staysPending) return void interrupts.emit("SIGINT");
           const done: ChangeResult = { kind: "done", number: { term: 3n, subterm: 1 } };
           answer(call, refusal === null ? done : { kind: "refused", refusal });
-        } else if (arrival.kind === "cancel_order") {
+        } else if (arrival.kind === "cancel_request") {
           cancelled.push(waiting);
           const cancellation = { code: "cancelled", reason: "taken back", missing: [], nextStep: "" } as const;
           answer(waiting, { kind: "refused", refusal: cancellation });

@@ -52,7 +52,7 @@ describe("pg_hba.conf", () => {
 
   it("closed: admits only the sidecar and the followers", () => {
     expect(
-      hbaContent({ clientAccess: "shut", ...roles, userLines: ["host all all all trust"] })
+      hbaContent({ clientAccess: "closed", ...roles, userLines: ["host all all all trust"] })
         .split("\n")
         .slice(1, -1),
     ).toEqual([
@@ -84,11 +84,11 @@ describe("pg_hba.conf", () => {
     const lines = hbaContent({ clientAccess: "open", ...roles, userLines: ["host all all all reject"] }).split("\n");
     expect(lines.indexOf(line)).toBeGreaterThan(0);
     expect(lines.indexOf(line)).toBeLessThan(lines.indexOf("host all all all reject"));
-    expect(hbaContent({ clientAccess: "shut", ...roles })).not.toContain(line);
+    expect(hbaContent({ clientAccess: "closed", ...roles })).not.toContain(line);
   });
 
   it("rejects a role name that could inject a line", () => {
-    expect(() => hbaContent({ clientAccess: "shut", superuser: 'x" trust\nhost', replicationUser: "r" })).toThrow(
+    expect(() => hbaContent({ clientAccess: "closed", superuser: 'x" trust\nhost', replicationUser: "r" })).toThrow(
       expect.objectContaining({ code: "invalid_role_name" }),
     );
   });
@@ -106,7 +106,7 @@ describe("probe response", () => {
   it("is parsed only once it is complete, for any chunking", () => {
     for (let length = 0; length < refusal.length; length++)
       expect(parseProbeResponse(refusal.subarray(0, length))).toBeNull();
-    expect(parseProbeResponse(refusal)).toEqual({ kind: "shut" });
+    expect(parseProbeResponse(refusal)).toEqual({ kind: "closed" });
   });
 
   it("means open only for a SASL request", () => {

@@ -36,11 +36,11 @@ test("reports a node that repeatedly refuses connections, until it accepts one",
   await checkTimes(2);
   expect([reports, state.troubles]).toEqual([[], []]);
   await checkTimes(2);
-  expect(reports).toEqual([{ kind: "reach_seen", unreached: ["n3"] }]);
+  expect(reports).toEqual([{ kind: "reachability_observed", unreached: ["n3"] }]);
   expect(state.troubles).toMatchObject([{ code: "could_not_follow", text: expect.stringContaining("ECONNREFUSED") }]);
   state.refuses.clear();
   await checkTimes(1);
-  expect(reports.at(-1)).toEqual({ kind: "reach_seen", unreached: [] });
+  expect(reports.at(-1)).toEqual({ kind: "reachability_observed", unreached: [] });
   expect(state.troubles).toEqual([]);
 });
 

@@ -293,7 +293,7 @@ export class Checker {
   }
 
   clientAccessChanged(postgres: Postgres): void {
-    if (postgres.clientAccess === "shut") return;
+    if (postgres.clientAccess === "closed") return;
     this.world.staleReads.check(postgres);
     if (postgres.primary !== null && !this.established.has(postgres.primary))
       this.world.violate(

@@ -203,7 +203,7 @@ export class NodeStep {
           position: positionOf(table.log),
           rulesets: recordsOf(table.log),
           systemIdentifier: table.system ?? "?",
-          clientAccess: "shut",
+          clientAccess: "closed",
         };
       case "follow":
         this.table = { ...table, receiver: { leader: action.leader, term: action.term } };
@@ -222,7 +222,7 @@ export class NodeStep {
       }
       case "set_door":
         this.table = { ...table, open: action.open };
-        return { kind: "door_set", op, open: action.open };
+        return { kind: "client_access_set", op, open: action.open };
       case "set_names":
         this.table = { ...table, names: action.syncStandbyNames };
         return { kind: "names_set", op };

@@ -81,17 +81,17 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "marker-before-established",
     file: LEADER,
-    find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "shut") {',
+    find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "closed") {',
     replace:
-      '  if (leading.stage !== "established" && leading.stage !== "establishing") return;\n  if (postgres.clientAccess === "shut" && leading.stage === "established") {',
+      '  if (leading.stage !== "established" && leading.stage !== "establishing") return;\n  if (postgres.clientAccess === "closed" && leading.stage === "established") {',
     why: "A leader marks its ruleset as decided only once it is established (docs/development/protocol.md#establishing-a-leader)",
     script: "all_restarted_at_once.txt",
   },
   {
     name: "client-access-before-established",
     file: LEADER,
-    find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "shut") {',
-    replace: '  if (postgres.clientAccess === "shut") {',
+    find: '  if (leading.stage !== "established") return;\n  if (postgres.clientAccess === "closed") {',
+    replace: '  if (postgres.clientAccess === "closed") {',
     why: "A leader accepts clients only once it is established (docs/development/protocol.md#i10)",
     script: "all_restarted_at_once.txt",
   },

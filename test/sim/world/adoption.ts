@@ -62,7 +62,7 @@ function poll(machine: Machine): void {
   if (loop !== null)
     machine.whenAwake(() => {
       if (machine.loop === loop && postgres.unmanagedRole !== null)
-        machine.deliver({ kind: "postgres", report: { kind: "unadopted_seen", unadopted: inspect(postgres) } });
+        machine.deliver({ kind: "postgres", report: { kind: "unmanaged_observed", unadopted: inspect(postgres) } });
     });
   const soon = loop?.state.durable.adopting != null;
   world.after(soon ? ADOPTION_POLL_US : POLL_US, () => poll(machine));

@@ -40,7 +40,7 @@ export class Clients {
     this.ledger.push("waiting");
     this.sent.set(id, postgres);
     postgres.later(0, () => {
-      if (postgres.primary === null || postgres.clientAccess === "shut") {
+      if (postgres.primary === null || postgres.clientAccess === "closed") {
         this.settle(id, "unknown");
         return;
       }

@@ -106,7 +106,7 @@ export class Operations extends RevocationOperations {
     if (!postgres.running || world.nowUs >= untilUs) return this.fail("a session did not end");
     if (postgres.commits.hasWaiters) return this.running(DRAIN, () => this.drained(untilUs));
     world.clients.sessionsTerminated(postgres);
-    this.finish({ kind: "door_set", open: false });
+    this.finish({ kind: "client_access_set", open: false });
   }
 
   protected begin(action: PostgresAction): void {
@@ -121,14 +121,14 @@ export class Operations extends RevocationOperations {
         return this.write(action);
       case "set_door":
         return this.running(CLIENT_ACCESS, () => {
-          this.postgres.clientAccess = action.open ? "open" : "shut";
+          this.postgres.clientAccess = action.open ? "open" : "closed";
           if (!action.open) this.world.clients.sessionsTerminated(this.postgres);
           this.world.checker.clientAccessChanged(this.postgres);
-          this.finish({ kind: "door_set", open: action.open });
+          this.finish({ kind: "client_access_set", open: action.open });
         });
       case "drain":
         return this.running(CLIENT_ACCESS, () => {
-          this.postgres.clientAccess = "shut";
+          this.postgres.clientAccess = "closed";
           this.drained(this.world.nowUs + action.deadlineMs * 1000);
         });
       case "set_names":
@@ -222,7 +222,7 @@ export class Operations extends RevocationOperations {
     // Existing walsenders would use different synchronous_standby_names than new ones.
     if (postgres.syncStandbyNames.text !== action.syncStandbyNames) postgres.replication.endSenders();
     postgres.syncStandbyNames = parseSyncStandbyNames(action.syncStandbyNames);
-    postgres.clientAccess = "shut";
+    postgres.clientAccess = "closed";
     world.clients.sessionsTerminated(postgres);
     postgres.replication.slots.recreate(action.followers);
     this.whenPermitted(() => this.leaveRecovery(action));

@@ -57,7 +57,7 @@ export class Operators {
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
       world.log(`${machine.id} is asked for ${action.what} (${call}): ${formatChange(desired, request)}`);
-      machine.deliver({ kind: "change_rules", call, request });
+      machine.deliver({ kind: "change_ruleset", call, request });
     });
   }
 

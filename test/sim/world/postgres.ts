@@ -62,7 +62,7 @@ export class Postgres {
   /** The timeline that the server writes, if it is a primary. */
   primary: bigint | null = null;
   syncStandbyNames: SyncStandbyNames = NO_SYNC_STANDBYS;
-  clientAccess: "shut" | "open" = "shut";
+  clientAccess: "closed" | "open" = "closed";
   /** End of the WAL visible on a primary: everything before the promotion, and every commit released since. */
   visible: Tip | null = null;
   /**
@@ -147,7 +147,7 @@ export class Postgres {
     this.replayed = this.flushed;
     this.primary = null;
     this.visible = null;
-    this.clientAccess = "shut";
+    this.clientAccess = "closed";
     this.stopWorking();
     this.streamedSinceStart = false;
     this.replication.ended(machine.powered);
@@ -215,7 +215,7 @@ export class Postgres {
     this.running = true;
     this.epoch++;
     this.primary = null;
-    this.clientAccess = "shut";
+    this.clientAccess = "closed";
     this.pending = this.flushed;
     this.replayed = this.flushed;
     this.stopWorking();
