@@ -4,6 +4,7 @@ import { portsNeeded } from "../local_cluster/plan.js";
 import type { ClusterOptions, TestCluster } from "./api.js";
 import { buildPlan, checkOptions } from "./cluster_options.js";
 import { withKeepAlive } from "./keep_alive.js";
+import { reportStartupProgress } from "./progress.js";
 import { RunningCluster } from "./running_cluster.js";
 import { Supervisor } from "./supervisor.js";
 
@@ -44,26 +45,4 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   } finally {
     progress.end();
   }
-}
-
-/** Report progress during a slow startup, which would otherwise look like a hang. */
-
-const FIRST_MS = 2_000;
-const REPEAT_MS = 10_000;
-
-const toStderr = (message: string): void => void process.stderr.write(`quorate/testing: ${message}\n`);
-
-export function reportStartupProgress(
-  nodes: number,
-  paths: string,
-  tell: (message: string) => void = toStderr,
-): { readonly end: () => void } {
-  const startedMs = performance.now();
-  const report = (): void => {
-    const seconds = Math.round((performance.now() - startedMs) / 1000);
-    tell(`still bootstrapping a cluster of ${nodes} nodes after ${seconds} s; logs are in ${paths}`);
-    timer = setTimeout(report, REPEAT_MS).unref();
-  };
-  let timer = setTimeout(report, FIRST_MS).unref();
-  return { end: () => clearTimeout(timer) };
 }

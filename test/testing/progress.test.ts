@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { reportStartupProgress } from "../../src/testing/index.js";
+import { reportStartupProgress } from "../../src/testing/progress.js";
 
 afterEach(() => vi.useRealTimers());
 
