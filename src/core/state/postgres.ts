@@ -35,7 +35,7 @@ export interface LocalPostgres {
    *   (`standby/damaged_wal.ts`).
    */
   readonly data: "absent" | "present" | "wrong_system_id" | "rewind_incomplete" | "unmanaged" | "wal_damaged";
-  /** The unmanaged server. Set while `data` is `wal_damaged`. */
+  /** Set while `data` is `wal_damaged`. */
   readonly walDamage: WalDamage | null;
   /** The unmanaged server. Set while `data` is `unmanaged`. */
   readonly unadopted: UnmanagedPostgres | null;
