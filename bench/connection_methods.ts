@@ -93,7 +93,7 @@ function pgbouncerWithPooler(name: string, settings: string) {
 
 /** PgBouncer without `quorate pooler`: a script writes the new leader to its configuration and reloads it. */
 async function pgbouncerWithScript(cluster: LocalCluster, dir: string): Promise<Started> {
-  const setup = await pgbouncerSetup(dir, "told");
+  const setup = await pgbouncerSetup(dir, "script");
   await prepareBouncer(setup, UNCHECKED);
   const bouncer = runBouncer(setup);
   const healthChecks = cluster.plan.nodes.map(({ pgPort, httpPort }) => ({

@@ -40,7 +40,7 @@ function routes(kept: ResponseCache): RouteOptions {
     publicSettings: () => ({}),
     recentActivity: () => ({ nowMs: Date.now(), samples: [], terms: [] }),
     termStarts: () => Promise.resolve([]),
-    source: { readView: () => Promise.resolve({ kind: "seen", view: leader() }) },
+    source: { readView: () => Promise.resolve({ kind: "current", view: leader() }) },
     cache: kept,
     metrics: async (look) => {
       const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };

@@ -44,7 +44,7 @@ function localHostNames(): readonly string[] {
  */
 async function loadValidators() {
   const { validateNode, postgresRestartReason } = await import("./sidecar/reload/dry_run.js");
-  return { tryNode: validateNode, whyStartsAnew: postgresRestartReason };
+  return { validateNode, postgresRestartReason };
 }
 
 async function leaveRoot(node: NodeConfig): Promise<void> {
@@ -80,7 +80,7 @@ process.exitCode = await runCli(
       if (PGPASSFILE !== undefined) process.env.PGPASSFILE = PGPASSFILE;
       return (await import("./sidecar/plan_adoption.js")).planAdoption(target);
     },
-    validateNode: async (node) => (await loadValidators()).tryNode(node),
+    validateNode: async (node) => (await loadValidators()).validateNode(node),
   },
   [
     commandModule(["run"], async () => {
@@ -101,7 +101,7 @@ process.exitCode = await runCli(
     commandModule(["restart"], async () => (await import("./cli/commands/restart.js")).registerRestart(process)),
     commandModule(["reload"], async () => {
       const { registerReload } = await import("./cli/commands/reload.js");
-      return registerReload(async (node) => (await loadValidators()).whyStartsAnew(node));
+      return registerReload(async (node) => (await loadValidators()).postgresRestartReason(node));
     }),
     commandModule(["maintenance"], async () => (await import("./cli/commands/maintenance.js")).registerMaintenance),
     commandModule(["pause"], async () => (await import("./cli/commands/pause.js")).registerPause),

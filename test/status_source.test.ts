@@ -40,7 +40,7 @@ describe("status from the main loop", () => {
     scripted.loop.start();
     scripted.nowMs = 10_000;
     const result = await sourceOf(scripted).readView();
-    expect(result.kind).toBe("seen");
+    expect(result.kind).toBe("current");
     expect(scripted.loop.state.volatile.nowMs).toBe(10_000);
   });
 
@@ -65,7 +65,7 @@ describe("status from the main loop", () => {
     expect((await source.readView()).kind).toBe("stuck");
     const waiting = source.readView();
     scripted.writes[0]?.finish(null);
-    expect((await waiting).kind).toBe("seen");
+    expect((await waiting).kind).toBe("current");
   });
 
   test("is stuck permanently after the loop has ended", async () => {
@@ -97,7 +97,7 @@ describe("status from the main loop", () => {
         snapshot,
         observedMs: () => -ms,
       }).readView();
-      return result.kind === "seen" && result.view.local.alive;
+      return result.kind === "current" && result.view.local.alive;
     };
     const maxMs = observedMaxMs(state);
     expect([await aliveAfter(maxMs), await aliveAfter(maxMs + 1), await aliveAfter(Number.POSITIVE_INFINITY)]).toEqual([

@@ -31,7 +31,10 @@ export const historyShape = z.looseObject({
       cause: z.string(),
       /** Why this node was chosen, or null if unknown. Absent in responses from older versions. */
       chosen: z.string().nullable().optional(),
-      /** Null, like the following fields through `phases`, if the leader failed before it recorded its election. */
+      /**
+       * Whether this term bootstrapped the cluster. Null, like the following fields through `phases`, if the leader
+       * failed before it recorded its election.
+       */
       founding: z.boolean().nullable(),
       /** True if the cluster was bootstrapped from an existing PostgreSQL server. */
       adopted: z.boolean().optional(),
@@ -59,6 +62,7 @@ export const historyShape = z.looseObject({
 const whatIfShape = z.looseObject({
   /** The members assumed to have failed, and those that are already unavailable. */
   without: z.array(id),
+  /** Other nodes that are already unavailable. */
   away: z.array(id),
   writes: z.enum(["go_on", "after_failover", "stop"]),
   /** The resulting leader, or null if no node would accept writes. */
@@ -68,6 +72,7 @@ const whatIfShape = z.looseObject({
    * leader.
    */
   electable: z.array(id),
+  /** The forecast as a sentence. */
   says: z.string(),
 });
 
@@ -150,6 +155,7 @@ export const configDiffShape = z.looseObject({
       file: value,
       read_at: z.iso.datetime().nullable(),
       changed_since: z.boolean().nullable(),
+      /** `in_force` is the value in effect in the running sidecar. */
       differs: z.array(z.looseObject({ path: z.string(), file: value, in_force: value })),
       /** Why the comparison failed. */
       reason: value,

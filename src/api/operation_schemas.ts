@@ -143,6 +143,7 @@ export const cancelShape = z.looseObject({
   schema: z.literal("quorate.cancel/1"),
   /** True if every node with a request in progress responded. */
   ok: z.boolean(),
+  /** The administrative requests that were in progress. `taken_back` is true for those that were cancelled. */
   orders: z.array(
     z.looseObject({ node: id, order: z.string(), taken_back: z.boolean(), reason: z.string().nullable() }),
   ),

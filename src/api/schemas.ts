@@ -175,6 +175,7 @@ export const statusShape = z.looseObject({
       number: z.tuple([count, count]),
       decided: z.boolean(),
       policy,
+      /** The members. */
       cohort: z.array(id),
       /** Absent in responses from older versions. */
       members: z.array(member).optional(),
@@ -210,6 +211,7 @@ export const statusShape = z.looseObject({
       stage: z.string(),
       number: z.tuple([count, count]).nullable(),
       cause: z.string(),
+      /** The members. */
       cohort: z.array(id),
       waits_for: z.string().nullable(),
     })
@@ -275,7 +277,7 @@ export const tlsShape = z.looseObject({
   cluster: z.string(),
   dir: z.string(),
   ca: z.looseObject({ cert: z.string(), key: z.string(), written: z.boolean(), until: day }),
-  /** `node` is null for the administrator's certificate. */
+  /** `node` is null for the administrator's certificate. `folder` is the certificate's directory. */
   certificates: z.array(z.looseObject({ node: id.nullable(), folder: z.string(), written: z.boolean(), until: day })),
 });
 

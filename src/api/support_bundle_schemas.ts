@@ -9,10 +9,12 @@ const text = z.string().nullable();
 
 const machine = z.looseObject({
   system: z.string(),
+  /** The CPUs. */
   processors: z.looseObject({ count, model: text }),
   load: z.array(z.number()).readonly(),
   memory: z.looseObject({ total_bytes: count, available_bytes: count }),
   up_s: count,
+  /** `folder` is the directory whose file system was inspected. */
   disks: z
     .array(z.looseObject({ folder: z.string(), total_bytes: count.nullable(), free_bytes: count.nullable() }))
     .readonly(),

@@ -67,7 +67,7 @@ function chart(intervals: readonly LagInterval[], span: Span, maxBytes: number, 
     .filter(({ bytes }) => bytes === null)
     .map(({ fromMs, toMs }) => {
       const [from, to] = [axisFraction(fromMs, span), axisFraction(toMs, span)];
-      return `<rect class="unheard" x="${percent(from)}" width="${percent(to - from)}" y="${y}" height="${CHART}"/>`;
+      return `<rect class="unreachable" x="${percent(from)}" width="${percent(to - from)}" y="${y}" height="${CHART}"/>`;
     });
   const areas = contiguousRuns(intervals).map((run) => {
     const x = (ms: number) => Math.round(axisFraction(ms, span) * VIEWBOX_WIDTH * 10) / 10;

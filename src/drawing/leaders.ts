@@ -49,17 +49,17 @@ function bar(kind: string, { fromMs, toMs }: Span, span: Span, y: number, height
 }
 
 const SHAPES: Readonly<Record<TimelineEvent["kind"], string>> = {
-  founded: '<circle class="hollow" cy="8" r="4.5"/>',
+  bootstrap: '<circle class="hollow" cy="8" r="4.5"/>',
   failover: '<path class="lost" d="M-4 4 4 12M4 4-4 12"/>',
-  order: '<path class="mark" d="M-6 3H6L0 14Z"/>',
-  rules: '<path class="mark" d="M0 2 6 8 0 14-6 8Z"/>',
+  request: '<path class="mark" d="M-6 3H6L0 14Z"/>',
+  ruleset: '<path class="mark" d="M0 2 6 8 0 14-6 8Z"/>',
 };
 
 export const EVENT_LABELS: Readonly<Record<TimelineEvent["kind"], string>> = {
-  founded: "bootstrap",
+  bootstrap: "bootstrap",
   failover: "failover",
-  order: "operator request",
-  rules: "ruleset change",
+  request: "operator request",
+  ruleset: "ruleset change",
 };
 
 function drawEventMarker({ atMs, kind, description }: TimelineEvent, span: Span): string {

@@ -86,7 +86,7 @@ const DRAWING_STYLE = `
 .drawing .track { fill: var(--track); } .drawing .tick { stroke: var(--line); stroke-dasharray: 2 3; }
 .drawing .led { fill: var(--leads); } .drawing line.led { stroke: var(--leads); stroke-width: 3; }
 .drawing .out { fill: url(#out); } .drawing line.out { stroke: var(--out); stroke-width: 3; }
-.drawing .hatch { stroke: var(--out); stroke-width: 3; } .drawing .unheard { fill: url(#unheard); }
+.drawing .hatch { stroke: var(--out); stroke-width: 3; } .drawing .unreachable { fill: url(#unreachable); }
 .drawing .grey { stroke: currentColor; stroke-width: 1; opacity: .5; }
 .drawing .mark { fill: currentColor; } .drawing .hollow { fill: none; stroke: currentColor; stroke-width: 1.5; }
 .drawing .lag { fill: var(--lag); fill-opacity: .35; stroke: var(--lag); stroke-width: 1.5; vector-effect: non-scaling-stroke; }
@@ -96,7 +96,7 @@ const DRAWING_STYLE = `
 /** Hatch pattern definitions. Include them once per page. */
 export const HATCH_PATTERNS = `<svg width="0" height="0" aria-hidden="true" style="position:absolute"><defs class="drawing">
 <pattern id="out" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><line class="hatch" x1="2" x2="2" y1="0" y2="7"/></pattern>
-<pattern id="unheard" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><line class="grey" x1="1" x2="1" y1="0" y2="6"/></pattern>
+<pattern id="unreachable" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><line class="grey" x1="1" x2="1" y1="0" y2="6"/></pattern>
 </defs></svg>`;
 
 /** The style sheet shared by `/ui` and the HTML report. */

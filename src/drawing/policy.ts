@@ -8,6 +8,7 @@ import { clipText, escapeHtml, svgImage } from "./markup.js";
 /** The subset of `quorate status -o json` that the drawing needs. */
 export interface PolicyStatus {
   readonly leader: string | null;
+  /** `cohort` lists the members. */
   readonly ruleset: { readonly cohort: readonly string[] } | null;
   readonly survives: readonly (readonly string[])[];
   readonly nodes: readonly {
@@ -62,9 +63,9 @@ const FAILED_MARKER = '<path class="lost" d="M-5-3 5 7M5-3-5 7"/>';
 const SURVIVOR_MARKER = '<circle class="stays" cy="2" r="4"/>';
 
 const ICONS = {
-  leads: '<path class="led" d="M0-9 2.6-3 9-2.6 4 1.6 5.6 8 0 4.4-5.6 8-4 1.6-9-2.6-2.6-3Z"/>',
-  copies: '<circle class="stays" r="6"/>',
-  away: '<circle class="hollow" r="6" stroke-dasharray="3 2"/>',
+  leader: '<path class="led" d="M0-9 2.6-3 9-2.6 4 1.6 5.6 8 0 4.4-5.6 8-4 1.6-9-2.6-2.6-3Z"/>',
+  replica: '<circle class="stays" r="6"/>',
+  inactive: '<circle class="hollow" r="6" stroke-dasharray="3 2"/>',
 } as const;
 
 function stateOf(id: string, leader: string | null, node: PolicyStatus["nodes"][number] | undefined) {
@@ -73,11 +74,11 @@ function stateOf(id: string, leader: string | null, node: PolicyStatus["nodes"][
     sign,
     description: [description, ...labelTexts].join(", "),
   });
-  if (node?.reachable !== true) return state("away", "unreachable");
-  if (id === leader) return state("leads", "leader");
-  if (!node.voter) return state("away", "non-voter");
-  if (node.streaming === false) return state("away", "not streaming");
-  return state("copies", hasPostgres(node) ? "streaming standby" : "witness, stores recent WAL only");
+  if (node?.reachable !== true) return state("inactive", "unreachable");
+  if (id === leader) return state("leader", "leader");
+  if (!node.voter) return state("inactive", "non-voter");
+  if (node.streaming === false) return state("inactive", "not streaming");
+  return state("replica", hasPostgres(node) ? "streaming standby" : "witness, stores recent WAL only");
 }
 
 /** Text equivalent of the columns. */

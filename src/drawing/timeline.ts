@@ -12,6 +12,7 @@ export interface ReportedTerm {
   readonly at: string;
   readonly established: boolean;
   readonly cause: string;
+  /** Whether this term bootstrapped the cluster. */
   readonly founding: boolean | null;
   /** Start of the election. Null, like the fields of `phases`, if the coordinator did not report it. */
   readonly started_unix_ms: number | null;
@@ -34,8 +35,8 @@ export interface Outage extends Span {
 
 export interface TimelineEvent {
   readonly atMs: number;
-  /** `order` is a leader change requested by an operator. */
-  readonly kind: "founded" | "failover" | "order" | "rules";
+  /** `request` is a leader change requested by an operator. */
+  readonly kind: "bootstrap" | "failover" | "request" | "ruleset";
   readonly description: string;
 }
 
@@ -166,7 +167,7 @@ function waits(samples: readonly StatusSample[], { toMs: nowMs }: Span): readonl
 
 function eventsOf({ at, term, leader, cause, founding, changes }: ReportedTerm): readonly TimelineEvent[] {
   const reason = operatorReason(cause);
-  const kind = founding === true ? "founded" : reason === null ? "failover" : "order";
+  const kind = founding === true ? "bootstrap" : reason === null ? "failover" : "request";
   // A bootstrap with an operator's reason is an adoption, which the core treats as a failover.
   const detail = founding === true && reason !== null ? `adopted: ${reason}` : cause;
   const begun: TimelineEvent = {
@@ -178,7 +179,7 @@ function eventsOf({ at, term, leader, cause, founding, changes }: ReportedTerm):
   return [
     begun,
     ...decided.map(
-      (change): TimelineEvent => ({ atMs: Date.parse(change.at), kind: "rules", description: change.cause }),
+      (change): TimelineEvent => ({ atMs: Date.parse(change.at), kind: "ruleset", description: change.cause }),
     ),
   ];
 }

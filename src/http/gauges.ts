@@ -34,7 +34,7 @@ export async function renderGauges(
   const { cluster, node, version, nodeVersion } = options;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster, node });
-  const fresh = viewResult.kind === "seen";
+  const fresh = viewResult.kind === "current";
   const samples: readonly Sample[] = [
     [
       "quorate_build_info",
@@ -53,7 +53,7 @@ export async function renderGauges(
       "Start time of the sidecar in seconds since the Unix epoch",
       stats.startedUnixSeconds,
     ],
-    ...(viewResult.kind === "seen"
+    ...(viewResult.kind === "current"
       ? [...localNodeSamples(viewResult.view), ...rejoinSamples(viewResult.view), ...clusterSamples(viewResult.view)]
       : []),
   ];

@@ -18,21 +18,21 @@ export interface PageOptions {
 const SCRIPT = `
 const main = document.querySelector("main");
 const aside = document.querySelector("aside");
-const partsOf = (page) => [...page.querySelectorAll("section")];
-const shown = new Map(partsOf(main).map((part) => [part.id, part.innerHTML]));
+const sectionsOf = (page) => [...page.querySelectorAll("section")];
+const rendered = new Map(sectionsOf(main).map((section) => [section.id, section.innerHTML]));
 let lastResponseMs = Date.now();
 function update(next) {
-  const parts = partsOf(next);
-  const layoutChanged = parts.map(({ id }) => id).join() !== partsOf(main).map(({ id }) => id).join();
-  const changed = parts.filter((part) => shown.get(part.id) !== part.innerHTML);
-  for (const part of parts) shown.set(part.id, part.innerHTML);
+  const sections = sectionsOf(next);
+  const layoutChanged = sections.map(({ id }) => id).join() !== sectionsOf(main).map(({ id }) => id).join();
+  const changed = sections.filter((section) => rendered.get(section.id) !== section.innerHTML);
+  for (const section of sections) rendered.set(section.id, section.innerHTML);
   if (layoutChanged) return main.replaceChildren(...next.childNodes);
-  for (const part of changed) {
-    const old = document.getElementById(part.id);
+  for (const section of changed) {
+    const old = document.getElementById(section.id);
     const expanded = [...old.querySelectorAll("details[open]")].map(({ id }) => id);
     const scrolled = [...old.querySelectorAll(".wide")].map((wide) => wide.scrollLeft);
     const focus = old.contains(document.activeElement) ? document.activeElement.id : "";
-    old.replaceChildren(...part.childNodes);
+    old.replaceChildren(...section.childNodes);
     for (const id of expanded) document.getElementById(id)?.setAttribute("open", "");
     old.querySelectorAll(".wide").forEach((wide, i) => { wide.scrollLeft = scrolled[i] ?? 0; });
     if (focus !== "") document.getElementById(focus)?.focus({ preventScroll: true });

@@ -66,7 +66,7 @@ async function forbidCutovers(endpoint: Endpoint, { access }: MigrationState): P
       "not_serving",
     );
   await withSession(endpoint, STATE_DATABASE, async (client) => {
-    if (access.state === "shut") await runStep(client, "takeBack", { turn, attempt: attempt ?? "" });
+    if (access.state === "shut") await runStep(client, "unblock", { turn, attempt: attempt ?? "" });
     // An earlier command may have died after this step.
     if (access.state === "ended" || (await runStep(client, "end", { turn, attempt: "end" }))) return;
     throw new MigrationRefused("another cutover is running", "see quorate move status", "concurrent_cutover");

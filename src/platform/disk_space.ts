@@ -32,7 +32,7 @@ export interface SpaceRequirement {
   readonly bytes: number;
 }
 
-/** Adds up the requirements of directories on the same device. @throws {NoRoom} */
+/** Adds up the requirements of directories on the same device. @throws {DiskSpaceError} */
 export function checkDiskSpace(needed: readonly SpaceRequirement[], keepFreeBytes: number): void {
   const disks = new Map<number, { readonly directory: string; bytes: number }>();
   for (const { directory, bytes } of needed) {

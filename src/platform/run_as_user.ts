@@ -37,7 +37,7 @@ export function runScriptAs(
   script: string,
   args: readonly string[],
 ): { readonly status: number | null; readonly stdout: string } {
-  const { status, stdout } = spawnSync("bash", ["--norc", "-p", "-c", script, "quorate-look", ...args], {
+  const { status, stdout } = spawnSync("bash", ["--norc", "-p", "-c", script, "quorate-inspect", ...args], {
     uid,
     gid,
     cwd: "/",

@@ -171,7 +171,7 @@ export class Agent {
     this.probing = true;
     for (const address of nodesToProbe(this.routing))
       this.handleEvent({
-        kind: "tried",
+        kind: "probed",
         node: address.node,
         answers: await isPostgresReachable(address, PROBE_TIMEOUT_MS),
       });

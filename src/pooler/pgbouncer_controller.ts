@@ -263,7 +263,7 @@ export class PgBouncerController {
   }
 
   private async endPause(pause: Pause): Promise<void> {
-    // Cleared before RESUME, so that a leader asking in the meantime is not told that clients are paused.
+    // Cleared before RESUME, so that clients are not reported as paused to a leader in the meantime.
     this.pause = null;
     // Only the guard could end a SUSPEND if the console connection failed.
     const logInFirst = this.guard?.isRunning === true && this.pauseRemainingMs(pause) > FIRST_LOGINS_MS;

@@ -64,7 +64,7 @@ export type RoutingEvent =
   | { readonly kind: "route"; readonly node: string; readonly route: Route }
   | { readonly kind: "lost"; readonly node: string }
   /** The result of probing PostgreSQL on a node whose sidecar is unreachable. */
-  | { readonly kind: "tried"; readonly node: string; readonly answers: boolean }
+  | { readonly kind: "probed"; readonly node: string; readonly answers: boolean }
   | { readonly kind: "time" };
 
 export function handleRoutingEvent(

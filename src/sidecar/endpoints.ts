@@ -170,7 +170,7 @@ export class Endpoints {
       nodeVersion: process.versions.node,
     });
     const patroniSection =
-      compat === "patroni" && observation.kind === "seen" ? await this.patroniMetrics(observation.view) : "";
+      compat === "patroni" && observation.kind === "current" ? await this.patroniMetrics(observation.view) : "";
     return {
       type: metrics.registry.contentType,
       body: `${gauges}${await metrics.registry.metrics()}${patroniSection}`,
@@ -189,7 +189,7 @@ export class Endpoints {
 
   private async statusLine(): Promise<string | null> {
     const observation = await this.source.readView();
-    return observation.kind === "seen" ? formatSystemdStatus(observation.view) : null;
+    return observation.kind === "current" ? formatSystemdStatus(observation.view) : null;
   }
 }
 

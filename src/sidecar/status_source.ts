@@ -48,7 +48,7 @@ export class LoopSource implements StatusSource {
     const { state } = loop;
     const nowMs = clock.nowMs();
     const view = buildView(state, { nowMs, observedAgoMs: nowMs - observedMs() }, () => this.snapshotFor(state));
-    return { kind: "seen", view };
+    return { kind: "current", view };
   }
 
   /** Builds at most one snapshot per state. */

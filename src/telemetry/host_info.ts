@@ -4,6 +4,7 @@ import { availableParallelism, cpus, freemem, loadavg, release, totalmem, type, 
 
 export interface HostInfo {
   readonly system: string;
+  /** The CPUs. */
   readonly processors: { readonly count: number; readonly model: string | null };
   /** Load averages over 1, 5 and 15 minutes. */
   readonly load: readonly number[];
@@ -15,6 +16,7 @@ export interface HostInfo {
 }
 
 interface Disk {
+  /** The directory whose file system was inspected. */
   readonly folder: string;
   /** Null if the file system could not be inspected. */
   readonly total_bytes: number | null;

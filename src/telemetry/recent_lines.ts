@@ -11,6 +11,7 @@ export interface LogLine {
   /** ISO 8601, or null if the line has no timestamp. */
   readonly at: string | null;
   readonly level: string | null;
+  /** The name of the log event. */
   readonly mark: string | null;
   readonly text: string;
 }

@@ -51,7 +51,7 @@ export class CertificateDirError extends Error {
 
 /**
  * Creates the CA if there is none, and any missing certificates.
- * @throws FolderRefused, or a file system error.
+ * @throws CertificateDirError, or a file system error.
  */
 export async function writeCertificateDir(options: CertificateDirOptions): Promise<CertificateDirResult> {
   const { dir, cluster, nowMs } = options;

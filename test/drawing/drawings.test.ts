@@ -59,7 +59,7 @@ describe("replication lag chart", () => {
     expectWellFormed(svg);
     expect(svg).toMatch(/n1: 0 B[^;]*; n2: 900 B[^;]*4\.8 MB[^;]*; constructor: /);
     expect(svg.match(/class="lag"/g)).toHaveLength(3);
-    expect(svg).toContain('class="unheard"');
+    expect(svg).toContain('class="unreachable"');
     expectWellFormed(drawLag([], [HTML], SPAN));
   });
 });

@@ -11,7 +11,7 @@ test("the term history gives the leaders, and the write downtime of each leader 
   expect(past.leaderPeriods.map(({ leader }) => leader)).toEqual(["n1", "n2", "n1"]);
   expect(past.outages.map(({ fromMs, toMs }) => toMs - fromMs)).toEqual([2100, 2100]);
   expect(past.outages[0]?.fromMs).toBe(at(100) - 2000);
-  expect(past.events.map(({ kind }) => kind)).toEqual(["founded", "failover", "order"]);
+  expect(past.events.map(({ kind }) => kind)).toEqual(["bootstrap", "failover", "request"]);
   expect(past.leaderPeriods.at(-1)?.toMs).toBe(SPAN.toMs);
 });
 

@@ -56,7 +56,7 @@ beforeAll(async () => {
   const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
   const options = { cluster: "shop", node: "n1", version: "0", nodeVersion: "0" };
   const text =
-    (await renderGauges({ kind: "seen", view: leader() }, figures, options)) + (await metrics.registry.metrics());
+    (await renderGauges({ kind: "current", view: leader() }, figures, options)) + (await metrics.registry.metrics());
   for (const line of text.split("\n")) {
     const [, name, labels = ""] = /^([a-z_]+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
     if (name === undefined) continue;

@@ -17,7 +17,7 @@ const FACTS: PatroniMetricsInput = {
 
 /** Returns the values by metric name, including only the labels that are not common to all metrics. */
 async function gauges(look: View | ViewResult): Promise<Record<string, number>> {
-  const observed: ViewResult = "kind" in look ? look : { kind: "seen", view: look };
+  const observed: ViewResult = "kind" in look ? look : { kind: "current", view: look };
   return valuesOf(await renderGauges(observed, FIGURES, OPTIONS));
 }
 

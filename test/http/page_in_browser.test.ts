@@ -29,7 +29,7 @@ test(TITLE, {
       // The content changes from the second request on.
       readView: async () => {
         const nodes = [row("n1"), row("n2", { why_not: pages() > 1 ? "it came later" : null })];
-        return { kind: "seen", view: leader({}, { nodes }) };
+        return { kind: "current", view: leader({}, { nodes }) };
       },
     },
     // The browser uses virtual time, so advance the cache's clock to expire the previous response.

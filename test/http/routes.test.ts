@@ -8,9 +8,9 @@ const TERM_STARTS = [{ term: 3, leader: "n1", cause: "n2 says that it leads no m
 const STUCK: ViewResult = { kind: "stuck", reason: "the disk hangs" };
 
 function options(view: View | ViewResult): RouteOptions {
-  const look: ViewResult = "kind" in view ? view : { kind: "seen", view };
+  const look: ViewResult = "kind" in view ? view : { kind: "current", view };
   return {
-    self: look.kind === "seen" ? look.view.local.id : "n1",
+    self: look.kind === "current" ? look.view.local.id : "n1",
     cluster: "shop",
     version: "0.1.0",
     source: { readView: () => Promise.resolve(look) },

@@ -20,7 +20,9 @@ function countingNode() {
     source: {
       readView: () => {
         node.looks += 1;
-        return node.fails ? Promise.reject(new Error("planted")) : Promise.resolve({ kind: "seen", view: node.view });
+        return node.fails
+          ? Promise.reject(new Error("planted"))
+          : Promise.resolve({ kind: "current", view: node.view });
       },
     },
     cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => node.nowMs }),

@@ -68,7 +68,7 @@ function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
   if (command.at === "reads") {
     const left = model[from].door;
     if (left.state === "shut") {
-      const writeBlock = rules.take(left, "takeBack", { turn: left.turn, attempt: left.attempt ?? "" });
+      const writeBlock = rules.take(left, "unblock", { turn: left.turn, attempt: left.attempt ?? "" });
       return writeBlock === null ? model : withWriteBlock(model, from, writeBlock);
     }
     const decided = left.state === "follows" && left.turn > 0;
@@ -78,7 +78,7 @@ function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
   // Other steps can interleave between the reads of the two clusters.
   if (command.at === "finishes" && seen !== null)
     return at({ at: "enters", knows: { ...knows, turn: rules.turnToEnter(seen, model[to].door) } });
-  if (command.at === "shuts") return tryStep(from, "shut", knows, "brings");
+  if (command.at === "shuts") return tryStep(from, "block", knows, "brings");
   // Rows written later are not replicated, because replication ends with the decision.
   if (command.at === "brings")
     return at({ at: "leaves" }, { ...model, [to]: { ...model[to], rows: model[to].rows | model[from].rows } });
@@ -99,7 +99,7 @@ function successors(model: ModelState, rules: Rules): readonly ModelState[] {
     // An administrator ends the migration prematurely.
     const ended = rules.take(writeBlock, "end", { turn: writeBlock.turn, attempt: "end" });
     if (ended !== null) next.push(withWriteBlock(model, side, ended));
-    const back = rules.take(writeBlock, "takeBack", { turn: writeBlock.turn, attempt: writeBlock.attempt ?? "" });
+    const back = rules.take(writeBlock, "unblock", { turn: writeBlock.turn, attempt: writeBlock.attempt ?? "" });
     if (back !== null) next.push(withWriteBlock(model, side, back));
   }
   return next;
@@ -184,7 +184,7 @@ const MUTANTS: readonly (readonly [string, Rules, string])[] = [
     DATA_LOSS,
   ],
   ["the leave step ignores that writes were unblocked", anyState("leave"), DATA_LOSS],
-  ["the rollback step ignores that the cluster has already left", anyState("takeBack"), SPLIT_BRAIN],
+  ["the rollback step ignores that the cluster has already left", anyState("unblock"), SPLIT_BRAIN],
   ["the end step ignores that the cluster has already left", anyState("end"), SPLIT_BRAIN],
   [
     "the enter step ignores the cutover number",

@@ -133,7 +133,7 @@ describe("configuration that PostgreSQL would reject", () => {
     for (const file of [key, crt]) await rm(file);
   });
 
-  it("includes an hba line: later lines admit nobody, and validation disconnects no client", async () => {
+  it("includes an hba line: later lines admit no client, and validation disconnects no client", async () => {
     const postgres = await startWith({});
     const path = join(instance.stateDir, "postgres", "accepted_hba.json");
     const hba = new AcceptedHba({ path, reportProblems: report, warn: () => undefined });

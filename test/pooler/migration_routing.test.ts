@@ -99,7 +99,7 @@ describe("client routing during a migration between clusters", () => {
   it("routes only to a cluster last reported as open, and eventually to the one that is open", () => {
     const step = fc.record({
       side: fc.constantFrom<Side>("old", "fresh"),
-      name: fc.constantFrom<StepName>("shut", "takeBack", "leave", "enter"),
+      name: fc.constantFrom<StepName>("block", "unblock", "leave", "enter"),
       /** The cluster whose next queued report is delivered. */
       heard: fc.constantFrom<Side | null>("old", "fresh", null),
     });

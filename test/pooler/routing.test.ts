@@ -74,7 +74,7 @@ describe("client routing", () => {
     const lost = [routeEvent("n1", "serves", 2n), { kind: "lost", node: "n1" }] as const;
     expect(stateAfter(...lost).pausedSinceMs).toBe(null);
     expect(nodesToProbe(stateAfter(...lost))).toEqual([{ node: "n1", host: "10.0.0.1", port: 5432 }]);
-    const answers = { kind: "tried", node: "n1", answers: true } as const;
+    const answers = { kind: "probed", node: "n1", answers: true } as const;
     expect(stateAfter(...lost, answers).pausedSinceMs).toBe(null);
     expect(stateAfter(...lost, answers, { ...answers, answers: false }).pausedSinceMs).toBe(3_000);
   });
@@ -85,7 +85,7 @@ describe("client routing", () => {
       routeEvent("n1", "leaves", 2n),
       { kind: "lost", node: "n1" },
     ] as const;
-    expect(stateAfter(...lost, { kind: "tried", node: "n1", answers: true }).pausedSinceMs).toBe(1_000);
+    expect(stateAfter(...lost, { kind: "probed", node: "n1", answers: true }).pausedSinceMs).toBe(1_000);
   });
 
   it("does not pause before any leader has reported, since it may only be unreachable from the agent", () => {
@@ -146,7 +146,7 @@ describe("for any sequence of events", () => {
   const events: fc.Arbitrary<RoutingEvent> = fc.oneof(
     fc.record({ kind: fc.constant("route" as const), node, route }),
     fc.record({ kind: fc.constant("lost" as const), node }),
-    fc.record({ kind: fc.constant("tried" as const), node, answers: fc.boolean() }),
+    fc.record({ kind: fc.constant("probed" as const), node, answers: fc.boolean() }),
     fc.constant({ kind: "time" } as const),
   );
 

@@ -71,7 +71,7 @@ async function sidecarMetrics(): Promise<readonly Metric[]> {
   const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
   const events = new EventMetrics(options);
   events.recordEvent({ kind: "note", level: "info", mark: "chosen", text: "", data: { recruit_ms: 1 } });
-  const gauges = await renderGauges({ kind: "seen", view: sampleView() }, figures, options);
+  const gauges = await renderGauges({ kind: "current", view: sampleView() }, figures, options);
   return metricsIn(`${gauges}\n${await events.registry.metrics()}`);
 }
 

@@ -39,7 +39,7 @@ export async function probeBehavior(address: ConnectTarget): Promise<Behavior> {
 /**
  * Lists the probe queries and explicitly chosen settings that differ from standalone PostgreSQL. Settings that Quorate
  * manages are excluded, because its configuration rejects them with a reason.
- * @param told the output of `quorate status`.
+ * @param statusOutput the output of `quorate status`.
  */
 export function differences(
   baseline: Behavior,

@@ -147,14 +147,14 @@ export class WorldCluster {
         CLIENT_ACCESS_TIMEOUT_MS,
         async () => {
           try {
-            return { said: await runAll(address, [statement]) };
+            return { output: await runAll(address, [statement]) };
           } catch (error) {
             if ((error as { code?: string }).code !== INVALID_AUTHORIZATION) throw error;
             last = (error as Error).message;
             return null;
           }
         },
-      ).then(({ said: output }) => output);
+      ).then(({ output }) => output);
     }
     return value;
   }

@@ -207,7 +207,7 @@ function problemsOf(status: StatusJson): readonly string[] {
   return [
     ...(paused ? ["PAUSED"] : []),
     ...(blocked === null ? [] : [blocked.reason, blocked.next_step]),
-    ...problemLines(status, "trouble"),
+    ...problemLines(status, "problem"),
     ...settingLines(status),
     ...problemLines(status, "warning"),
     ...warnings,

@@ -10,8 +10,8 @@ import { parseResponse } from "../sidecars/status_query.js";
 const DEADLINE_MS = 5000;
 
 type HistoryResponse =
-  | { readonly kind: "told"; readonly history: HistoryJson }
-  | { readonly kind: "refused" | "silent"; readonly line: string };
+  | { readonly kind: "history"; readonly history: HistoryJson }
+  | { readonly kind: "refused" | "unreachable"; readonly line: string };
 
 export async function fetchClusterHistory(
   config: ClusterConfig,
@@ -23,15 +23,17 @@ export async function fetchClusterHistory(
   const responses = await Promise.all(
     nodes.map(async ({ id, host, port, data_dir: dataDir }): Promise<HistoryResponse> => {
       const reply = await fetchHistory({ node: id, host, port, dataDir, cluster, deadlineMs: DEADLINE_MS, tls });
-      if (!reply.ok) return { kind: reply.refused ? "refused" : "silent", line: `${id}: ${reply.reason}` };
+      if (!reply.ok) return { kind: reply.refused ? "refused" : "unreachable", line: `${id}: ${reply.reason}` };
       const parsed = parseResponse(historyShape, reply.json);
-      if (parsed.success) return { kind: "told", history: parsed.data };
+      if (parsed.success) return { kind: "history", history: parsed.data };
       return { kind: "refused", line: `${id}: unrecognized response format` };
     }),
   );
-  const newest = newestHistory(responses.flatMap((response) => (response.kind === "told" ? [response.history] : [])));
+  const newest = newestHistory(
+    responses.flatMap((response) => (response.kind === "history" ? [response.history] : [])),
+  );
   if (newest !== null) return newest;
-  const reasons = responses.flatMap((response) => (response.kind === "told" ? [] : [response.line])).join("\n");
+  const reasons = responses.flatMap((response) => (response.kind === "history" ? [] : [response.line])).join("\n");
   const anyReachable = responses.some(({ kind }) => kind === "refused");
   throw new CommandFailed(
     anyReachable ? EXIT.failed : EXIT.nobodyAnswered,

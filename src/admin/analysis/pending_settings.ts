@@ -28,7 +28,7 @@ export function settingLines(status: StatusJson): string[] {
 }
 
 /** One line, with its hint, per node problem of the given severity. */
-export function problemLines(status: StatusJson, severity: "trouble" | "warning"): string[] {
+export function problemLines(status: StatusJson, severity: "problem" | "warning"): string[] {
   return status.nodes.flatMap(({ id, troubles }) =>
     (troubles ?? [])
       .filter((problem) => isOnlyWarning(problem) === (severity === "warning"))
@@ -37,10 +37,10 @@ export function problemLines(status: StatusJson, severity: "trouble" | "warning"
 }
 
 /** One line, with its hint, per pooler problem of the given severity. */
-export function poolerLines({ poolers = [] }: StatusJson, severity: "trouble" | "warning"): string[] {
+export function poolerLines({ poolers = [] }: StatusJson, severity: "problem" | "warning"): string[] {
   return poolers.flatMap(({ name, problems = [] }) =>
     problems
-      .filter((problem) => misroutesClients(problem) === (severity === "trouble"))
+      .filter((problem) => misroutesClients(problem) === (severity === "problem"))
       .map(({ text, next }) => `pooler ${name}: ${text}. Hint: ${next}`.replace(/\p{Cc}/gu, " ")),
   );
 }

@@ -5,6 +5,7 @@ export type Difference = {
   readonly path: string;
   /** The value as JSON, or null if absent. */
   readonly file: string | null;
+  /** The value in effect in the running sidecar, in the same form. */
   readonly in_force: string | null;
 };
 
@@ -44,8 +45,8 @@ function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): Keye
   // A node that is missing on one side is one difference, not one per key.
   const text = (value: unknown) =>
     value === undefined ? null : isWholeNode({ keys }) ? "named" : JSON.stringify(value);
-  const [file, in_force] = [text(fileValue), text(runningValue)];
-  return file === in_force ? [] : [{ keys, file, in_force }];
+  const [file, running] = [text(fileValue), text(runningValue)];
+  return file === running ? [] : [{ keys, file, in_force: running }];
 }
 
 const USER_DEFINED_MAPS: ReadonlySet<string> = new Set(["settings", "labels"]);

@@ -17,7 +17,7 @@ const BLOCK = 512;
 const PATH_MAX = 100;
 const PREFIX_MAX = 155;
 
-/** @param folder the top-level directory that contains all files: ASCII, at most 155 characters. */
+/** @param directory the top-level directory that contains all files: ASCII, at most 155 characters. */
 export function buildTar(directory: string, files: readonly ArchiveFile[], atMs: number): Buffer {
   const parts = files.flatMap(({ path, text }) => {
     const body = Buffer.from(text);

@@ -50,6 +50,7 @@ export interface PoolerSettings {
 }
 
 export interface Finding {
+  /** `wrong` is an error and `better` a recommendation. The values appear in the JSON output. */
   readonly kind: "wrong" | "better";
   readonly code: string;
   readonly what: string;

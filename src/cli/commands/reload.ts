@@ -43,7 +43,7 @@ interface ReloadOptions extends CommonOptions {
   readonly unit: string;
 }
 
-/** @param whyStartsAnew returns the reason why the new sidecar would have to restart PostgreSQL, or null. */
+/** @param restartReason returns the reason why the new sidecar would have to restart PostgreSQL, or null. */
 export function registerReload(restartReason: (node: NodeConfig) => Promise<string | null>) {
   return (program: Command, context: CliContext): void => {
     const command = program

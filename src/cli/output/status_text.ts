@@ -135,7 +135,7 @@ export function adviceLines(status: StatusJson, paint: Paint): string[] {
     ...(blocked === null ? [] : [`${paint.red("blocked")}: ${blocked.reason}`, `next: ${blocked.next_step}`]),
     ...bootstrapLines(status),
     ...adminRequestLines(status),
-    ...[...problemLines(status, "trouble"), ...poolerLines(status, "trouble")].map(
+    ...[...problemLines(status, "problem"), ...poolerLines(status, "problem")].map(
       (line) => `${paint.yellow("problem")}: ${line}`,
     ),
     ...settings,

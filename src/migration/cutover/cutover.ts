@@ -125,7 +125,7 @@ async function requireState(endpoint: Endpoint): Promise<MigrationState> {
 
 async function cancelAbandonedAttempt(endpoint: Endpoint, { access }: MigrationState): Promise<void> {
   await withSession(endpoint, STATE_DATABASE, (client) =>
-    runStep(client, "takeBack", { turn: access.turn, attempt: access.attempt ?? "" }),
+    runStep(client, "unblock", { turn: access.turn, attempt: access.attempt ?? "" }),
   );
 }
 
@@ -228,7 +228,7 @@ async function cancelUnlessDecided(prepared: PreparedCutover, error: unknown): P
   const { from, state, pairs, sessions, attempt, report } = prepared;
   const cancel = () =>
     withSession(from, STATE_DATABASE, async (client) => {
-      await runStep(client, "takeBack", attempt);
+      await runStep(client, "unblock", attempt);
       await resumeClients(client, attempt.attempt);
       await tryCleanup(resumeClients(state.to, attempt.attempt));
       const access = (await stateIn(client))?.access;

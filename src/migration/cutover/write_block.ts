@@ -1,6 +1,6 @@
 /**
  * Runs the steps of write_block_rules.ts in PostgreSQL. Each is one statement: a command that lost its network in the middle of a
- * transaction would keep the row locked, and nobody could lift the write block.
+ * transaction would keep the row locked, and no session could lift the write block.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -30,8 +30,8 @@ const unlessPostgres = (others: string, postgres: string) =>
 
 /** What a step does to each database. */
 function settingsOf(name: StepName, turn: number): string {
-  if (name === "shut") return unlessPostgres(alter("allow_connections false"), SUPERUSERS_ONLY + READ_ONLY);
-  if (name === "takeBack") return unlessPostgres(ALLOW, RECORDED_SETTINGS);
+  if (name === "block") return unlessPostgres(alter("allow_connections false"), SUPERUSERS_ONLY + READ_ONLY);
+  if (name === "unblock") return unlessPostgres(ALLOW, RECORDED_SETTINGS);
   if (name === "enter") return RECORDED_SETTINGS;
   if (name === "end") return "null;";
   // The target comes first in the applications' connection string. libpq skips a read-only host, but stops at one that rejects it.
@@ -77,11 +77,11 @@ export async function blockWritesFor(guard: Client, state: Client, expected: Att
   await guard.query("set client_connection_check_interval = 0");
   const guarding = guard.query(
     block(`
-      ${body("shut", expected)}
+      ${body("block", expected)}
       commit;
       perform pg_catalog.pg_sleep(${forMs / 1000});
       begin
-        ${body("takeBack", expected)}
+        ${body("unblock", expected)}
         delete from quorate_move.clients where attempt = ${escapeLiteral(expected.attempt)};
       exception when sqlstate '${STATE_CHANGED}' then null;
       end;`),

@@ -22,15 +22,15 @@ interface Step {
 }
 
 /**
- * - `shut`: writes are blocked while the other cluster receives the last rows.
- * - `takeBack`: they did not arrive in time, and the block is lifted.
+ * - `block`: writes are blocked while the other cluster receives the last rows.
+ * - `unblock`: they did not arrive in time, and the block is lifted.
  * - `leave`: the decision. The other cluster has all rows and may accept writes.
  * - `enter`: the other cluster has left, and this one accepts writes.
  * - `end`: this cluster serves and ends the migration. No cutover can proceed.
  */
 export const STEPS = {
-  shut: { before: "open", after: "shut", turns: 0 },
-  takeBack: { before: "shut", after: "open", turns: 0 },
+  block: { before: "open", after: "shut", turns: 0 },
+  unblock: { before: "shut", after: "open", turns: 0 },
   leave: { before: "shut", after: "follows", turns: 1 },
   enter: { before: "follows", after: "open", turns: 1 },
   end: { before: "open", after: "ended", turns: 0 },
@@ -41,7 +41,7 @@ export type StepName = keyof typeof STEPS;
 /** The state that a command expects. A step does nothing if the state has changed since. */
 export interface Attempt {
   readonly turn: number;
-  /** `takeBack` and `leave` need the attempt that blocked writes: rows may have been written since an earlier one. */
+  /** `unblock` and `leave` need the attempt that blocked writes: rows may have been written since an earlier one. */
   readonly attempt: string;
 }
 

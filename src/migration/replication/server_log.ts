@@ -22,7 +22,7 @@ const TAIL_BYTES = 1024 ** 2;
 const STANDARD_ERROR = "/proc/self/fd/2";
 
 /**
- * The files of the logging collector; else the file of a Quorate sidecar (see `placesOf`); else, on Linux, the file that `pg_ctl -l`
+ * The files of the logging collector; else the file of a Quorate sidecar (see `serverPaths`); else, on Linux, the file that `pg_ctl -l`
  * or `pg_ctlcluster` made the standard error of the server.
  */
 const FILES = `

@@ -1,4 +1,4 @@
 import { above } from "../leader/above.js";
 
-/** Planted for test/tidy: a lower room of the core imports a higher one. */
+/** Planted for test/tidy: a lower module of the core imports a higher one. */
 export const upward = above;
