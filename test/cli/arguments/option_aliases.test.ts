@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
-import { registerMove } from "../../../src/cli/commands/move.js";
+import { registerMove } from "../../../src/cli/commands/migration.js";
 import { registerPooler } from "../../../src/cli/commands/pooler.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import { migration } from "../../../src/migration/index.js";

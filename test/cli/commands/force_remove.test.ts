@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { formatForceRemovalPlan, planForceRemoval } from "../../../src/admin/leadership/force_removal_plan.js";
 import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
-import { registerGiveUp } from "../../../src/cli/commands/give_up.js";
+import { registerGiveUp } from "../../../src/cli/commands/force_remove.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
