@@ -34,7 +34,7 @@ describe("a migration from a managed service without a superuser", () => {
       "shop",
     );
     const uri = `postgresql://boss@${HOST}:${source.port}/`;
-    const move = async (...args: readonly string[]) => {
+    const runMigration = async (...args: readonly string[]) => {
       const { code, stdout, stderr } = await quorate(["move", ...args, "-c", cluster.home.config], HEAL_MS);
       return { code, output: code === 0 ? stdout : stdout + stderr };
     };
@@ -47,7 +47,7 @@ describe("a migration from a managed service without a superuser", () => {
       ["start", uri],
       ["status", "--wait"],
     ])
-      expect(await move(...args)).toMatchObject({ code: 0 });
+      expect(await runMigration(...args)).toMatchObject({ code: 0 });
     const json = async (command: string) => {
       const { code, stdout } = await quorate(["move", command, "-o", "json", "-c", cluster.home.config], HEAL_MS);
       return { code, ...JSON.parse(stdout) };

@@ -22,7 +22,7 @@ type Side = keyof typeof NODES;
 const TERMS = { old: 9n, fresh: 2n };
 const HOLD_MS = 60_000;
 
-const serves = (side: Side): Route => ({ state: "serves", term: TERMS[side], askedMs: null, port: 5432 });
+const serves = (clusterName: Side): Route => ({ state: "serves", term: TERMS[clusterName], askedMs: null, port: 5432 });
 const migrationState = (state: MigrationStatus["state"], turn: number): MigrationStatus => ({
   state,
   turn,
@@ -30,8 +30,8 @@ const migrationState = (state: MigrationStatus["state"], turn: number): Migratio
   near: false,
 });
 
-function routeEvent(side: Side, notes: MigrationStatus | null, askedMs: number | null = null): RoutingEvent {
-  return { kind: "route", node: side, route: routeDuringMigration(serves(side), notes, askedMs) };
+function routeEvent(clusterName: Side, notes: MigrationStatus | null, askedMs: number | null = null): RoutingEvent {
+  return { kind: "route", node: clusterName, route: routeDuringMigration(serves(clusterName), notes, askedMs) };
 }
 
 function stateAfter(...events: readonly RoutingEvent[]): RoutingState {
@@ -98,10 +98,10 @@ describe("client routing during a migration between clusters", () => {
 
   it("routes only to a cluster last reported as open, and eventually to the one that is open", () => {
     const step = fc.record({
-      side: fc.constantFrom<Side>("old", "fresh"),
+      clusterName: fc.constantFrom<Side>("old", "fresh"),
       name: fc.constantFrom<StepName>("block", "unblock", "leave", "enter"),
       /** The cluster whose next queued report is delivered. */
-      heard: fc.constantFrom<Side | null>("old", "fresh", null),
+      delivered: fc.constantFrom<Side | null>("old", "fresh", null),
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -112,33 +112,35 @@ describe("client routing during a migration between clusters", () => {
         const sent: Record<Side, Access[]> = { old: [accessStates.old], fresh: [accessStates.fresh] };
         const last: Partial<Record<Side, Access>> = {};
         let [routing, nowMs] = [initialRoutingState(NODES), 0];
-        const deliver = (side: Side) => {
-          const access = sent[side].shift();
+        const deliver = (clusterName: Side) => {
+          const access = sent[clusterName].shift();
           if (access === undefined) return;
-          last[side] = access;
+          last[clusterName] = access;
           nowMs += 1;
           routing = handleRoutingEvent(
             routing,
-            routeEvent(side, migrationState(access.state, access.turn)),
+            routeEvent(clusterName, migrationState(access.state, access.turn)),
             nowMs,
             HOLD_MS,
           );
           const { leader, pausedSinceMs } = routing;
           if (leader !== null && pausedSinceMs === null) expect(last[leader.node as Side]?.state).toBe("open");
         };
-        for (const { side, name, heard } of steps) {
-          const other = accessStates[side === "old" ? "fresh" : "old"];
+        for (const { clusterName, name, delivered } of steps) {
+          const other = accessStates[clusterName === "old" ? "fresh" : "old"];
           // The command opens a cluster only after the other one has handed over.
-          const allowed = name !== "enter" || (other.state === "follows" && other.turn > accessStates[side].turn);
+          const allowed =
+            name !== "enter" || (other.state === "follows" && other.turn > accessStates[clusterName].turn);
           const next = allowed
-            ? applyStep(accessStates[side], name, { turn: accessStates[side].turn, attempt: "a" })
+            ? applyStep(accessStates[clusterName], name, { turn: accessStates[clusterName].turn, attempt: "a" })
             : null;
-          if (next !== null) sent[side].push(next);
-          accessStates[side] = next ?? accessStates[side];
-          if (heard !== null) deliver(heard);
+          if (next !== null) sent[clusterName].push(next);
+          accessStates[clusterName] = next ?? accessStates[clusterName];
+          if (delivered !== null) deliver(delivered);
         }
-        while (sent.old.length + sent.fresh.length > 0) for (const side of ["old", "fresh"] as const) deliver(side);
-        const open = (["old", "fresh"] as const).find((side) => accessStates[side].state === "open");
+        while (sent.old.length + sent.fresh.length > 0)
+          for (const clusterName of ["old", "fresh"] as const) deliver(clusterName);
+        const open = (["old", "fresh"] as const).find((clusterName) => accessStates[clusterName].state === "open");
         if (open !== undefined) expect(routing).toMatchObject({ leader: { node: open }, pausedSinceMs: null });
         else expect(routing.pausedSinceMs).not.toBe(null);
       }),
@@ -149,7 +151,7 @@ describe("client routing during a migration between clusters", () => {
 
 describe("client routing during a migration from a standalone server", () => {
   const standalone = { host: "10.0.0.9", port: 5432, isCutOver: false };
-  const heard = (left: boolean, ...events: readonly RoutingEvent[]) =>
+  const stateAfterRoutes = (left: boolean, ...events: readonly RoutingEvent[]) =>
     events.reduce<RoutingState>(
       (routing, event, i) => handleRoutingEvent(routing, event, 1_000 * i, HOLD_MS),
       initialRoutingState({ fresh: NODES.fresh }, { ...standalone, isCutOver: left }),
@@ -161,26 +163,31 @@ describe("client routing during a migration from a standalone server", () => {
   const moved = [...pauseRequested, routeEvent("fresh", migrationState("open", 1))];
 
   it("stays on the source before and during the copy", () => {
-    expect(heard(false, routeEvent("fresh", null))).toMatchObject({ leader: at, pausedSinceMs: null });
-    expect(heard(false, ...follows)).toMatchObject({ leader: at, pausedSinceMs: null });
+    expect(stateAfterRoutes(false, routeEvent("fresh", null))).toMatchObject({ leader: at, pausedSinceMs: null });
+    expect(stateAfterRoutes(false, ...follows)).toMatchObject({ leader: at, pausedSinceMs: null });
   });
 
   it("pauses at the target's request and responds to the target", () => {
-    expect(heard(false, ...pauseRequested)).toMatchObject({ leader: at, pausedSinceMs: 2_000 });
-    expect(pendingPauseRequest(heard(false, ...pauseRequested))).toEqual({ node: "fresh", askedMs: 77 });
-    expect(heard(false, ...pauseRequested, routeEvent("fresh", migrationState("follows", 0)))).toMatchObject({
-      leader: at,
-      pausedSinceMs: null,
-    });
+    expect(stateAfterRoutes(false, ...pauseRequested)).toMatchObject({ leader: at, pausedSinceMs: 2_000 });
+    expect(pendingPauseRequest(stateAfterRoutes(false, ...pauseRequested))).toEqual({ node: "fresh", askedMs: 77 });
+    expect(stateAfterRoutes(false, ...pauseRequested, routeEvent("fresh", migrationState("follows", 0)))).toMatchObject(
+      {
+        leader: at,
+        pausedSinceMs: null,
+      },
+    );
   });
 
   it("routes to the target after cutover and completion, also for an agent that starts afterwards", () => {
-    expect(heard(false, ...moved)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
-    expect(heard(false, ...moved, routeEvent("fresh", null))).toMatchObject({
+    expect(stateAfterRoutes(false, ...moved)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
+    expect(stateAfterRoutes(false, ...moved, routeEvent("fresh", null))).toMatchObject({
       leader: { node: "fresh" },
       pausedSinceMs: null,
     });
-    expect(heard(true, routeEvent("fresh", null))).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: null });
+    expect(stateAfterRoutes(true, routeEvent("fresh", null))).toMatchObject({
+      leader: { node: "fresh" },
+      pausedSinceMs: null,
+    });
   });
 
   it("infers a cutover from the include file only if a migration wrote it", async () => {
@@ -205,10 +212,10 @@ describe("client routing during a migration from a standalone server", () => {
       routeEvent("fresh", { ...migrationState("open", 1), wish: "b" }, 88),
       routeEvent("fresh", migrationState("shut", 1)),
     ];
-    expect(heard(false, ...shut)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
+    expect(stateAfterRoutes(false, ...shut)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
     const left = [...shut, routeEvent("fresh", { ...migrationState("follows", 2), wish: "b" }, 88)];
-    expect(heard(false, ...left)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
-    expect(heard(false, ...left, routeEvent("fresh", migrationState("follows", 2)))).toMatchObject({
+    expect(stateAfterRoutes(false, ...left)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
+    expect(stateAfterRoutes(false, ...left, routeEvent("fresh", migrationState("follows", 2)))).toMatchObject({
       leader: at,
       pausedSinceMs: null,
     });
