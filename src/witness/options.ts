@@ -26,6 +26,6 @@ export interface WitnessOptions {
   /** Reserves disk space for the state file. Called while space is available. */
   readonly holdRoom: () => Promise<void>;
   readonly report: (report: PostgresReport) => void;
-  readonly troubles: (source: string, troubles: readonly Problem[]) => void;
+  readonly troubles: (source: string, problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
 }

@@ -287,7 +287,7 @@ describe("malformed messages are rejected with a reason", () => {
 
   it("the sender truncates informational fields, but oversize election data is rejected", () => {
     const blocker = { code: "c".repeat(WIRE_LIMITS.nameChars + 9), reason: "r", nextStep: "n" };
-    const many = Array.from({ length: WIRE_LIMITS.troubles + 1 }, () => blocker);
+    const many = Array.from({ length: WIRE_LIMITS.problems + 1 }, () => blocker);
     const unadopted = {
       systemIdentifier: "1",
       running: true,
@@ -303,7 +303,7 @@ describe("malformed messages are rejected with a reason", () => {
     expect(decoded.ok && decoded.value.body.status.unadopted?.objections).toEqual(
       many.slice(1).map((item) => ({ ...item, code: "c".repeat(WIRE_LIMITS.nameChars) })),
     );
-    const givenUp = Array.from({ length: WIRE_LIMITS.givenUp + 1 }, (_, i) => ({ id: `n${i}`, incarnation: "a" }));
+    const givenUp = Array.from({ length: WIRE_LIMITS.forceRemoved + 1 }, (_, i) => ({ id: `n${i}`, incarnation: "a" }));
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: RULESET, writtenBy: "n1" };
     const withElectionData = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp }] };
     expect(refusalOf(codecs.watchUpdate, updateOf(withElectionData))).toEqual(

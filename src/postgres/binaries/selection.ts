@@ -122,6 +122,6 @@ export class BinarySelector {
 
   private apply(selection: BinarySelection): void {
     this.selection = selection;
-    this.reportProblems("programs", selection.problem === null ? [] : [selection.problem]);
+    this.reportProblems("postgres_binaries", selection.problem === null ? [] : [selection.problem]);
   }
 }

@@ -9,6 +9,7 @@ export interface StartBackup {
   readonly source: BackupSource;
   readonly applicationName: string;
   readonly connectTimeoutMs: number;
+  /** The locations that the clone is written to. */
   readonly places: CloneLayout;
   /** The major version of this node's binaries. */
   readonly major: number;

@@ -50,8 +50,8 @@ export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
   private checking = false;
   private last: { readonly instance: Instance; readonly loadedAt: string } | null = null;
-  private told = "";
-  private failure = { text: "", sinceMs: 0, told: false };
+  private lastReported = "";
+  private failure = { text: "", sinceMs: 0, reported: false };
   private validatedMs = performance.now();
 
   constructor(
@@ -78,7 +78,7 @@ export class SettingsMonitor {
     this.checking = true;
     try {
       await this.checkInstance(instance);
-      this.failure = { text: "", sinceMs: 0, told: false };
+      this.failure = { text: "", sinceMs: 0, reported: false };
     } catch (error) {
       if (this.running.instance() === instance) this.failed(errorMessage(error), error);
     } finally {
@@ -91,9 +91,9 @@ export class SettingsMonitor {
    * reports that.
    */
   private failed(text: string, error: unknown): void {
-    if (text !== this.failure.text) this.failure = { text, sinceMs: performance.now(), told: false };
-    if (this.failure.told || performance.now() - this.failure.sinceMs < CHECK_INTERVAL_MS) return;
-    this.failure.told = true;
+    if (text !== this.failure.text) this.failure = { text, sinceMs: performance.now(), reported: false };
+    if (this.failure.reported || performance.now() - this.failure.sinceMs < CHECK_INTERVAL_MS) return;
+    this.failure.reported = true;
     this.options.warn(`could not determine which settings are pending a restart: ${text}`, error);
   }
 
@@ -118,8 +118,8 @@ export class SettingsMonitor {
     if (this.running.instance() !== instance) return;
     this.last = { instance, loadedAt };
     const text = JSON.stringify(settings);
-    if (text !== this.told) report({ kind: "settings_observed", settings });
-    this.told = text;
+    if (text !== this.lastReported) report({ kind: "settings_observed", settings });
+    this.lastReported = text;
   }
 }
 

@@ -109,7 +109,7 @@ const adoptionPlan = message<AdoptionPlan, pb.AdoptionPlan>({
   toDo: orEmpty(
     listOf(
       message<NonNullable<AdoptionPlan["toDo"]>[number], pb.AdoptionStep>({ reason: text, nextStep: text }),
-      WIRE_LIMITS.troubles,
+      WIRE_LIMITS.problems,
     ),
   ),
 });

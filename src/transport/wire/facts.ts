@@ -135,7 +135,7 @@ export const unadopted = message<UnmanagedPostgres, pb.Unadopted>({
   highestTimeline: term,
   sample: orNull(sample),
   compared: listOf(compared, WIRE_LIMITS.members),
-  objections: firstOf(objection, WIRE_LIMITS.troubles),
+  objections: firstOf(objection, WIRE_LIMITS.problems),
 });
 
-export const troubles = orEmpty(firstOf(trouble, WIRE_LIMITS.troubles));
+export const troubles = orEmpty(firstOf(trouble, WIRE_LIMITS.problems));

@@ -9,7 +9,7 @@ export const WIRE_LIMITS = Object.freeze({
   wireNumbers: 1_000_000,
   members: 64,
   /** All nodes that were ever force-removed. */
-  givenUp: 1024,
+  forceRemoved: 1024,
   labels: 32,
   rulesetRecords: 4096,
   /** Rulesets in effect during a recruitment: the decided one and those proposed after it. */
@@ -31,7 +31,7 @@ export const WIRE_LIMITS = Object.freeze({
   /** Settings of one node that are pending a restart (display only). */
   settings: 64,
   /** Problems of one node (display only). */
-  troubles: 32,
+  problems: 32,
   /** Status subscriptions from peers. */
   watchers: 64,
   /** Route subscriptions from pooler agents. */

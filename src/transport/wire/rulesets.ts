@@ -93,7 +93,7 @@ export const rulesetNumber = message<RulesetNumber, pb.RulesetNumber>({ term, su
 const identity = message<NodeIdentity, pb.NodeIdentity>({ id: nodeId, incarnation: token });
 
 /** An empty list is equivalent to none: no node was force-removed. */
-export const givenUp = orEmpty(listOf(identity, WIRE_LIMITS.givenUp));
+export const givenUp = orEmpty(listOf(identity, WIRE_LIMITS.forceRemoved));
 
 const record = message<RulesetRecord, pb.RulesetRecord>(
   {

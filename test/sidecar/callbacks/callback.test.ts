@@ -11,9 +11,9 @@ async function createCallback(
   { settleMs = 0, ...more }: Partial<CallbackOptions> & { settleMs?: number } = {},
 ) {
   const dir = await tempDir();
-  const told = join(dir, "told");
+  const output = join(dir, "output");
   const scriptPath = join(dir, "program");
-  await writeFile(told, "");
+  await writeFile(output, "");
   await writeFile(scriptPath, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const now: { role: Role | null } = { role: "replica" };
   const warnings: string[] = [];
@@ -31,7 +31,7 @@ async function createCallback(
     node: "n1",
     notification: roleChangeNotifications(role, settleMs),
     outputFile: output,
-    environment: { PATH: process.env.PATH, TOLD: told, QUORATE_X_PASSWORD: "no" },
+    environment: { PATH: process.env.PATH, OUTPUT: output, QUORATE_X_PASSWORD: "no" },
     log: {
       info: (text) => ended.push(text),
       warn: (fields, msg) => {
@@ -55,13 +55,13 @@ async function createCallback(
     logged,
     ended,
     output,
-    told,
+    output,
     waitForPoll,
-    lines: async () => (await readFile(told, "utf8")).split("\n").filter(Boolean),
+    lines: async () => (await readFile(output, "utf8")).split("\n").filter(Boolean),
   };
 }
 
-const WRITES = 'echo "$@" "$QUORATE_NODE$QUORATE_X_PASSWORD" >>"$TOLD"';
+const WRITES = 'echo "$@" "$QUORATE_NODE$QUORATE_X_PASSWORD" >>"$OUTPUT"';
 
 test("runs the command for the first role and each change, with the cluster name and no password", async () => {
   const { runner, now, lines } = await createCallback(WRITES);
@@ -83,18 +83,18 @@ test("a Patroni 3 script receives master through docs/operations/switchover.md#s
   const old = join(dir, "old");
   await writeFile(
     old,
-    '#!/bin/sh\ncase "$2" in master) echo moves "$@" >>"$TOLD" ;; *) echo "$@" >>"$TOLD" ;; esac\n',
+    '#!/bin/sh\ncase "$2" in master) echo moves "$@" >>"$OUTPUT" ;; *) echo "$@" >>"$OUTPUT" ;; esac\n',
     {
       mode: 0o755,
     },
   );
   const scriptPath = join(dir, "program");
   await writeFile(scriptPath, `#!/bin/sh\n${lines.replace("/usr/local/bin/move-address", old)}`, { mode: 0o755 });
-  const told = await createCallback("true", { commandFor: () => scriptPath });
-  told.runner.start();
-  await expect.poll(told.lines).toEqual(["on_role_change replica shop"]);
-  told.now.role = "primary";
-  await expect.poll(told.lines).toEqual(["on_role_change replica shop", "moves on_role_change master shop"]);
+  const callback = await createCallback("true", { commandFor: () => scriptPath });
+  callback.runner.start();
+  await expect.poll(callback.lines).toEqual(["on_role_change replica shop"]);
+  callback.now.role = "primary";
+  await expect.poll(callback.lines).toEqual(["on_role_change replica shop", "moves on_role_change master shop"]);
 });
 
 test("reports no role change while a leader's sidecar is restarted", async () => {
@@ -130,15 +130,15 @@ test("reports replica without a known leader: at once for a former leader, other
 });
 
 test("skips all but the last role change during a run", async () => {
-  const { runner, now, lines, waitForPoll, ended, told } = await createCallback(
-    `${WRITES}; until [ -e "$TOLD.go" ]; do sleep 0.05; done`,
+  const { runner, now, lines, waitForPoll, ended, output } = await createCallback(
+    `${WRITES}; until [ -e "$OUTPUT.go" ]; do sleep 0.05; done`,
   );
   runner.start();
   await expect.poll(lines).toHaveLength(1);
   now.role = "primary";
   await waitForPoll();
   now.role = "replica";
-  await writeFile(`${told}.go`, "");
+  await writeFile(`${output}.go`, "");
   await expect.poll(() => ended).toHaveLength(1);
   await waitForPoll();
   expect([ended.length, await lines()]).toEqual([1, ["a b on_role_change replica shop n1"]]);
@@ -164,8 +164,8 @@ test("on_start runs when PostgreSQL accepts clients, and on_stop with its last r
   );
   const after = (change: Partial<typeof now>) => {
     Object.assign(now, change);
-    const told = news();
-    return told === null ? null : `${told.event} ${told.role}`;
+    const notification = news();
+    return notification === null ? null : `${notification.event} ${notification.role}`;
   };
   expect(after({})).toBeNull();
   expect(after({ role: "replica" })).toBe("on_start replica");
