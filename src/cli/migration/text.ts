@@ -147,8 +147,8 @@ function headlineOf(progress: Progress): string {
     );
   if (phase === "changing")
     return (
-      "a cutover is blocking writes. If its command was killed, the block ends at the deadline; next, if it does " +
-      "not: repeat the command"
+      "a cutover is blocking writes. If its command was killed, the block ends at the deadline. Hint: if it does " +
+      "not, repeat the command"
     );
   return (
     "neither cluster is active, because a cutover was interrupted. Hint: repeat quorate move switch or quorate " +
@@ -161,8 +161,8 @@ function detailsOf(progress: Progress): readonly string[] {
   const stalled =
     broken === null && failures(progress).length === 0 && stalledDatabases(progress).length > 0
       ? [
-          `no apply worker is running for ${stalledDatabases(progress).join(", ")}; next, if this lasts over 5 ` +
-            "s: check the server log of the inactive cluster",
+          `no apply worker is running for ${stalledDatabases(progress).join(", ")}. Hint: if this lasts over 5 ` +
+            "s, check the server log of the inactive cluster",
         ]
       : [];
   const remedy =
