@@ -68,14 +68,14 @@ async function serveN1(file: string, port: number): Promise<void> {
   const lines = new RecentLines();
   for (const line of LOGGED) lines.add(line);
   const status = statusOf({}, { n1: { why_not: HTML } });
-  const lately = new RecentHistory({
+  const recentHistory = new RecentHistory({
     statusKey: () => "",
     snapshot: () => status as never,
     terms: async () => [],
     nowMs: () => Date.now(),
   });
-  lately.poll();
-  const ground = {
+  recentHistory.poll();
+  const environment = {
     programs: { binaries: { version: "15.18", source: "path" } },
     credentials: { current: () => ({ superuserPassword: "geheim-made", replicationPassword: "geheim-made-too" }) },
   } as never;
@@ -87,8 +87,7 @@ async function serveN1(file: string, port: number): Promise<void> {
     snapshot: () => JSON.stringify(status),
     history: async () => JSON.stringify({ schema: "quorate.history/1", cluster: "shop", node: "n1", terms }),
     configuration: () => configurationText(config, "n1"),
-    report: () =>
-      buildNodeReport({ config, node, version: "1.2.3", environment: ground, recentHistory: lately, lines }),
+    report: () => buildNodeReport({ config, node, version: "1.2.3", environment, recentHistory, lines }),
   }).transport.start();
 }
 
@@ -171,9 +170,16 @@ test("a witness reports only the disk of its WAL, because it has no PostgreSQL d
   const dir = await tempDir();
   const disksOf = async (witness: boolean) => {
     const node = { id: "n3", data_dir: dir, witness, postgres: { data_dir: null, superuser: {}, replication: {} } };
-    const ground = { programs: null, credentials: { current: () => null } };
-    const lately = { seen: () => ({ sights: [] }) };
-    const parts = { config: { nodes: [node] }, node, version: "1.2.3", ground, lately, lines: new RecentLines() };
+    const environment = { programs: null, credentials: { current: () => null } };
+    const recentHistory = { current: () => ({ samples: [] }) };
+    const parts = {
+      config: { nodes: [node] },
+      node,
+      version: "1.2.3",
+      environment,
+      recentHistory,
+      lines: new RecentLines(),
+    };
     return JSON.parse(await buildNodeReport(parts as never)).machine.disks.map(
       (disk: { folder: string }) => disk.folder,
     );
