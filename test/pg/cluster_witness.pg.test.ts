@@ -111,7 +111,7 @@ test("control: if the witness is lost too, acknowledged rows are lost and the lo
   const { code, stderr } = await quorate(["give-up", ...lostNodes, "--yes", "-c", cluster.home.config]);
   expect(code, stderr).toBe(0);
   await load.expectProgress();
-  await expect(load.stopAndVerifyOn([follower], follower)).rejects.toThrow(`acknowledged rows that ${follower} lacks`);
+  await expect(load.stopAndVerifyOn([follower], follower)).rejects.toThrow(`acknowledged rows missing on ${follower}`);
 });
 
 test("adopts a primary and its standby together with a witness", async (context) => {

@@ -14,7 +14,7 @@ for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => c
 child.on("exit", (code, signal) => (signal === null ? process.exit(code) : process.kill(process.pid, "SIGKILL")));
 `;
 
-/** Bind-mounts `folder` at `path` for the next sidecar of this node and all its children. */
+/** Bind-mounts `directory` at `path` for the next sidecar of this node and all its children. */
 export async function mountFor(cluster: TestCluster, id: string, directory: string, path: string): Promise<void> {
   const wrapper = join(cluster.home.dir, `${id}-disk.mjs`);
   await writeFile(
