@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
+import { firstSkip, skipUnless } from "../setup/skip.js";
 import { Backrest, findBackrest } from "./cluster/backrest.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
@@ -11,16 +12,17 @@ import { quorate } from "./cluster/command.js";
 import { freezeAt } from "./cluster/freeze.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 const backrestBinary = findBackrest();
 /** The newest PostgreSQL version that the distribution's pgBackRest supports. */
 const MAJOR_MAX = 15;
 const { major } = await clusterBinaries();
+const NEEDS_BACKREST = firstSkip(
+  skipUnless(backrestBinary !== null, "pgBackRest is not installed"),
+  skipUnless(major <= MAJOR_MAX, "the installed pgBackRest does not support this PostgreSQL"),
+);
 
-describe("archiving with pgBackRest", () => {
-  skipAllIf(backrestBinary === null, "pgBackRest is not installed");
-  skipAllIf(major > MAJOR_MAX, "the installed pgBackRest does not support this PostgreSQL");
+describe("archiving with pgBackRest", NEEDS_BACKREST, () => {
   test("point-in-time recovery loses no row across failovers, an archive backlog and a failed promotion", async (context) => {
     const cluster = await dedicatedCluster(context);
     const backrest = await Backrest.create(backrestBinary ?? "", join(cluster.home.dir, "pgbackrest"));

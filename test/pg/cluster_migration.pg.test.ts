@@ -9,16 +9,14 @@ import { HEAL_MS } from "./cluster/cluster.js";
 import {
   countMissingSql,
   documentedCommands,
-  HAS_DUMP,
+  NEEDS_DUMP,
   RunningMigration,
   untilProblem,
 } from "./cluster/running_migration.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
-describe("quorate move", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("quorate move", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
   test("runs the procedure in docs/operations/major-upgrade.md while an application writes", {

@@ -3,16 +3,14 @@ import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { errorCode } from "../cli/cli_run.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { pauseCutoverAt } from "./cluster/paused_cutover.js";
-import { HAS_DUMP, RunningMigration, untilProblem } from "./cluster/running_migration.js";
+import { NEEDS_DUMP, RunningMigration, untilProblem } from "./cluster/running_migration.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 /** Set `QUORATE_TEST_ROUNDS=20` for more kills. */
 const KILLS = Number(process.env.QUORATE_TEST_ROUNDS ?? 3);
 
-describe("a migration under faults", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a migration under faults", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
   test("refuses the cutover while the schemas differ, and the next start synchronizes them", async () => {

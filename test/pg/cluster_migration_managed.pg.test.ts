@@ -3,10 +3,9 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cl
 import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { Application, HAS_DUMP } from "./cluster/running_migration.js";
+import { Application, NEEDS_DUMP } from "./cluster/running_migration.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { StandaloneServer } from "./cluster/standalone_server.js";
-import { skipAllIf } from "./requirements.js";
 
 /** The privileges that managed services give their customers: no superuser and no file access. */
 const CUSTOMER_ROLES = `
@@ -15,8 +14,7 @@ const CUSTOMER_ROLES = `
   grant pg_signal_backend, pg_read_all_data, pg_monitor to boss;
   grant guest to boss`;
 
-describe("a migration from a managed service without a superuser", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a migration from a managed service without a superuser", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } });
 
   test("keeps every acknowledged row, and has no reverse replication", async () => {

@@ -7,15 +7,15 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cl
 import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { quorateCommand } from "../../src/local_cluster/sidecars.js";
 import { errorCode } from "../cli/cli_run.js";
-import { Bouncer, PGBOUNCER } from "./cluster/bouncer.js";
+import { firstSkip } from "../setup/skip.js";
+import { Bouncer, NEEDS_PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { pauseCutoverAt } from "./cluster/paused_cutover.js";
-import { HAS_DUMP, untilProblem } from "./cluster/running_migration.js";
+import { NEEDS_DUMP, untilProblem } from "./cluster/running_migration.js";
 import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
 import { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 const SETTINGS = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
 
@@ -93,9 +93,7 @@ async function killRollbackAfterDecision(
   disconnect(lock);
 }
 
-describe("clients of a PgBouncer managed by quorate pooler", () => {
-  skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGBOUNCER, NEEDS_DUMP), () => {
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
 
   async function startMigration(context: Parameters<typeof dedicatedCluster>[0]) {

@@ -5,10 +5,9 @@ import { HOST, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { pauseCutoverAt } from "./cluster/paused_cutover.js";
-import { Application, countMissingSql, HAS_DUMP } from "./cluster/running_migration.js";
+import { Application, countMissingSql, NEEDS_DUMP } from "./cluster/running_migration.js";
 import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 const SETTINGS = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
 /** The first version that preserves a logical slot across a failover. */
@@ -36,8 +35,7 @@ async function queryLeader(cluster: TestCluster, sql: string, database = "postgr
 const until = (cluster: TestCluster, sql: string, database?: string) =>
   waitFor(sql, HEAL_MS, async () => (await queryLeader(cluster, sql, database)) === "true");
 
-describe("a migration whose source is a Quorate cluster", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
   const shared = sharedCluster({ settings: SETTINGS, cluster: "next" });
 
   async function begin(context: TestContext, database: string, extraArgs = "") {

@@ -1,12 +1,11 @@
 import type pg from "pg";
 import { describe, expect, test } from "vitest";
 import { STATUS_EXIT } from "../../src/admin/errors.js";
-import { Bouncer, KILLS_CLIENTS, PGBOUNCER } from "./cluster/bouncer.js";
+import { Bouncer, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 /** Clients that continuously run multi-statement transactions and record their errors. */
 class Writers {
@@ -47,8 +46,7 @@ class Writers {
   }
 }
 
-describe("clients of a PgBouncer managed by quorate pooler", () => {
-  skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
+describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, () => {
   const shared = sharedCluster();
   const runCommand = (...args: string[]) => quorate([...args, "-c", shared().home.config, "-o", "json"], HEAL_MS);
 

@@ -1,16 +1,16 @@
 import { expect, onTestFinished, type TestContext, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { conninfoValue } from "../../src/postgres/session/conninfo.js";
+import { skipUnless } from "../setup/skip.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { canCreateMountNamespace, PrivateDns } from "./cluster/private_dns.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { waitFor, within } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 /** Shorter than one blocked DNS lookup. */
 const FAILOVER_MS = 60_000;
 
-skipAllIf(!(await canCreateMountNamespace()), "cannot create a mount namespace");
+const NEEDS_NAMESPACE = skipUnless(await canCreateMountNamespace(), "cannot create a mount namespace");
 
 async function bootstrapWithDns(context: TestContext) {
   const cluster = await dedicatedCluster(context);
@@ -26,7 +26,7 @@ async function upstreamOf(cluster: TestCluster, id: string): Promise<string | nu
   return conninfoValue((await cluster.queryValue(id, "show primary_conninfo")) ?? "", "hostaddr");
 }
 
-test("fails over during a DNS outage", async (context) => {
+test("fails over during a DNS outage", NEEDS_NAMESPACE, async (context) => {
   const { cluster, dns, leader } = await bootstrapWithDns(context);
   const load = await loadOn(cluster);
   const unblockLookups = await dns.blockLookups();
@@ -42,7 +42,7 @@ test("fails over during a DNS outage", async (context) => {
   await load.stopAndVerify();
 });
 
-test("sidecars reconnect to each other during a DNS outage", async (context) => {
+test("sidecars reconnect to each other during a DNS outage", NEEDS_NAMESPACE, async (context) => {
   const { cluster, dns, leader, term } = await bootstrapWithDns(context);
   const [follower = ""] = cluster.others(leader);
   await dns.breakResolution();
@@ -55,7 +55,7 @@ test("sidecars reconnect to each other during a DNS outage", async (context) => 
   expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
 });
 
-test("followers stream from the new address of a leader whose DNS record changes", async (context) => {
+test("followers stream from the new address of a leader whose DNS record changes", NEEDS_NAMESPACE, async (context) => {
   const { cluster, dns, leader, term } = await bootstrapWithDns(context);
   const [follower = ""] = cluster.others(leader);
   const load = await loadOn(cluster);

@@ -3,13 +3,13 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { rewindMarkerPath } from "../../src/postgres/data_directory/data_dir.js";
+import { skipUnless } from "../setup/skip.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { diverge } from "./cluster/diverge.js";
 import { freezeAt } from "./cluster/freeze.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 // Rewind even the smallest data directory.
 vi.stubEnv("QUORATE_REWIND_FROM_MB", "0");
@@ -33,12 +33,10 @@ async function untilCheckpointed(cluster: TestCluster): Promise<void> {
   });
 }
 
-const CAN_REWIND = await canRewind();
+const NEEDS_REWIND = skipUnless(await canRewind(), "this PostgreSQL has no pg_rewind");
 
-describe("a diverged former leader rejoins with pg_rewind", () => {
-  skipAllIf(!CAN_REWIND, "this PostgreSQL has no pg_rewind");
-  // Do not start a cluster if the tests are skipped.
-  const shared = CAN_REWIND ? sharedCluster() : () => expect.unreachable();
+describe("a diverged former leader rejoins with pg_rewind", NEEDS_REWIND, () => {
+  const shared = sharedCluster();
 
   test("is rewound in place, then streams, votes and has the same data as the other nodes", {
     tags: ["gate"],

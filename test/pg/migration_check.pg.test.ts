@@ -2,11 +2,10 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { tempDir } from "../temp_dir.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import { canMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 type CaseStep = (pair: MigrationPair, code: string) => Promise<unknown>;
 
@@ -399,8 +398,7 @@ async function createShop(role?: "boss"): Promise<MigrationPair> {
   return pair;
 }
 
-describe("quorate move check", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("quorate move check", NEEDS_DUMP, () => {
   test("reports nothing for a healthy database, before or during its migration", async () => {
     const pair = await createShop();
     await pair.run(

@@ -12,10 +12,9 @@ import { firstValue, withSession } from "../../src/migration/session.js";
 import { Reader } from "../../src/migration/verify/reader.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 const READ_ONLY = { code: "25006" };
@@ -33,8 +32,7 @@ async function session(server: StandaloneServer, user = "postgres"): Promise<Cli
   return client;
 }
 
-describe("a cutover", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a cutover", NEEDS_DUMP, () => {
   test("refreshes materialized views as their owner with the application's settings, in both directions", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(

@@ -4,10 +4,9 @@ import { hasSidecar } from "../../src/migration/replication/leadership.js";
 import { STATE_DATABASE } from "../../src/migration/session.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 const FAILOVER = { code: "publisher_failover" };
 const ROWS = "select string_agg(n::text, ' ' order by n) from orders";
@@ -32,8 +31,7 @@ async function promote(primary: StandaloneServer, standby: StandaloneServer): Pr
   return standby;
 }
 
-describe("a failover of the publishing cluster", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a failover of the publishing cluster", NEEDS_DUMP, () => {
   test("blocks the migration until a verification passes, even without a recorded timeline", async () => {
     const pair = await MigrationPair.begin();
     await pair.run("create table orders (n int primary key); insert into orders values (1)");

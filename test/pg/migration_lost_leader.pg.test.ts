@@ -6,10 +6,9 @@ import { migration } from "../../src/migration/index.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { pauseCutoverAt } from "./cluster/paused_cutover.js";
-import { HAS_DUMP, RunningMigration } from "./cluster/running_migration.js";
+import { NEEDS_DUMP, RunningMigration } from "./cluster/running_migration.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 async function startMigration(context: TestContext) {
   const cluster = await dedicatedCluster(
@@ -65,8 +64,7 @@ async function expectCutover(running: RunningMigration): Promise<void> {
   await running.expectAllRows();
 }
 
-describe("a migration whose target permanently loses its leader", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a migration whose target permanently loses its leader", NEEDS_DUMP, () => {
   test("needs a resync if that happens before the cutover", async (context) => {
     const { cluster, running } = await startMigration(context);
     const leader = await cluster.leader();

@@ -5,10 +5,9 @@ import { HOST } from "../../src/local_cluster/plan.js";
 import type { CheckRequest } from "../../src/migration/api.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitForValue } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 /** Replaces pg_hba.conf. The superuser and the migration's roles keep their access. */
 async function setHbaRules(server: StandaloneServer, ...rules: readonly string[]): Promise<void> {
@@ -28,8 +27,7 @@ async function blockingFindings(pair: MigrationPair, more: Partial<CheckRequest>
     .sort();
 }
 
-describe("migration preflight", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("migration preflight", NEEDS_DUMP, () => {
   test("start and cutover are refused while a role could not log in on the target", async () => {
     const pair = await MigrationPair.begin();
     await pair.run(

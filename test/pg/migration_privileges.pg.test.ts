@@ -17,8 +17,7 @@ import {
   untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
-import { skipAllIf } from "./requirements.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 
 test("sessions inherit only the intended settings from the database and its roles", async () => {
   const pair = await MigrationPair.begin();
@@ -40,8 +39,7 @@ test("sessions inherit only the intended settings from the database and its role
   );
 });
 
-describe("a migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a migration", NEEDS_DUMP, () => {
   test("exposes no password, inherits no timeout and fires no event trigger, in either direction", {
     tags: ["gate"],
   }, async () => {

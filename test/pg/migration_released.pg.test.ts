@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { Endpoint } from "../../src/migration/api.js";
 import { finish } from "../../src/migration/finish.js";
 import { migration } from "../../src/migration/index.js";
+import { firstSkip } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
@@ -18,10 +19,9 @@ import {
   untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
-import { extractCommit, hasReleased } from "./cluster/released.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { extractCommit, needsReleasedCommits } from "./cluster/released.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 /** The first release with `quorate move`. */
 const RELEASE = "ae7a391f";
@@ -45,11 +45,9 @@ async function startReleased(pair: MigrationPair, endpoints: { readonly from: En
   return () => turn({ ...request, deadlineMs: HEAL_MS, force: false, leaveDefinitions: false, settleLeaders: noop });
 }
 
-const releaseAvailable = await hasReleased();
+const NEEDS_RELEASED = await needsReleasedCommits();
 
-describe(`a migration started by ${RELEASE}`, () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
-  skipAllIf(!releaseAvailable, "the git history lacks the released commits (git fetch --unshallow)");
+describe(`a migration started by ${RELEASE}`, firstSkip(NEEDS_DUMP, NEEDS_RELEASED), () => {
   test("is upgraded, replicates schema changes, cuts over, rolls back and ends", {
     tags: ["gate-newest"],
   }, async () => {

@@ -3,8 +3,7 @@ import { finish } from "../../src/migration/finish.js";
 import { databasesToMigrate } from "../../src/migration/replication/publication.js";
 import { objectsNotCopied } from "../../src/migration/schema/postgres_database.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
-import { skipAllIf } from "./requirements.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 
 /**
  * When evaluated in a migration session, tries to regain the login's privileges and logs whether it runs as a
@@ -50,8 +49,7 @@ async function expectSameSchema(pair: MigrationPair): Promise<void> {
   ).toBe("0");
 }
 
-describe("the schema of a migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("the schema of a migration", NEEDS_DUMP, () => {
   test("an owner's expressions are evaluated as that owner, and comments and names are never executed", {
     tags: ["gate"],
   }, async () => {

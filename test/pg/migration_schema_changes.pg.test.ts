@@ -5,7 +5,7 @@ import { finish } from "../../src/migration/finish.js";
 import { creatingText } from "../../src/migration/schema/synchronize.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import {
   CHANGES_NEEDING_EVENT_TRIGGER,
   INITIAL_SCHEMA,
@@ -13,7 +13,6 @@ import {
   type SchemaChange,
 } from "./cluster/schema_changes.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 type SchemaChanges = readonly (readonly [schema: string, SchemaChange])[];
 
@@ -51,8 +50,7 @@ async function finishAndCompare(pair: MigrationPair): Promise<void> {
     expect(await server.query("select count(*) from pg_replication_slots")).toBe("0");
 }
 
-describe("schema changes during a migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("schema changes during a migration", NEEDS_DUMP, () => {
   test("never stop replication, and only tables whose rows are rewritten are copied again", async () => {
     const pair = await MigrationPair.begin();
     await prepare(pair, ALL);
@@ -213,8 +211,7 @@ describe("schema changes during a migration", () => {
   });
 });
 
-describe("a cutover copies what PostgreSQL does not replicate", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a cutover copies what PostgreSQL does not replicate", NEEDS_DUMP, () => {
   test("restarted sequences, large objects, materialized views, roles and settings", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

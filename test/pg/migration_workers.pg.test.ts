@@ -6,10 +6,9 @@ import { migration } from "../../src/migration/index.js";
 import { WaitReporter } from "../../src/migration/waits.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 /** Partitioned and unlogged tables are not published, and reference tables that are. */
 const SCHEMA = `
@@ -46,8 +45,7 @@ async function failureOf(pair: MigrationPair, expected: Partial<WorkerFailure>):
   await expect.poll(failure, { timeout: HEAL_MS }).toMatchObject(expected);
 }
 
-describe("the subscription workers of a migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("the subscription workers of a migration", NEEDS_DUMP, () => {
   test("replicate TRUNCATE CASCADE in both directions, and foreign keys stay enforced", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;

@@ -15,10 +15,9 @@ import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
 import { NetworkLink } from "./cluster/network.js";
-import { HAS_DUMP } from "./cluster/running_migration.js";
+import { NEEDS_DUMP } from "./cluster/running_migration.js";
 import type { StandaloneServer } from "./cluster/standalone_server.js";
 import { waitFor } from "./cluster/waiting.js";
-import { skipAllIf } from "./requirements.js";
 
 const ORDERS = "create table orders (n int primary key); grant all on orders to guest; insert into orders values (1)";
 
@@ -78,8 +77,7 @@ function tryToWrite({ port }: StandaloneServer, database: string): () => Promise
   };
 }
 
-describe("the write blocks of a migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("the write blocks of a migration", NEEDS_DUMP, () => {
   test("make the same state transitions in PostgreSQL as in the model", async () => {
     const { from } = await MigrationPair.begin();
     await createState(from, "open", "1");
@@ -205,8 +203,7 @@ describe("the write blocks of a migration", () => {
   });
 });
 
-describe("replication in both directions", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("replication in both directions", NEEDS_DUMP, () => {
   test("works for a table with forced row security, in a database without public CONNECT", async () => {
     const pair = await createShop();
     await pair.run(
@@ -286,8 +283,7 @@ describe("replication in both directions", () => {
   });
 });
 
-describe("a cancelled migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("a cancelled migration", NEEDS_DUMP, () => {
   const TABLES = `
     create table keyless (n int); create table nothing (n int primary key); alter table nothing replica identity nothing;
     create table whole (n int); alter table whole replica identity full;
@@ -332,8 +328,7 @@ describe("a cancelled migration", () => {
   });
 });
 
-describe("the progress of a migration", () => {
-  skipAllIf(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+describe("the progress of a migration", NEEDS_DUMP, () => {
   test("counts only user tables, and estimates the copy by rows regardless of their size on disk", async () => {
     const pair = await MigrationPair.begin();
     await pair.target.query("create role gate500");
@@ -364,8 +359,7 @@ describe("the progress of a migration", () => {
   });
 });
 
-test("a migration state that does not identify the other cluster is rejected without changes", async ({ skip }) => {
-  skip(!HAS_DUMP, "this PostgreSQL has no pg_dump");
+test("a migration state that does not identify the other cluster is rejected without changes", NEEDS_DUMP, async () => {
   const pair = await MigrationPair.begin();
   await pair.run("create table orders (id int primary key)");
   await pair.startAndSync();

@@ -6,10 +6,9 @@ import { socketOf } from "../../src/pooler/console.js";
 import { Guard } from "../../src/pooler/guard.js";
 import { MARKER } from "../../src/pooler/hosts_file.js";
 import { listenerOn } from "../../src/pooler/listener.js";
-import { DRAINS, KILLS_CLIENTS, PGBOUNCER } from "./cluster/bouncer.js";
+import { DRAINS, KILLS_CLIENTS, NEEDS_PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { poolerSetup } from "./cluster/pooler_setup.js";
-import { skipAllIf } from "./requirements.js";
 
 const eventually = <T>(read: () => T) => expect.poll(read, { timeout: HEAL_MS });
 const pinned = (name: string) => ({
@@ -18,8 +17,7 @@ const pinned = (name: string) => ({
   what: expect.stringContaining(`"${name}"`),
 });
 
-describe("a PgBouncer that was in use before the agent", () => {
-  skipAllIf(PGBOUNCER === null, "PgBouncer is not installed");
+describe("a PgBouncer that was in use before the agent", NEEDS_PGBOUNCER, () => {
   test("has each database line reported that points at a node and would not follow the leader", async () => {
     const pool = await poolerSetup((at) => ({
       before: `at_follower = ${at.n2.replace(HOST, "localhost")}\nunrelated = ${at.other}`,

@@ -11,5 +11,10 @@ export function skipUnless(condition: boolean, reason: string): TestOptions {
   return condition ? {} : { skip: true, meta: { skipReason: reason } };
 }
 
+/** Combines several requirements. The first one that is not met gives the reason. */
+export function firstSkip(...requirements: readonly TestOptions[]): TestOptions {
+  return requirements.find(({ skip }) => skip) ?? {};
+}
+
 export const NEEDS_ROOT = skipUnless(process.geteuid?.() === 0, "needs root");
 export const NEEDS_LINUX = skipUnless(process.platform === "linux", "needs Linux");

@@ -14,11 +14,13 @@ import {
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { isPostgresReachable } from "../../../src/pooler/agent.js";
+import { skipUnless } from "../../setup/skip.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
 /** Null if PgBouncer is not installed. */
 export const PGBOUNCER = findBinary("pgbouncer");
+export const NEEDS_PGBOUNCER = skipUnless(PGBOUNCER !== null, "PgBouncer is not installed");
 
 /** KILL_CLIENT exists since PgBouncer 1.24. */
 export const KILLS_CLIENTS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 124;

@@ -4,7 +4,9 @@ import { mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from "node:f
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { beforeAll } from "vitest";
+import { beforeAll, type TestOptions } from "vitest";
+import { firstSkip, skipUnless } from "../../setup/skip.js";
+import { clusterBinaries } from "./binaries.js";
 
 const run = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -23,14 +25,31 @@ export async function hasReleased(): Promise<boolean> {
   );
 }
 
-/** Builds these versions before the tests of the calling file. @returns a function that gives the main.js of each. */
+export async function needsReleasedCommits(): Promise<TestOptions> {
+  return skipUnless(await hasReleased(), "the git history lacks the released commits (git fetch --unshallow)");
+}
+
+/** The options of a test that starts a released sidecar. */
+export async function needsReleasedSidecars(): Promise<TestOptions> {
+  const { major } = await clusterBinaries();
+  return firstSkip(
+    await needsReleasedCommits(),
+    skipUnless(major !== 17, "no 0.1.0 build runs on PostgreSQL 17: they reject pg_control version 1700"),
+  );
+}
+
+/**
+ * Builds these versions before the tests of the calling file, unless `requirement` skips them.
+ * @returns a function that gives the main.js of each.
+ */
 export function releasedEntryPoints(
-  available: boolean,
+  requirement: TestOptions,
   versions: readonly Released[] = RELEASED,
 ): (of: Released) => string {
   const entryPoints = new Map<Released, string>();
   beforeAll(async () => {
-    if (available) for (const version of versions) entryPoints.set(version, await buildReleased(version));
+    if (requirement.skip) return;
+    for (const version of versions) entryPoints.set(version, await buildReleased(version));
   });
   return (version) => {
     const entryPoint = entryPoints.get(version);

@@ -8,6 +8,7 @@ import type pg from "pg";
 import { expect, onTestFinished } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
+import { skipUnless } from "../../setup/skip.js";
 import { clusterBinaries } from "./binaries.js";
 import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { type CommandResult, quorate } from "./command.js";
@@ -16,7 +17,8 @@ import { StandaloneServer } from "./standalone_server.js";
 import { waitFor } from "./waiting.js";
 
 /** The npm package contains only the server binaries. */
-export const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
+const HAS_DUMP = existsSync(join((await clusterBinaries()).binDir, "pg_dump"));
+export const NEEDS_DUMP = skipUnless(HAS_DUMP, "this PostgreSQL has no pg_dump");
 const RETRY_MS = 25;
 const PAUSE_MS = 10;
 const PAGE = new URL("../../../docs/operations/major-upgrade.md", import.meta.url);
