@@ -3,15 +3,15 @@ import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { CpuQuota, canLimitCpu } from "./cluster/cpu_quota.js";
 import { canCreateMountNamespace, PrivateDns } from "./cluster/private_dns.js";
-import { hasReleased, RELEASED, releasedEntryPoints } from "./cluster/released.js";
+import { needsReleasedSidecars, RELEASED, releasedEntryPoints } from "./cluster/released.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 import { canMountDisks, SmallDisk } from "./cluster/small_disk.js";
 import { waitFor } from "./cluster/waiting.js";
 
 /** Runs released versions next to the current one, under faults that only the current version tolerates. */
 
-const releasesAvailable = await hasReleased();
-const releasedBinary = releasedEntryPoints(releasesAvailable);
+const NEEDS_RELEASED = await needsReleasedSidecars();
+const releasedBinary = releasedEntryPoints(NEEDS_RELEASED);
 
 const DISK_MB = 400;
 /** Less than two WAL segments, but enough to keep running for a while. */
@@ -39,29 +39,32 @@ async function makeLeader(cluster: TestCluster, id: string): Promise<number> {
   return status.term ?? 0;
 }
 
-test("an unknown node named constructor crashes an old sidecar, and the current version stays leader", async (context) => {
-  context.skip(!releasesAvailable, "the git history lacks the released commits (git fetch --unshallow)");
-  // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a failover.
-  const { cluster, second, current } = await createMixedCluster(
-    context,
-    await TestCluster.create(3, { detect: "10s" }),
-  );
-  cluster.startAll();
-  const term = await makeLeader(cluster, current);
-  const load = await loadOn(cluster);
-  const [postmaster] = cluster.postgresOf(current);
-  const { plan } = cluster;
-  const unknownNode = await cluster.addNode("constructor");
-  cluster.start(unknownNode);
-  await waitFor(`the sidecar of ${second} to exit`, HEAL_MS, () => !cluster.sidecarRuns(second));
-  await load.expectProgress();
-  await cluster.killNode(unknownNode);
-  cluster.plan = plan;
-  cluster.start(second);
-  await load.stopAndVerify();
-  expect(await cluster.untilHealthy()).toMatchObject({ leader: current, term });
-  expect(cluster.postgresOf(current)[0]?.pid).toBe(postmaster?.pid);
-});
+test(
+  "an unknown node named constructor crashes an old sidecar, and the current version stays leader",
+  NEEDS_RELEASED,
+  async (context) => {
+    // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a failover.
+    const { cluster, second, current } = await createMixedCluster(
+      context,
+      await TestCluster.create(3, { detect: "10s" }),
+    );
+    cluster.startAll();
+    const term = await makeLeader(cluster, current);
+    const load = await loadOn(cluster);
+    const [postmaster] = cluster.postgresOf(current);
+    const { plan } = cluster;
+    const unknownNode = await cluster.addNode("constructor");
+    cluster.start(unknownNode);
+    await waitFor(`the sidecar of ${second} to exit`, HEAL_MS, () => !cluster.sidecarRuns(second));
+    await load.expectProgress();
+    await cluster.killNode(unknownNode);
+    cluster.plan = plan;
+    cluster.start(second);
+    await load.stopAndVerify();
+    expect(await cluster.untilHealthy()).toMatchObject({ leader: current, term });
+    expect(cluster.postgresOf(current)[0]?.pid).toBe(postmaster?.pid);
+  },
+);
 
 /**
  * Old versions do not report free disk space, so a leader with a full disk never switches over to them. With two old
@@ -69,8 +72,8 @@ test("an unknown node named constructor crashes an old sidecar, and the current 
  */
 test.for(RELEASED)(
   "next to a %s node, a current leader with a full disk steps down and is not elected again",
+  NEEDS_RELEASED,
   async (version, context) => {
-    context.skip(!releasesAvailable, "the git history lacks the released commits (git fetch --unshallow)");
     context.skip(!canMountDisks(), "cannot mount file systems");
     const created = await TestCluster.create();
     const mountPoint = created.node(created.ids.at(-1) ?? "").dataDir;
@@ -99,40 +102,46 @@ test.for(RELEASED)(
   },
 );
 
-test("an old leader dies during a DNS outage, and the current version follows the other old node", async (context) => {
-  context.skip(!releasesAvailable, "the git history lacks the released commits (git fetch --unshallow)");
-  context.skip(!(await canCreateMountNamespace()), "cannot create a mount namespace");
-  const { cluster, first, second } = await createMixedCluster(context);
-  const dns = await PrivateDns.create(cluster);
-  onTestFinished(() => dns.end());
-  cluster.startAll();
-  const term = await makeLeader(cluster, first);
-  const load = await loadOn(cluster);
-  await dns.breakResolution();
-  await cluster.killNode(first);
-  // The old node cannot resolve any other node, so it must become the leader itself.
-  expect(await cluster.untilLeaderAfter(term)).toBe(second);
-  await load.expectProgress();
-  await dns.restoreResolution();
-  cluster.start(first);
-  await load.stopAndVerify();
-});
+test(
+  "an old leader dies during a DNS outage, and the current version follows the other old node",
+  NEEDS_RELEASED,
+  async (context) => {
+    context.skip(!(await canCreateMountNamespace()), "cannot create a mount namespace");
+    const { cluster, first, second } = await createMixedCluster(context);
+    const dns = await PrivateDns.create(cluster);
+    onTestFinished(() => dns.end());
+    cluster.startAll();
+    const term = await makeLeader(cluster, first);
+    const load = await loadOn(cluster);
+    await dns.breakResolution();
+    await cluster.killNode(first);
+    // The old node cannot resolve any other node, so it must become the leader itself.
+    expect(await cluster.untilLeaderAfter(term)).toBe(second);
+    await load.expectProgress();
+    await dns.restoreResolution();
+    cluster.start(first);
+    await load.stopAndVerify();
+  },
+);
 
-test("fails over from an old leader within three terms while the current node has 10% of a CPU", async (context) => {
-  context.skip(!releasesAvailable, "the git history lacks the released commits (git fetch --unshallow)");
-  context.skip(!canLimitCpu(), "cannot limit CPU time with cgroups");
-  const { cluster, first, current } = await createMixedCluster(context);
-  const cpuLimit = new CpuQuota(current, CPU_SHARE);
-  // Hooks run in reverse order, so the processes leave the cgroup before they are killed.
-  onTestFinished(() => cpuLimit.release());
-  cluster.startAll();
-  const term = await makeLeader(cluster, first);
-  const load = await loadOn(cluster);
-  for (const { pid } of cluster.processesOf(current)) cpuLimit.add(pid);
-  await cluster.killPostmaster(first);
-  await cluster.untilLeaderAfter(term);
-  await load.expectProgress();
-  expect((await cluster.status())?.term).toBeLessThanOrEqual(term + TERMS_MAX);
-  cpuLimit.release();
-  await load.stopAndVerify();
-});
+test(
+  "fails over from an old leader within three terms while the current node has 10% of a CPU",
+  NEEDS_RELEASED,
+  async (context) => {
+    context.skip(!canLimitCpu(), "cannot limit CPU time with cgroups");
+    const { cluster, first, current } = await createMixedCluster(context);
+    const cpuLimit = new CpuQuota(current, CPU_SHARE);
+    // Hooks run in reverse order, so the processes leave the cgroup before they are killed.
+    onTestFinished(() => cpuLimit.release());
+    cluster.startAll();
+    const term = await makeLeader(cluster, first);
+    const load = await loadOn(cluster);
+    for (const { pid } of cluster.processesOf(current)) cpuLimit.add(pid);
+    await cluster.killPostmaster(first);
+    await cluster.untilLeaderAfter(term);
+    await load.expectProgress();
+    expect((await cluster.status())?.term).toBeLessThanOrEqual(term + TERMS_MAX);
+    cpuLimit.release();
+    await load.stopAndVerify();
+  },
+);

@@ -3,13 +3,13 @@ import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { type ClusterPlan, HOST } from "../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { changeMembership } from "./cluster/membership_request.js";
-import { hasReleased, RELEASED, type Released, releasedEntryPoints } from "./cluster/released.js";
+import { needsReleasedSidecars, RELEASED, type Released, releasedEntryPoints } from "./cluster/released.js";
 import { loadOn } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
-const releasesAvailable = await hasReleased();
+const NEEDS_RELEASED = await needsReleasedSidecars();
 
-const releasedBinary = releasedEntryPoints(releasesAvailable);
+const releasedBinary = releasedEntryPoints(NEEDS_RELEASED);
 
 /** Starts a healthy cluster of a released version, which is destroyed when the test ends. */
 async function releasedCluster(
@@ -32,9 +32,8 @@ const postmasters = (cluster: TestCluster) => cluster.ids.map((id) => cluster.po
 
 test.for(RELEASED)(
   "a rolling upgrade from %s causes no election and no PostgreSQL restart",
-  { tags: ["gate"] },
-  async (version, context) => {
-    context.skip(!releasesAvailable, "the git history lacks the released commits (git fetch --unshallow)");
+  { ...NEEDS_RELEASED, tags: ["gate"] },
+  async (version) => {
     // On a busy machine a sidecar can be unresponsive for longer than the default timeout, which would cause a
     // failover.
     const cluster = await releasedCluster(version, { detect: "10s" });
@@ -60,37 +59,38 @@ test.for(RELEASED)(
   },
 );
 
-test("two nodes can add a witness once both are upgraded, and then tolerate the loss of either node", async ({
-  skip,
-}) => {
-  skip(!releasesAvailable, "the git history lacks the released commits (git fetch --unshallow)");
-  const cluster = await releasedCluster("af13072", {}, 2);
-  const { leader } = await cluster.untilHealthy();
-  const load = await loadOn(cluster);
-  const [follower = ""] = cluster.others(leader);
-  const upgrade = async (id: string) => {
-    expect(await cluster.stopSidecar(id)).toBe("exit code 0");
-    cluster.entryPoints.delete(id);
-    cluster.start(id);
-    await cluster.untilHealthy();
-  };
-  await upgrade(leader);
-  const witness = await cluster.addNode("n3", { witness: true });
-  cluster.start(witness);
-  await cluster.untilStatus("the witness to appear in status", ({ nodes }) => nodes.some(({ id }) => id === witness));
-  const early = await changeMembership(cluster, "join", witness);
-  expect(early).toMatchObject({ ok: false, refusal: { reason: expect.stringContaining(follower) } });
-  await upgrade(follower);
-  expect(await changeMembership(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
-  for (const id of [follower, leader]) {
-    await cluster.untilHealthy();
-    await cluster.killNode(id);
-    await cluster.untilStatus("the other node to be the leader", (now) => now.established && now.leader !== id);
-    await load.expectProgress();
-    cluster.start(id);
-  }
-  await load.stopAndVerify();
-});
+test(
+  "two nodes can add a witness once both are upgraded, and then tolerate the loss of either node",
+  NEEDS_RELEASED,
+  async () => {
+    const cluster = await releasedCluster("af13072", {}, 2);
+    const { leader } = await cluster.untilHealthy();
+    const load = await loadOn(cluster);
+    const [follower = ""] = cluster.others(leader);
+    const upgrade = async (id: string) => {
+      expect(await cluster.stopSidecar(id)).toBe("exit code 0");
+      cluster.entryPoints.delete(id);
+      cluster.start(id);
+      await cluster.untilHealthy();
+    };
+    await upgrade(leader);
+    const witness = await cluster.addNode("n3", { witness: true });
+    cluster.start(witness);
+    await cluster.untilStatus("the witness to appear in status", ({ nodes }) => nodes.some(({ id }) => id === witness));
+    const early = await changeMembership(cluster, "join", witness);
+    expect(early).toMatchObject({ ok: false, refusal: { reason: expect.stringContaining(follower) } });
+    await upgrade(follower);
+    expect(await changeMembership(cluster, "join", witness)).toMatchObject({ code: 0, ok: true });
+    for (const id of [follower, leader]) {
+      await cluster.untilHealthy();
+      await cluster.killNode(id);
+      await cluster.untilStatus("the other node to be the leader", (now) => now.established && now.leader !== id);
+      await load.expectProgress();
+      cluster.start(id);
+    }
+    await load.stopAndVerify();
+  },
+);
 
 /**
  * Checks that upgraded sidecars use their own role and no longer need the superuser. This includes a follower whose
