@@ -16,14 +16,14 @@ import {
 type ClusterName = "old" | "new";
 
 interface ClusterState {
-  readonly door: Access;
+  readonly writeBlock: Access;
   /** One bit for each acknowledged row. */
   readonly rows: number;
 }
 
 interface Command {
   readonly from: ClusterName;
-  readonly at: "reads" | "finishes" | "shuts" | "brings" | "leaves" | "enters" | "ended";
+  readonly at: "reads" | "finishes" | "blocks" | "brings" | "leaves" | "enters" | "ended";
   readonly knows: Attempt;
   /** The write block state of `from` when the command first read it. */
   readonly seen: Access | null;
@@ -48,7 +48,7 @@ const ROWS_MAX = 3;
 const other = (side: ClusterName): ClusterName => (side === "old" ? "new" : "old");
 
 function withWriteBlock(model: ModelState, side: ClusterName, writeBlock: Access): ModelState {
-  return { ...model, [side]: { ...model[side], door: writeBlock } };
+  return { ...model, [side]: { ...model[side], writeBlock } };
 }
 
 /** Executes one step of a command, in the same order as the cutover in src/migration. */
@@ -62,23 +62,23 @@ function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
     commands: changed.commands.map((one, j) => (j === i ? { ...one, ...next } : one)),
   });
   const tryStep = (side: ClusterName, name: StepName, what: Attempt, next: Command["at"]): ModelState => {
-    const writeBlock = rules.take(model[side].door, name, what);
+    const writeBlock = rules.take(model[side].writeBlock, name, what);
     return writeBlock === null ? at({ at: "ended" }) : at({ at: next }, withWriteBlock(model, side, writeBlock));
   };
   if (command.at === "reads") {
-    const left = model[from].door;
+    const left = model[from].writeBlock;
     if (left.state === "shut") {
       const writeBlock = rules.take(left, "unblock", { turn: left.turn, attempt: left.attempt ?? "" });
       return writeBlock === null ? model : withWriteBlock(model, from, writeBlock);
     }
     const decided = left.state === "follows" && left.turn > 0;
-    const next = left.state === "open" ? "shuts" : decided ? "finishes" : "ended";
+    const next = left.state === "open" ? "blocks" : decided ? "finishes" : "ended";
     return at({ at: next, knows: { turn: left.turn, attempt: `${i}` }, seen: left });
   }
   // Other steps can interleave between the reads of the two clusters.
   if (command.at === "finishes" && seen !== null)
-    return at({ at: "enters", knows: { ...knows, turn: rules.turnToEnter(seen, model[to].door) } });
-  if (command.at === "shuts") return tryStep(from, "block", knows, "brings");
+    return at({ at: "enters", knows: { ...knows, turn: rules.turnToEnter(seen, model[to].writeBlock) } });
+  if (command.at === "blocks") return tryStep(from, "block", knows, "brings");
   // Rows written later are not replicated, because replication ends with the decision.
   if (command.at === "brings")
     return at({ at: "leaves" }, { ...model, [to]: { ...model[to], rows: model[to].rows | model[from].rows } });
@@ -89,7 +89,7 @@ function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
 function successors(model: ModelState, rules: Rules): readonly ModelState[] {
   const next = model.commands.map((_, i) => stepCommand(model, i, rules));
   for (const side of ["old", "new"] as const) {
-    const { door: writeBlock, rows } = model[side];
+    const { writeBlock, rows } = model[side];
     if (serves(writeBlock) && model.written < ROWS_MAX)
       next.push({
         ...model,
@@ -108,9 +108,9 @@ function successors(model: ModelState, rules: Rules): readonly ModelState[] {
 const serves = ({ state }: Access) => state === "open" || state === "ended";
 
 function findViolation({ old, new: fresh, written }: ModelState): string | null {
-  if (serves(old.door) && serves(fresh.door)) return "both clusters accept writes";
+  if (serves(old.writeBlock) && serves(fresh.writeBlock)) return "both clusters accept writes";
   const all = (1 << written) - 1;
-  for (const { door: writeBlock, rows } of [old, fresh])
+  for (const { writeBlock, rows } of [old, fresh])
     if (serves(writeBlock) && rows !== all) return "a cluster accepts writes but is missing an acknowledged row";
   return null;
 }
@@ -119,8 +119,8 @@ function findViolation({ old, new: fresh, written }: ModelState): string | null 
 function explore(directions: readonly ClusterName[], rules: Rules, stopAt = "") {
   const reads = { at: "reads", knows: { turn: 0, attempt: "" }, seen: null } as const;
   const first: ModelState = {
-    old: { door: { state: "open", turn: 0, attempt: null }, rows: 0 },
-    new: { door: { state: "follows", turn: 0, attempt: null }, rows: 0 },
+    old: { writeBlock: { state: "open", turn: 0, attempt: null }, rows: 0 },
+    new: { writeBlock: { state: "follows", turn: 0, attempt: null }, rows: 0 },
     commands: directions.map((from) => ({ from, ...reads })),
     written: 0,
   };
