@@ -11,9 +11,9 @@ async function createCallback(
   { settleMs = 0, ...more }: Partial<CallbackOptions> & { settleMs?: number } = {},
 ) {
   const dir = await tempDir();
-  const output = join(dir, "output");
+  const callsFile = join(dir, "calls");
   const scriptPath = join(dir, "program");
-  await writeFile(output, "");
+  await writeFile(callsFile, "");
   await writeFile(scriptPath, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const now: { role: Role | null } = { role: "replica" };
   const warnings: string[] = [];
@@ -31,7 +31,7 @@ async function createCallback(
     node: "n1",
     notification: roleChangeNotifications(role, settleMs),
     outputFile: output,
-    environment: { PATH: process.env.PATH, OUTPUT: output, QUORATE_X_PASSWORD: "no" },
+    environment: { PATH: process.env.PATH, CALLS: callsFile, QUORATE_X_PASSWORD: "no" },
     log: {
       info: (text) => ended.push(text),
       warn: (fields, msg) => {
@@ -55,13 +55,13 @@ async function createCallback(
     logged,
     ended,
     output,
-    output,
+    callsFile,
     waitForPoll,
-    lines: async () => (await readFile(output, "utf8")).split("\n").filter(Boolean),
+    lines: async () => (await readFile(callsFile, "utf8")).split("\n").filter(Boolean),
   };
 }
 
-const WRITES = 'echo "$@" "$QUORATE_NODE$QUORATE_X_PASSWORD" >>"$OUTPUT"';
+const WRITES = 'echo "$@" "$QUORATE_NODE$QUORATE_X_PASSWORD" >>"$CALLS"';
 
 test("runs the command for the first role and each change, with the cluster name and no password", async () => {
   const { runner, now, lines } = await createCallback(WRITES);
@@ -83,7 +83,7 @@ test("a Patroni 3 script receives master through docs/operations/switchover.md#s
   const old = join(dir, "old");
   await writeFile(
     old,
-    '#!/bin/sh\ncase "$2" in master) echo moves "$@" >>"$OUTPUT" ;; *) echo "$@" >>"$OUTPUT" ;; esac\n',
+    '#!/bin/sh\ncase "$2" in master) echo moves "$@" >>"$CALLS" ;; *) echo "$@" >>"$CALLS" ;; esac\n',
     {
       mode: 0o755,
     },
@@ -130,15 +130,15 @@ test("reports replica without a known leader: at once for a former leader, other
 });
 
 test("skips all but the last role change during a run", async () => {
-  const { runner, now, lines, waitForPoll, ended, output } = await createCallback(
-    `${WRITES}; until [ -e "$OUTPUT.go" ]; do sleep 0.05; done`,
+  const { runner, now, lines, waitForPoll, ended, callsFile } = await createCallback(
+    `${WRITES}; until [ -e "$CALLS.go" ]; do sleep 0.05; done`,
   );
   runner.start();
   await expect.poll(lines).toHaveLength(1);
   now.role = "primary";
   await waitForPoll();
   now.role = "replica";
-  await writeFile(`${output}.go`, "");
+  await writeFile(`${callsFile}.go`, "");
   await expect.poll(() => ended).toHaveLength(1);
   await waitForPoll();
   expect([ended.length, await lines()]).toEqual([1, ["a b on_role_change replica shop n1"]]);
