@@ -28,7 +28,7 @@ export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: 
   const { at_least: least } = rule;
   const at = { path: [...path, "at_least"] };
   // Never suggest 1, which the leader alone would satisfy.
-  const lowerHint = (most: number) => (most < 2 ? "" : `lower at_least to ${most} or less, or `);
+  const lowerHint = (most: number) => (most < 2 ? "" : `lower the number to ${most} or less, or `);
   if ("weight" in rule) {
     const total = cohort.reduce((sum, { id }) => sum + (lookUp(rule.weight, id) ?? 0), 0);
     return {

@@ -288,6 +288,6 @@ function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 function formatValue(value: unknown): string {
-  const text = value === null ? "nothing" : (JSON.stringify(value) ?? "nothing");
+  const text = value === null ? "an empty value" : (JSON.stringify(value) ?? "an empty value");
   return text.length > 60 ? `${text.slice(0, 57)}...` : text;
 }
