@@ -72,8 +72,10 @@ test("a sidecar that announced a restart is reported as restarting until its dea
   tags: ["wording"],
 }, () => {
   const reported = { backWithinMs: 9_000 };
-  expect(whyNot(reported, 2_000)).toBe("its sidecar restarts and should be back within 7 s; its Postgres goes on");
-  expect(whyNot(reported, 9_000)).toBe("its sidecar is silent: it closed the connection");
+  expect(whyNot(reported, 2_000)).toBe(
+    "sidecar is restarting and is expected back within 7 s; PostgreSQL is still running",
+  );
+  expect(whyNot(reported, 9_000)).toBe("sidecar is unreachable: it closed the connection");
 });
 
 test("a configured observer is not reported as waiting for a join, and shows its own reason", {
@@ -88,7 +90,7 @@ test("a configured observer is not reported as waiting for a join, and shows its
     },
   ] as const;
   const reported = { whyNot: "no space left for a clone", position: { timeline: 0n, lsn: 0n }, streaming: false };
-  expect(whyNot(reported, 0, rulesets)).toBe("no rules name it: it waits for `quorate join n2`");
+  expect(whyNot(reported, 0, rulesets)).toBe("node is not a member and is waiting for `quorate join n2`");
   expect(whyNot(reported, 0, rulesets, ["n2"])).toBe(reported.whyNot);
 });
 
@@ -99,10 +101,10 @@ test("a member that returns without its state reports the wipe, or the old data 
   const ruleset = { policy: "majority", cohort } as const;
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }] as const;
   const wiped = { incarnation: "n2-b", whyNot: "it holds a Postgres that its state file does not know" };
-  expect(whyNot({ ...wiped, whyNot: null }, 0, rulesets)).toMatch(/^it was wiped .* needs no order$/);
+  expect(whyNot({ ...wiped, whyNot: null }, 0, rulesets)).toMatch(/^node was wiped .* automatically readmitted it$/);
   const full = "no space left for a clone";
   expect(whyNot({ ...wiped, whyNot: full }, 0, rulesets)).toMatch(
-    new RegExp(`^it was wiped .* needs no order; now ${full}$`),
+    new RegExp(`^node was wiped .* automatically readmitted it; current state: ${full}$`),
   );
   const found = { systemIdentifier: "1", position: { timeline: 2n, lsn: 3n }, highestTimeline: 2n };
   const unadopted = { ...found, running: false, primary: false, sample: null, compared: [], objections: [] };

@@ -89,7 +89,7 @@ describe("config check", () => {
   test("prints the policy, the timings and every node", { tags: ["wording"] }, async () => {
     const { code, stdout, stderr } = await cli(["config", "check", "--details", await file(VALID_CONFIG)]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    expect(stdout).toMatch(/majority: 2 copies on 3 nodes/);
+    expect(stdout).toMatch(/majority: a commit is acknowledged once 2 of 3 nodes have flushed it/);
     expect(stdout).toMatch(/detect +a node is suspected after 1500 ms/);
     expect(stdout).toMatch(/heartbeat +500 ms/);
     expect(stdout).toMatch(
@@ -99,17 +99,17 @@ describe("config check", () => {
 
   test("lists the witnesses", { tags: ["wording"] }, async () => {
     const text = VALID_CONFIG.replace("n3: {", "n3: { witness: true,");
-    expect((await cli(["config", "check", await file(text)])).stdout).toMatch(/^without a Postgres +n3: keeps/m);
-    expect((await cli(["config", "check", await file(VALID_CONFIG)])).stdout).not.toContain("without a Postgres");
+    expect((await cli(["config", "check", await file(text)])).stdout).toMatch(/^witnesses +n3 \(voting/m);
+    expect((await cli(["config", "check", await file(VALID_CONFIG)])).stdout).not.toMatch(/^witnesses/m);
   });
 
   test("prints which failures the configuration tolerates", { tags: ["wording"] }, async () => {
     const { stdout } = await cli(["config", "check", await file(ZONED)]);
-    expect(stdout).toMatch(/^policy +\{ zones: 2 \}: 2 copies on 3 nodes before a commit is acknowledged$/m);
-    expect(stdout).toMatch(/^one node lost +writes go on; without n3: writes stop$/m);
-    expect(stdout).toMatch(/^one zone lost +writes stop$/m);
+    expect(stdout).toMatch(/^policy +\{ zones: 2 \}: a commit is acknowledged once 2 of 3 nodes have flushed it$/m);
+    expect(stdout).toMatch(/^one node lost +writes continue; without n3: writes block$/m);
+    expect(stdout).toMatch(/^one zone lost +writes block$/m);
     expect(stdout).toMatch(
-      /^warning: .* policy: without n3 no leader can be elected; let the policy do without any one/m,
+      /^warning: .* policy: no leader can be elected without n3; use a policy that tolerates the loss of any one/m,
     );
   });
 
@@ -128,10 +128,10 @@ describe("config check", () => {
     tags: ["wording"],
   }, async () => {
     const { stdout } = await cli(["config", "check", await file(VALID_CONFIG)]);
-    expect(stdout).toMatch(/^founding +by n1, n2, n3, when all of them run and are empty$/m);
-    expect(stdout).toMatch(/^ +then write `founded: true` at the top of the file: it keeps wiped nodes from/m);
+    expect(stdout).toMatch(/^bootstrap +by n1, n2, n3, once all of them are running and empty$/m);
+    expect(stdout).toMatch(/^ +afterwards, set `founded: true` so that wiped nodes cannot bootstrap/m);
     const bootstrapped = await file(`${VALID_CONFIG}founded: true\n`);
-    expect((await cli(["config", "check", bootstrapped])).stdout).toMatch(/^founding +never, the cluster exists/m);
+    expect((await cli(["config", "check", bootstrapped])).stdout).toMatch(/^bootstrap +disabled \(`founded: true`\)/m);
   });
 
   test("the JSON has `founded`, which must be a boolean", async () => {
@@ -145,19 +145,19 @@ describe("config check", () => {
     tags: ["wording"],
   }, async () => {
     const { stdout } = await cli(["config", "check", "--details", await file(VALID_CONFIG)]);
-    expect(stdout).toMatch(/^lease +1177 ms, renewed every 300 ms; .* ends its Postgres after 1077 ms$/m);
+    expect(stdout).toMatch(/^lease +1177 ms, renewed every 300 ms; .* fences PostgreSQL after 1077 ms$/m);
     expect(stdout).toMatch(
-      /^failover +the first node elects 1500 ms after .*, the last of 3 after 1800 ms; the old lease is over after 1499 ms/m,
+      /^failover +the first node starts an election 1500 ms after .*, the last of 3 after 1800 ms; the old lease expires after 1499 ms/m,
     );
     expect(stdout).toMatch(
-      /^ +a leader whose Postgres hangs .* leaves office after 2500 ms, if another node could lead$/m,
+      /^ +a leader whose PostgreSQL hangs .* steps down after 2500 ms, if another node can take over$/m,
     );
-    expect(stdout).toMatch(/^stale reads +0 ms after .* no clock runs more than 0\.1 % faster/m);
+    expect(stdout).toMatch(/^stale reads +up to 0 ms after .* clock rates differ by at most 0\.1 %/m);
     expect(stdout).toMatch(/^ +100 ms if .* frozen, 400 ms if .* suspended$/m);
     const quick = await file(`${VALID_CONFIG}timings: { detect: 900ms }\n`);
     const without = await cli(["config", "check", "--details", quick]);
     expect(without.stdout).not.toMatch(/^lease/m);
-    expect(without.stdout).toMatch(/^warning: .* timings\.detect: below 1000 ms there is no time for leases/m);
+    expect(without.stdout).toMatch(/^warning: .* timings\.detect: leases are disabled below 1000 ms/m);
   });
 
   test("a detection timeout below one second disables leases, with a warning", async () => {

@@ -88,16 +88,18 @@ describe("fault tolerance chart", () => {
   });
 
   test("describes which nodes may fail, and which are unreachable", { tags: ["wording"] }, () => {
-    expect(describeFaultTolerance(status)).toBe("May fail now, and writes go on: n2, or n3.");
-    expect(describeFaultTolerance({ leader: "n1", survives: [] })).toBe("No node may fail now: writes would stop.");
-    expect(describeFaultTolerance({ leader: null, survives: [] })).toMatch(/^Writes are out/);
-    expect(drawPolicy(status)).toContain("not heard");
+    expect(describeFaultTolerance(status)).toBe("Tolerated node failures: n2, or n3.");
+    expect(describeFaultTolerance({ leader: "n1", survives: [] })).toBe(
+      "No node failure can be tolerated: writes would block.",
+    );
+    expect(describeFaultTolerance({ leader: null, survives: [] })).toMatch(/^Writes are already unavailable/);
+    expect(drawPolicy(status)).toContain("unreachable");
   });
 
   test.each([null, "0/3000000"])("does not claim that a witness has a copy: %s", { tags: ["wording"] }, (from) => {
     const svg = drawPolicy({ ...status, nodes: [node("n1"), node("n2"), node("n3", { wal_from: from })] });
     const states = [...svg.matchAll(/y="27">([^<]*)</g)].map(([, state]) => state);
-    expect(states).toEqual(["leads", "has a copy", "witness, keeps recent WAL only"]);
+    expect(states).toEqual(["leader", "streaming standby", "witness, stores recent WAL only"]);
   });
 
   test("is empty before there is a ruleset", () => {

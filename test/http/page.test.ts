@@ -38,7 +38,7 @@ describe("the status page", () => {
     expect(page).toContain("<dt>leader</dt><dd>n1</dd>");
     expect(page).toContain("<dd>majority of n1, n2, n3</dd>");
     expect(page).toContain("<dd>n2, or n3</dd>");
-    expect(page).toContain('<td class="n">follower, streams</td>');
+    expect(page).toContain('<td class="n">follower, streaming</td>');
     expect(page).toContain('<td class="n">256 B</td>');
   });
 
@@ -49,9 +49,9 @@ describe("the status page", () => {
 
   test("names the degraded nodes, one that was never reachable, and a hung sidecar", { tags: ["wording"] }, () => {
     const page = main(leader({}, { nodes: [row("n1"), row("n2", { reachable: false, seen_age_ms: null })] }));
-    expect(page).toContain(">degraded: see n2 and n3</span>");
+    expect(page).toContain(">degraded: check n2 and n3</span>");
     expect(page).toContain('<td class="n">never</td>');
-    expect(renderPage(STUCK, PAGE)).toContain("this sidecar hangs");
+    expect(renderPage(STUCK, PAGE)).toContain("sidecar unresponsive");
   });
 
   test("shows a pause as degraded, with the command that ends it", () => {

@@ -33,9 +33,11 @@ describe("plan", () => {
 
   test("the startup message distinguishes a witness from nodes with PostgreSQL", { tags: ["wording"] }, async () => {
     const nodes = planNodes(clusterPathsAt(await tempDir()), 3, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    expect(startingText(nodes)).toMatch(/^starting 3 sidecars, each with a Postgres of its own: n1 .*, n2 .*, n3 on/);
+    expect(startingText(nodes)).toMatch(
+      /^starting 3 sidecars, each with its own PostgreSQL server: n1 .*, n2 .*, n3 on/,
+    );
     expect(startingText(withLastAsWitness(nodes))).toMatch(
-      /n1 .* and n2 .*, each with a Postgres of its own, and n3, a w/,
+      /n1 .* and n2 .*, each with its own PostgreSQL server, and the witness n3/,
     );
   });
 

@@ -41,14 +41,18 @@ describe("certificate identity", () => {
   });
 
   test("the reason names the actual and the expected identity", { tags: ["wording"] }, () => {
-    expect(describeNodeMismatch("URI:quorate://shop/node/n2", "shop", "n1")).toBe("is that of n2, not of n1");
+    expect(describeNodeMismatch("URI:quorate://shop/node/n2", "shop", "n1")).toBe(
+      "was issued to node n2, not to node n1",
+    );
     expect(describeNodeMismatch("URI:quorate://shop/admin", "shop", "n1")).toBe(
-      "is an administrator's, not that of n1",
+      "was issued to an administrator, not to node n1",
     );
     expect(describeNodeMismatch("DNS:db1", "shop", "n1")).toMatch(
-      /^names DNS:db1, and no member of cluster shop \(it needs one URI like quorate:\/\/shop\/node\/NODE/,
+      /^does not identify a member of cluster shop \(expected .* quorate:\/\/shop\/node\/NODE, found DNS:db1/,
     );
-    expect(describeNodeMismatch(undefined, "shop", "n1")).toMatch(/^names nothing, and no member of cluster shop/);
+    expect(describeNodeMismatch(undefined, "shop", "n1")).toMatch(
+      /^does not identify a member of cluster shop .*found none/,
+    );
   });
 });
 

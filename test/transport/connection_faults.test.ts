@@ -9,26 +9,26 @@ describe("connection error messages", () => {
   test.each([
     [
       wrapped("Error: connect ECONNREFUSED 10.0.0.2:7432"),
-      "no connection: nothing listens on 10.0.0.2:7432 (its sidecar does not run, or has another port)",
+      "connection failed: connection refused by 10.0.0.2:7432 (the sidecar is not running or uses another port)",
     ],
     [
       wrapped("Error: connect EHOSTUNREACH 10.0.0.2:7432"),
-      "no connection: there is no way to 10.0.0.2:7432 (check the host and the network)",
+      "connection failed: no route to 10.0.0.2:7432 (check the host and the network)",
     ],
     [
       wrapped("Error: connect ECONNREFUSED ::1:7432"),
-      "no connection: nothing listens on ::1:7432 (its sidecar does not run, or has another port)",
+      "connection failed: connection refused by ::1:7432 (the sidecar is not running or uses another port)",
     ],
     [
       wrapped("Failed to connect (2026-11-22T11:05:08.775Z)"),
-      "no connection: it was ended at once (check that a sidecar listens on this port, and whether it wants `tls`)",
+      "connection failed: connection closed immediately (check that a sidecar listens on this port and whether it requires `tls`)",
     ],
     [
       "Name resolution failed for target dns:db2.example:7432",
-      "no connection: the name db2.example is not known here (check the host, or DNS)",
+      "connection failed: could not resolve host name db2.example (check the host name and DNS)",
     ],
-    [wrapped("Error: something new"), "no connection: something new"],
-    ["this sidecar is stopping", "no connection: this sidecar is stopping"],
+    [wrapped("Error: something new"), "connection failed: something new"],
+    ["this sidecar is stopping", "connection failed: this sidecar is stopping"],
   ])("%s", { tags: ["wording"] }, (details, message) => {
     expect(describeConnectionError(details)).toBe(message);
   });

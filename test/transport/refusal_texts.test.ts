@@ -18,16 +18,16 @@ test.each([
 test("a message for another cluster, protocol or node", () => {
   const sent = { cluster: "shop", protocol: PROTOCOL, sender: senderOf("n1"), to: "n2" };
   expect(checkCompatibility(sent, { ...sent, cluster: "bank" })).toMatch(
-    /this is cluster bank, the message is of cluster shop/,
+    /the receiver belongs to cluster bank, the sender to cluster shop/,
   );
   expect(checkCompatibility(sent, { ...sent, protocol: { min: 2, max: 3 } })).toMatch(
-    /protocol 2 to 3 is spoken here and 1 there/,
+    /the receiver supports 2 to 3, the sender 1/,
   );
-  expect(checkRecipient(sent, "n3")).toMatch(/this is node n3, the message is for n2/);
-  expect(checkRecipient({ ...sent, to: "n1" }, "n1")).toMatch(/the sender calls itself n1/);
+  expect(checkRecipient(sent, "n3")).toMatch(/a message for n2 reached node n3/);
+  expect(checkRecipient({ ...sent, to: "n1" }, "n1")).toMatch(/both the sender and the receiver are named n1/);
 });
 
 test("a port in use", () => {
   const { message } = listenError(new Error("listen EADDRINUSE"), "db1", 7432, "n1");
-  expect(message).toMatch(/port 7432 is in use, n1 cannot listen on it.*another sidecar of n1/);
+  expect(message).toMatch(/could not listen on port 7432 for n1: address already in use.*another sidecar of n1/);
 });

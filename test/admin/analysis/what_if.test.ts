@@ -91,9 +91,9 @@ test("the summary names the lost nodes and the outcome", { tags: ["wording"] }, 
     evaluate(zonedStatus(), { label: "zone", value: "b" }, { node: "n1" }),
     evaluate(zonedStatus({}, { n3: { reachable: false }, n5: { voter: false } }), { node: "n4" }),
   ]).toMatchObject([
-    { says: "without n2: writes go on under n1; if n1 fails as well, n3 is elected" },
-    { says: "without n1: n3 is elected, and writes go on (n2, n4 could lead as well)" },
-    { says: "without n1 and n3 and n4: writes stop: no node can be elected before n1 is back" },
-    { says: expect.stringMatching(/^without n4 \(n3 and n5 are away already\): writes stop/) },
+    { says: "without n2: writes continue with n1 as leader; if n1 also fails, n3 is elected" },
+    { says: "without n1: n3 is elected and writes resume (other candidates: n2, n4)" },
+    { says: "without n1 and n3 and n4: writes are blocked: no leader can be elected until n1 is available again" },
+    { says: expect.stringMatching(/^without n4 \(n3 and n5 are already unavailable\): writes are blocked/) },
   ]);
 });

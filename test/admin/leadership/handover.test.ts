@@ -10,7 +10,7 @@ test("a switchover completes when the ruleset is decided and all previously heal
   expect(describeUnsettled(changed, statusOf({ ...newLeader, ruleset: undecided }))).not.toBeNull();
   expect(describeUnsettled(changed, statusOf(newLeader, { n1: { streaming: false } }))).toContain("n1");
   expect(describeUnsettled(changed, statusOf(newLeader))).toBeNull();
-  expect(describeUnsettled(changed, statusOf({ leader: "n3", term: 5 }))).toMatch(/n3.*5/);
+  expect(describeUnsettled(changed, statusOf({ leader: "n3", term: 5 }))).toMatch(/term 5, leader n3/);
   const withoutN3 = { ...changed, before: statusOf({}, { n3: { reachable: false } }) };
   expect(describeUnsettled(withoutN3, statusOf(newLeader, { n3: { reachable: false } }))).toBeNull();
 });
@@ -23,7 +23,7 @@ it("warns about unlogged tables on the old leader only if they contain rows", ()
   const status = (tables: number | null) => ({ leader: "n1", nodes: [{ id: "n1", unlogged_tables: tables }] }) as never;
   for (const tables of [null, 0, 1, 7]) warnOfUnloggedTables(context, status(tables));
   expect(messages).toEqual([
-    "n1 has 1 unlogged table with rows, which will be gone: no other node has them\n",
-    "n1 has 7 unlogged tables with rows, which will be gone: no other node has them\n",
+    "n1 has 1 unlogged table with rows that will be lost: unlogged tables are not replicated\n",
+    "n1 has 7 unlogged tables with rows that will be lost: unlogged tables are not replicated\n",
   ]);
 });

@@ -112,7 +112,7 @@ test("manual steps are printed after the plan, and adoption is refused until the
 test("describes the role of each node in the plan, and the result", { tags: ["wording"] }, async () => {
   const { file } = await startSidecars(done);
   const { stdout } = await cli(["adopt", "-c", file], [confirming(true)]);
-  expect(stdout).toContain("n2  its primary becomes the leader");
-  expect(stdout).toContain("n3  its standby follows, with its data as it is");
-  expect(stdout).toContain("n2 leads term 2");
+  expect(stdout).toContain("n2  primary, becomes the leader");
+  expect(stdout).toContain("n3  standby, becomes a follower and keeps its data");
+  expect(stdout).toContain("n2 is the leader in term 2");
 });

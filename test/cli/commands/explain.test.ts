@@ -70,12 +70,12 @@ describe("the fields of the explanation", () => {
 describe("the text of the explanation", { tags: ["wording"] }, () => {
   test("healthy cluster: lists the tolerated failures, with and without a failover", () => {
     const all = text(answersOf(statusOf()));
-    expect(all).toMatch(/^shop: n1 leads term 3: writes are acknowledged$/m);
+    expect(all).toMatch(/^shop: n1 is the leader in term 3 and accepts writes$/m);
     expect(all).toMatch(/^ {2}followers +n2 or n3$/m);
-    expect(all).toMatch(/with the leader +n1, after a failover$/m);
-    expect(all).toMatch(/^ {2}n1 +leads term 3; Postgres running$/m);
-    expect(all).toMatch(/^ {2}n2 +follows n1 in term 3; Postgres running, streams, 0 B behind$/m);
-    expect(all).not.toMatch(/next:|would be enough/);
+    expect(all).toMatch(/including the leader +n1, after a failover$/m);
+    expect(all).toMatch(/^ {2}n1 +leader in term 3; PostgreSQL running$/m);
+    expect(all).toMatch(/^ {2}n2 +follower of n1 in term 3; PostgreSQL running, streaming, lag 0 B$/m);
+    expect(all).not.toMatch(/next:|nodes needed for a quorum/);
   });
 
   test("one node down: degraded, with the reason, and no further failure is tolerated", () => {
@@ -85,42 +85,44 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
     expect(output.nodes[2]).toEqual({
       id: "n3",
       answers: false,
-      says: "does not answer (nothing listens there); last heard by n1 12.3 s ago",
+      says: "not responding (nothing listens there); last contact with n1 12.3 s ago",
     });
     const rendered = renderExplanation(output, plain);
-    expect(rendered).toMatch(/followers +none: if one more fails, commits wait$/m);
-    expect(rendered).toMatch(/with the leader +no: if n1 fails, no node can take over until it or others are back$/m);
+    expect(rendered).toMatch(/followers +none: one more failure blocks commits$/m);
+    expect(rendered).toMatch(
+      /including the leader +none: if n1 fails, no node can take over until it or other nodes return$/m,
+    );
   });
 
   test("paused elections", () => {
     expect(explained(answersOf(statusOf({ paused: true }))).reasons).toEqual([
-      "elections are paused: a leader that dies is not replaced",
+      "automatic failover is paused: a failed leader will not be replaced",
     ]);
   });
 
   test("leader without a quorum: lists the missing nodes and the sets that would restore it", () => {
     const rendered = text(answersOf(statusOf({ blocked: NO_QUORUM }), ["n1"]));
-    expect(rendered).toMatch(/^shop: n1 leads term 3, but every commit waits$/m);
-    expect(rendered).toMatch(/^would be enough: n2 or n3$/m);
+    expect(rendered).toMatch(/^shop: n1 is the leader in term 3, but all commits are blocked$/m);
+    expect(rendered).toMatch(/^nodes needed for a quorum: n2 or n3$/m);
     expect(rendered).toMatch(/^next: start n2 or n3$/m);
-    expect(rendered).not.toMatch(/may fail now/);
+    expect(rendered).not.toMatch(/failures tolerated now/);
   });
 
   test("no leader: distinguishes an impossible election, a running election and no bootstrap", () => {
     const lost = { leader: null, established: false, survives: [], spare: [] };
     const cannot = explained(answersOf(statusOf({ ...lost, blocked: { ...NO_QUORUM, code: "not_enough" } }), ["n1"]));
-    expect(cannot.summary).toBe("no leader is heard, and none can be elected");
-    expect(explained(answersOf(statusOf(lost))).summary).toBe("no leader is heard; one is being elected");
+    expect(cannot.summary).toBe("no leader is reachable, and none can be elected");
+    expect(explained(answersOf(statusOf(lost))).summary).toBe("no leader is reachable; an election is in progress");
     expect(explained(answersOf(statusOf({ ...lost, ruleset: null, system_identifier: null }))).summary).toBe(
-      "the cluster does not exist yet",
+      "the cluster has not been bootstrapped yet",
     );
     const output = { ...NO_QUORUM, code: "founded_already", reason: "the data is on n3" };
     expect(explained(answersOf(statusOf({ ...lost, ruleset: null, blocked: output })))).toMatchObject({
-      summary: "the cluster exists, but no node that is heard has its data",
+      summary: "the cluster exists, but no reachable node has its data",
       reasons: expect.arrayContaining(["the data is on n3"]),
     });
     const early = statusOf({ established: false });
-    expect(explained(answersOf(early)).summary).toMatch(/not established yet: it takes no writes/);
+    expect(explained(answersOf(early)).summary).toMatch(/not established and does not accept writes yet/);
   });
 
   test("the line of each node comes from that node's own response", () => {
@@ -133,42 +135,46 @@ describe("the text of the explanation", { tags: ["wording"] }, () => {
       (answer) => answer ?? [],
     );
     const output = explained(answers);
-    expect(output.nodes[2]?.says).toBe("knows no leader; has promised term 4; Postgres stopped");
-    expect(output.reasons).toContain("n3 says that n2 leads term 2");
+    expect(output.nodes[2]?.says).toBe("no known leader; promised term 4; PostgreSQL stopped");
+    expect(output.reasons).toContain("n3 reports n2 as the leader in term 2");
   });
 
   test("nodes that are not ready: shows their current activity", () => {
     const cloning = { postgres: "cloning" as const, rejoin: { percent: 42 } };
     const status = statusOf({}, { n2: cloning, n3: { streaming: false } });
     expect(explained(answersOf(status)).reasons).toEqual([
-      "n2: its Postgres is cloning, 42 %",
-      "n3: it follows, but does not stream yet",
+      "n2: PostgreSQL state is cloning, 42 %",
+      "n3: following the leader, but not streaming yet",
     ]);
   });
 
   test("removed node that still streams: reported as an observer", () => {
     const removed = statusOf({}, { n3: { role: "observer", voter: false } });
-    expect(explained(answersOf(removed)).reasons).toEqual(["n3: it is an observer: its copy does not count"]);
+    expect(explained(answersOf(removed)).reasons).toEqual(["n3: observer; does not count toward the quorum"]);
   });
 
   test("witness that is not a member yet: does not mention PostgreSQL", () => {
     const joining = statusOf({}, { n3: { role: "observer", voter: false, wal_from: "0/1000000" } });
-    expect(explained(answersOf(joining)).nodes[2]?.says).toBe("observes term 3: its copy does not count; gets all WAL");
+    expect(explained(answersOf(joining)).nodes[2]?.says).toBe(
+      "observer in term 3, does not count toward the quorum; streaming WAL",
+    );
   });
 
   test("with a witness: two copies of the data, and one until a lost node is cloned again", () => {
     const n3 = { role: "witness", wal_from: "0/1000000" } as const;
     const copies = (n2 = {}) => explained(answersOf(statusOf({}, { n2, n3 }))).copies;
-    expect(copies()).toBe("2, on n1 and n2; on n3 the end of the WAL alone");
+    expect(copies()).toBe("2, on n1 and n2; only recent WAL on n3");
     for (const n2 of [{ reachable: false }, { postgres: "cloning" }, { member: false, streaming: false }])
-      expect(copies(n2)).toMatch(/^only 1 that runs, on n1;/);
-    expect(copies({ member: true, flush_lsn: "0/FFFFF8" })).toMatch(/alone, which is not enough for n2 to take over$/);
+      expect(copies(n2)).toMatch(/^only 1 running, on n1;/);
+    expect(copies({ member: true, flush_lsn: "0/FFFFF8" })).toMatch(
+      /only recent WAL on n3, which is not enough to promote n2$/,
+    );
     expect(explained(answersOf(statusOf())).copies).toBeUndefined();
   });
 
   test("no sidecar responds", () => {
     const output = explained(answersOf(statusOf(), []));
-    expect(output.nodes[0]?.says).toBe("does not answer (nothing listens there)");
+    expect(output.nodes[0]?.says).toBe("not responding (nothing listens there)");
   });
 });
 

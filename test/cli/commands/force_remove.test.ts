@@ -40,17 +40,15 @@ describe("the plan of a forced removal", () => {
     const planned = planForceRemoval(answersOf(SURVIVOR_STATUS, ["n3"]), REQUEST);
     if (!planned.ok) throw new Error(planned.refusal.reason);
     const text = formatForceRemovalPlan(planned.plan);
-    expect(text).toContain("n3 goes on alone, with the policy majority");
-    expect(text).toContain("A commit was safe on n1 and n2 alone");
-    expect(text).toContain("n1: last heard 42 s ago, at 0/3000100, 160 bytes further");
-    expect(text).toContain("n2: no node that answers remembers where its log ended");
+    expect(text).toContain("n3 continues alone with the policy majority");
+    expect(text).toContain("A commit could be acknowledged by n1 and n2 alone");
+    expect(text).toContain("n1: last contact 42 s ago, at 0/3000100, 160 bytes ahead");
+    expect(text).toContain("n2: last WAL position is unknown to all responding nodes");
     const { json } = planned.plan;
-    expect(formatForceRemovalPlan({ ...planned.plan, json: { ...json, lost_with: [] } })).toContain(
-      "nothing can be missing",
-    );
+    expect(formatForceRemovalPlan({ ...planned.plan, json: { ...json, lost_with: [] } })).toContain("no data loss");
     expect(
       formatForceRemovalPlan({ ...planned.plan, json: { ...json, newest: { ...json.newest, node: "n4" } } }),
-    ).toContain("(an observer: the next leader takes it from there)");
+    ).toContain("(an observer: the next leader fetches the WAL from it)");
   });
 
   test("is refused if only a witness would remain", () => {

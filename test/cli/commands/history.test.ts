@@ -45,11 +45,11 @@ describe("the text of the history", { tags: ["wording"] }, () => {
     ).split("\n");
     expect(lines).toHaveLength(5);
     expect(lines[0]).toMatch(
-      /^term +leader +since \(UTC\) +LSN +suspected +recruited +promoted +established +by +why$/,
+      /^term +leader +since \(UTC\) +LSN +suspected +recruited +promoted +established +by +cause$/,
     );
-    expect(lines[1]).toMatch(/^2 +n1 +2026-01-01 00:00:02 +- .* founded: all are empty$/);
+    expect(lines[1]).toMatch(/^2 +n1 +2026-01-01 00:00:02 +- .* bootstrap: all are empty$/);
     expect(lines[2]).toMatch(/^3 +n2 .* 0\/3000060 +12 ms +34 ms +56 ms +78 ms +n2,n3 +it was silent$/);
-    expect(lines[3]).toMatch(/^ +2026-01-01 00:01:00 +rules 3\.1 decided: policy$/);
+    expect(lines[3]).toMatch(/^ +2026-01-01 00:01:00 +ruleset 3\.1 decided: policy$/);
     expect(lines[4]).toMatch(/^4 +n1 .* - +- +- +\? +- +it was silent$/);
   });
 
@@ -61,7 +61,7 @@ describe("the text of the history", { tags: ["wording"] }, () => {
   });
 
   test("reports a cluster that is not bootstrapped", () => {
-    expect(renderHistory(history([]))).toMatch(/has not been founded/);
+    expect(renderHistory(history([]))).toMatch(/has not been bootstrapped/);
   });
 });
 

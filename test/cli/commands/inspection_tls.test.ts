@@ -88,7 +88,7 @@ test("an untrusted certificate is reported as the reason", { tags: ["wording"] }
   const { file, install } = await overTls(false);
   await install();
   expect((await run(file, "history")).stderr).toMatch(
-    /^n1: not trusted: its certificate is signed by another authority/m,
+    /^n1: peer not trusted: the peer certificate is signed by an untrusted certificate authority/m,
   );
-  expect(watchShape.parse(JSON.parse((await watchOnce(file)).stdout)).silent[0]?.reason).toMatch(/^not trusted/);
+  expect(watchShape.parse(JSON.parse((await watchOnce(file)).stdout)).silent[0]?.reason).toMatch(/^peer not trusted/);
 });

@@ -153,8 +153,8 @@ describe("quorate remove", () => {
     await run("remove", "n1", "-c", (await cluster()).file);
     expect(prompts).toEqual([
       [
-        "n1 leads: its clients are cut off, and another member is elected",
-        "n2 and n3 are left: every commit needs both nodes: if one of them fails, writes stop",
+        "n1 is the leader: its clients will be disconnected and another member will be elected",
+        "n2 and n3 remain: every commit requires both nodes: if one of them fails, writes stop",
         "remove n1 from the cluster?",
       ].join("\n"),
     ]);
@@ -204,8 +204,8 @@ test("reports that nothing changed after Ctrl-C, and after the removal of a non-
   tags: ["wording"],
 }, async () => {
   const interrupted = await run("join", "n3", "-c", (await cluster({}, true)).file);
-  expect(interrupted.stderr).toContain("interrupted: the order was taken back: nothing was changed\n");
+  expect(interrupted.stderr).toContain("interrupted: the request was canceled; nothing was changed\n");
   const { ruleset } = statusOf({});
   const { file } = await cluster({ ruleset: ruleset && { ...ruleset, cohort: ["n1", "n2"] } });
-  expect((await run("remove", "n3", "-c", file)).stderr).toContain("n3 was no member: nothing was changed\n");
+  expect((await run("remove", "n3", "-c", file)).stderr).toContain("n3 was not a member; nothing was changed\n");
 });

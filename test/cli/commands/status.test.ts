@@ -60,7 +60,7 @@ describe("quorate status", () => {
     tags: ["wording"],
   }, async () => {
     const { file, ports } = await cluster();
-    expect((await status("-c", file)).stdout).toMatch(/cluster +shop {2}no sidecar answers/);
+    expect((await status("-c", file)).stdout).toMatch(/cluster +shop {2}no sidecar responded/);
     const answer = { ...JSON.parse((await status("-c", file, "--json")).stdout), leader: "n1", term: 2 };
     await createPeer({
       id: "n1",
@@ -69,9 +69,9 @@ describe("quorate status", () => {
       snapshot: () => JSON.stringify(answer),
     }).transport.start();
     const { stdout } = await status("-c", file);
-    expect(stdout).toMatch(/cluster +shop {2}no writes yet\nleader +n1, term 2, not established yet\n/);
+    expect(stdout).toMatch(/cluster +shop {2}not accepting writes yet\nleader +n1, term 2, not established yet\n/);
     expect(stdout).not.toMatch(/no leader|next: start/);
-    expect(stdout).toContain("next: wait until n1 has founded the cluster");
+    expect(stdout).toContain("next: wait a few seconds for n1 to bootstrap the cluster");
   });
 
   test("shows replay lag, the expected failover time, and the progress of the next primary's replay", {
@@ -102,9 +102,9 @@ describe("quorate status", () => {
   test("shows the leader's lease, and the followers that did not renew it", { tags: ["wording"] }, () => {
     const displayed = (lease: StatusJson["lease"]) => renderStatus(statusOf({ lease }), [], paintFor({}, false));
     expect(displayed({ left_ms: 812, lacks: ["n3"] })).toMatch(
-      /^lease +valid for 812 ms without renewal; not renewed lately by n3$/m,
+      /^lease +valid for 812 ms without renewal; not recently renewed by n3$/m,
     );
-    expect(displayed({ left_ms: null, lacks: [] })).toMatch(/^lease +needs no follower$/m);
+    expect(displayed({ left_ms: null, lacks: [] })).toMatch(/^lease +no follower required$/m);
     expect(displayed(null)).not.toMatch(/^lease/m);
   });
 

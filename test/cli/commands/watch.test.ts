@@ -67,13 +67,13 @@ describe("change detection", () => {
       { n1: { reachable: false }, n3: { postgres: "cloning" } },
     );
     expect(changesBetween(before, after)).toEqual([
-      "n2 leads term 4, not established yet",
-      "no writes yet",
-      "n1 is not reachable",
-      "n2 is leader, Postgres running",
-      "n3 is follower, Postgres cloning",
+      "n2 is the leader in term 4, not established yet",
+      "not accepting writes yet",
+      "n1 is unreachable",
+      "n2 is leader, PostgreSQL running",
+      "n3 is follower, PostgreSQL cloning",
     ]);
-    expect(changesBetween(before, null)).toEqual(["no sidecar answers"]);
+    expect(changesBetween(before, null)).toEqual(["no sidecar responded"]);
   });
 });
 
@@ -84,7 +84,7 @@ describe("screen rendering", () => {
     const status = statusOf();
     const frame = renderFrame({ ...common, status, answers: answersOf(status), events: ["a", "b"] });
     expect(frame).toMatch(/^shop: healthy\nnode .*\nn1 +leader +running/);
-    expect(frame).toMatch(/\nchanged lately\n {2}b\n {2}a\n\n12:00:00 {2}every 200 ms, Ctrl-C ends$/);
+    expect(frame).toMatch(/\nrecent changes\n {2}b\n {2}a\n\n12:00:00 {2}every 200 ms, Ctrl-C to exit$/);
   });
 
   test("80 columns and 10 rows fit every node and the complete next step", () => {

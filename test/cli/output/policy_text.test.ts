@@ -6,22 +6,22 @@ import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { member } from "../../core/rulesets.js";
 
 const SIX = ["a1", "a2", "b1", "b2", "c1", "c2"].map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
-const NO_FAILOVER = "writes go on if the leader is not among them, and no other can be elected";
+const NO_FAILOVER = "writes continue if the leader survives, but failover is impossible";
 
 test.each<[Policy, readonly string[]]>([
-  ["majority", ["writes go on", "writes go on", "writes go on"]],
-  [{ at_least: 2 }, ["writes go on", NO_FAILOVER, NO_FAILOVER]],
-  [{ at_least: 6 }, ["writes stop", "writes stop", "writes stop"]],
+  ["majority", ["writes continue", "writes continue", "writes continue"]],
+  [{ at_least: 2 }, ["writes continue", NO_FAILOVER, NO_FAILOVER]],
+  [{ at_least: 6 }, ["writes block", "writes block", "writes block"]],
   [
     { spread: "zone", at_least: 3 },
-    ["writes go on", "writes stop", "writes go on; without a1 and a2, or b1 and b2, or c1 and c2: writes stop"],
+    ["writes continue", "writes block", "writes continue; without a1 and a2, or b1 and b2, or c1 and c2: writes block"],
   ],
   [
     { all: [{ at_least: 2 }, { at_least: 1, of: ["a1"] }] },
     [
-      "writes go on; without a1: writes stop",
-      "writes go on; without zone a: writes stop",
-      "writes go on; without a1 and a2, a1 and b1, a1 and b2, a1 and c1 or one more: writes stop",
+      "writes continue; without a1: writes block",
+      "writes continue; without zone a: writes block",
+      "writes continue; without a1 and a2, a1 and b1, a1 and b2, a1 and c1 or one more: writes block",
     ],
   ],
 ])("%j on two nodes in each of three zones", (policy, outcomes) => {

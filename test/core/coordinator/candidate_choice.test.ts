@@ -13,20 +13,20 @@ function choiceReason(...commands: string[]): string | undefined {
 }
 
 test("chooses the bootstrap node by name", () => {
-  expect(choiceReason()).toBe("all logs are empty, and it comes first by name");
+  expect(choiceReason()).toBe("all nodes are empty, and its name sorts first");
 });
 
 test("breaks a tie between equal positions by priority, then by name", () => {
   expect(choiceReason("crash n1", "advance 9000")).toMatch(
-    /^its log \(2:0\/\w+\) is the newest, as that of n3 is, and it comes first by name$/,
+    /^it has the newest WAL position \(2:0\/\w+\), tied with n3, and its name sorts first$/,
   );
   expect(choiceReason("rules n1 c1 n3^5", "crash n1", "advance 9000")).toMatch(
-    /as that of n2 is, and its priority 5 is the highest$/,
+    /tied with n2, and it has the highest priority \(5\)$/,
   );
 });
 
 test("prefers the highest position, unless an operator named the candidate", () => {
   const lagging = ["hold wal n1->n2", "write n1 x", "advance 1000", "crash n1", "release", "advance 9000"];
-  expect(choiceReason(...lagging)).toMatch(/is the newest, and no other node that may lead has all of it$/);
-  expect(choiceReason("switchover n1 c1 to n3", "advance 5000")).toBe("an operator named it");
+  expect(choiceReason(...lagging)).toMatch(/newest WAL position .*, which no other eligible node has reached$/);
+  expect(choiceReason("switchover n1 c1 to n3", "advance 5000")).toBe("an operator requested this node");
 });

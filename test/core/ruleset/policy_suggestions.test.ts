@@ -39,10 +39,10 @@ const SUGGESTIONS: readonly (readonly [written: string, policy: string])[] = [
 it.each(SUGGESTIONS)("the hint for %s is %s", { tags: ["wording"] }, (written, suggested) => {
   const refused = readPolicy(parse(written));
   if (refused.ok) return expect.unreachable("expected an invalid policy");
-  expect(refused.message).toMatch(/^[^;]+; write /);
-  expect(refused.message.split("; write ")[1]?.replace(/ for a copy on .*/, "")).toBe(suggested);
+  expect(refused.message).toMatch(/^[^;]+; use /);
+  expect(refused.message.split("; use ")[1]?.replace(/ to require a copy on .*/, "")).toBe(suggested);
   // The command line gives the same hint, with or without braces.
-  expect(() => readPolicyArgument(written.replaceAll('"', ""))).toThrow(`; write ${suggested}`);
+  expect(() => readPolicyArgument(written.replaceAll('"', ""))).toThrow(`; use ${suggested}`);
 });
 
 it.each(SUGGESTIONS)("%s is rejected, and four nodes can satisfy the suggested %s", (written, suggested) => {
@@ -57,6 +57,6 @@ it("lists all valid forms for an unrecognized value", { tags: ["wording"] }, () 
   for (const written of ["", "n2", "any", "{}", "[]", "{ foo: bar }", "{ toString: 1 }", "constructor"])
     expect(readPolicy(parse(written))).toMatchObject({
       ok: false,
-      message: expect.stringContaining("write majority, all"),
+      message: expect.stringContaining("use majority, all"),
     });
 });

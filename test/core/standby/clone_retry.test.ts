@@ -56,7 +56,7 @@ describe("the backoff between failed clones", () => {
     const failed = failures(times(3));
     const nowMs = failed.at(-1)?.atMs ?? 0;
     expect(describeCloneRetry(failed, 3n, RETRY_MS, nowMs)).toBe(
-      "3 of at most 30 clones failed within the hour, the next begins in 1 s",
+      "next attempt in 1 s (failed clones in the last hour: 3, limit 30)",
     );
   });
 });

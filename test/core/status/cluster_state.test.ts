@@ -67,22 +67,22 @@ it("is healthy if the policy itself tolerates no node failure", () => {
 
 it("the headline reports how many nodes may fail", { tags: ["wording"] }, () => {
   expect(headline({ ...ofThree, survives: [], blocked: null })).toBe(
-    "degraded: fewer nodes may fail than its policy allows",
+    "degraded: fault tolerance is lower than the policy allows",
   );
-  expect(headline(two)).toBe("healthy, but every commit needs both nodes: if one of them fails, writes stop");
+  expect(headline(two)).toBe("healthy, but every commit requires both nodes: if one of them fails, writes stop");
   const all = { ...ofThree, ruleset: { cohort: three, policy: { at_least: 3 } }, survives: [], blocked: null };
-  expect(headline(all)).toBe("healthy, but every commit needs all 3 nodes: if one of them fails, writes stop");
+  expect(headline(all)).toBe("healthy, but every commit requires all 3 nodes: if one of them fails, writes stop");
 });
 
 it("the headline reports the most severe condition", { tags: ["wording"] }, () => {
   const told = (change: Partial<HealthInput> & { readonly blocked?: { readonly code: string } }) =>
     headline({ ...ofThree, blocked: null, ...change });
-  expect(told({ leader: null })).toBe("no leader: no writes");
+  expect(told({ leader: null })).toBe("no leader: writes are unavailable");
   expect(told({ leader: null, blocked: { code: "not_adopted" } })).toBe(
-    "no cluster yet: an old Postgres waits for its adoption",
+    "not bootstrapped: an existing PostgreSQL server is waiting to be adopted",
   );
-  expect(told({ established: false })).toBe("no writes yet");
-  expect(told({ blocked: { code: "no_quorum" } })).toBe("every commit waits");
+  expect(told({ established: false })).toBe("not accepting writes yet");
+  expect(told({ blocked: { code: "no_quorum" } })).toBe("commits are blocked");
   expect(told({ paused: true })).toBe("degraded: elections are paused");
-  expect(told({ nodes: ofThree.nodes.slice(0, 2) })).toBe("degraded: see n3");
+  expect(told({ nodes: ofThree.nodes.slice(0, 2) })).toBe("degraded: check n3");
 });

@@ -38,12 +38,12 @@ test("describes the fault tolerance, or what a cluster without any depends on", 
     const rules = rulesetFromStatus(buildStatus(policy, members));
     return rules === null ? null : describeFaultTolerance(rules);
   };
-  expect(text("majority", 2)).toBe("every commit needs both nodes: if one of them fails, writes stop");
+  expect(text("majority", 2)).toBe("every commit requires both nodes: if one of them fails, writes stop");
   expect(text({ at_least: 1 }, 3)).toBe("if the leader fails, no node can take over");
-  expect(text("majority", 5)).toBe("the cluster survives the loss of any 2 nodes");
-  expect(text({ spread: "zone", at_least: 2 }, 6)).toBe("the cluster survives the loss of any node");
+  expect(text("majority", 5)).toBe("the cluster tolerates the loss of any 2 nodes");
+  expect(text({ spread: "zone", at_least: 2 }, 6)).toBe("the cluster tolerates the loss of any node");
   const weight = { n1: 3, n2: 1, n3: 1, n4: 1 };
-  expect(text({ weight, at_least: 4 }, 4)).toBe("without n1 no leader can be elected");
+  expect(text({ weight, at_least: 4 }, 4)).toBe("no leader can be elected if n1 fails");
 });
 
 test("prefers the labels in the ruleset to those in a node's configuration file", () => {

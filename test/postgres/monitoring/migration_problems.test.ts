@@ -26,8 +26,8 @@ it("each cluster reports the migration state, and the active one the tolerated s
   tags: ["wording"],
 }, () => {
   expect(PROBLEMS.map(({ text }) => text)).toEqual([
-    "databases move from this cluster to another one. If that one is away, the log for it lasts 3 days at the usual rate",
-    "databases have moved to this cluster, and can return to the one before. If that one is away, the log for it lasts 100 minutes at the usual rate",
-    "the databases of this cluster have moved to another one, and quorate move end has let this one go",
+    "databases are being migrated from this cluster to another one. At the average write rate, the retained WAL covers a subscriber outage of 3 days",
+    "databases have been migrated to this cluster, and a rollback to the source is still possible. At the average write rate, the retained WAL covers a subscriber outage of 100 minutes",
+    "this cluster's databases were migrated to another cluster, and quorate move end has detached this one",
   ]);
 });

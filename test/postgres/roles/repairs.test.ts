@@ -47,11 +47,11 @@ describe("sidecar role repair", () => {
   });
 
   test.each<[Partial<RoleFactsRow>, RegExp]>([
-    [{ login: false }, /could not log in/],
-    [{ expires: true }, /had an end/],
-    [{ connection_limit: 0 }, /a limit of 0 connections/],
-    [{ has_settings: true }, /settings of its own/],
-    [{ replication: false }, /no right to replicate/],
+    [{ login: false }, /LOGIN had been revoked/],
+    [{ expires: true }, /VALID UNTIL had been set/],
+    [{ connection_limit: 0 }, /CONNECTION LIMIT had been set to 0/],
+    [{ has_settings: true }, /role-specific parameters had been set/],
+    [{ replication: false }, /REPLICATION had been revoked/],
   ])("the warning describes %j", { tags: ["wording"] }, (changed, text) => {
     expect(repairReplicationRole({ ...INTACT, ...changed }, DESIRED)?.message).toMatch(text);
   });
