@@ -267,7 +267,8 @@ async function cancel(invocation: Invocation): Promise<FinishResult> {
   throw new CommandFailed(
     EXIT.nobodyAnswered,
     "target_unreachable",
-    "the address of the source is stored on the target; next, to clean up only the source: quorate move cancel ADDRESS",
+    "the address of the source is stored on the target. Hint: to clean up only the source, run " +
+      "quorate move cancel ADDRESS",
   );
 }
 
