@@ -60,12 +60,12 @@ export function saveScript(kept: SavedRun, dir: string = SCRIPTS): string {
 }
 
 export function scriptText({ seed, invariant, what, note, config, schedule }: SavedRun): string {
-  const head = [`# ${note}`, `# Seed ${seed} of the simulator broke ${invariant}: ${what.split("\n", 1)[0] ?? ""}`];
+  const head = [`# ${note}`, `# Simulator seed ${seed} violated ${invariant}: ${what.split("\n", 1)[0] ?? ""}`];
   return [...head, "", `simulate ${DRAWS}`, ...scenarioLines({ config, schedule }), ""].join("\n");
 }
 
 function parseScript(text: string): SavedRun {
-  const match = /^# (.*)\n# Seed (\d+) of the simulator broke (\w+): (.*)\n\nsimulate.*\n([\s\S]*)/.exec(text);
+  const match = /^# (.*)\n# Simulator seed (\d+) violated (\w+): (.*)\n\nsimulate.*\n([\s\S]*)/.exec(text);
   if (match === null) throw new Error("could not parse the script of a shrunk run");
   const [, note = "", seed = "", invariant = "", what = "", rest = ""] = match;
   const lines =
