@@ -303,7 +303,7 @@ export class Script {
       case "names": {
         const text = args.slice(1).join(" ");
         Object.assign(first().postgres, { foreignNames: text === "none" ? "" : text });
-        Object.assign(first(), { lastSeen: "" });
+        first().lastObservation = "";
         return world.settle();
       }
       case "standby":

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 2 * DEADLINE_MS;
 
 /** A mutant that inserts a statement at the start of `stepDown`, which its script reaches. */
 function inserting(name: string, statement: string): Mutant {
-  const find = "answerOnLeaving(ctx, leading, why);";
+  const find = "replyToChangeOnStepDown(ctx, leading, reason);";
   const replace = `${statement} ${find}`;
   return { name, file: "src/core/term/leadership.ts", find, replace, why: "", script: "leader_postgres_dies.txt" };
 }
@@ -24,7 +24,7 @@ it(
 );
 
 it.each([
-  ["changed message text", 'why = "other words";', "survived", false],
+  ["changed message text", 'reason = "other words";', "survived", false],
   ["an exception", 'JSON.parse("{");', "crashed", false],
   ["a changed field", 'code = "other";', "trace", true],
   ["an invariant violation", "ctx.promise({ promise: { term: 0n, attempt: null } });", "invariant", true],

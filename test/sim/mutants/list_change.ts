@@ -241,7 +241,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     name: "only-proposal-in-recreated-table",
     file: "src/core/leader/change/change.ts",
     find: "effectiveRecords: effectiveRecordsOf(ctx.postgres.rulesets),",
-    replace: "effectiveRecordsOf: [],",
+    replace: "effectiveRecords: [],",
     why: "If the table was dropped, the leader writes the old rulesets before the new one, because the first ruleset counts as decided (docs/development/protocol.md#restored-and-foreign-data)",
     script: "rulesets_dropped_during_a_change.txt",
   },
