@@ -69,7 +69,7 @@ export function refusalText({ code, missing }: AdminRefusal): string {
 export function restartText(result: RestartResult): string {
   switch (result.kind) {
     case "done":
-      return `done, ${result.leader} leads term ${result.term}${result.handedOver ? ", it had handed over" : ""}`;
+      return `done, ${result.leader} leads term ${result.term}${result.handedOver ? ", after a switchover" : ""}`;
     case "not_needed":
       return "not needed";
     case "unknown":
@@ -90,5 +90,5 @@ export function cancelText({ orders }: CancelResult, state: State | undefined): 
     .flatMap(([name, operation]) => (operation == null ? [] : [`${name}=${operation.stage}`]))
     .join(" ");
   const each = orders.map(({ takenBack }) => (takenBack ? "cancelled" : `continues ${stages}`));
-  return each.length === 0 ? "no order is under way" : each.join("; ");
+  return each.length === 0 ? "no request is in progress" : each.join("; ");
 }

@@ -16,7 +16,7 @@ const kind = fc.constantFrom("recruit", "promote", "follow", "answer", "status",
 const command = fc.oneof(
   { weight: 5, arbitrary: fc.constantFrom(50, 300, 1000, 3500).map((t) => `advance ${t}`) },
   { weight: 4, arbitrary: fc.constant("write-before n1") },
-  { weight: 4, arbitrary: fc.constant("look") },
+  { weight: 4, arbitrary: fc.constant("inspect") },
   { weight: 3, arbitrary: fc.constant("adopt n1") },
   { weight: 2, arbitrary: id.map((n) => `toggle ${n}`) },
   { weight: 2, arbitrary: id.map((n) => `orphan ${n}`) },
@@ -59,7 +59,7 @@ function walk(
   });
   run("heal\nrelease");
   for (const node of NODES) if (!up.has(node)) run(`start ${node}`);
-  for (const round of [1, 2, 3]) run(`advance 60000\nlook\nadopt n1 last${round} clones`);
+  for (const round of [1, 2, 3]) run(`advance 60000\ninspect\nadopt n1 last${round} clones`);
   run("advance 60000");
   run("show");
   const violations = trace.filter((line) => /^(LOST|ROGUE|STALE)|FATAL|VIOLATION/.test(line));

@@ -110,9 +110,9 @@ function walk(commands: readonly string[], leases = ""): { violations: string[];
 const REQUIRED_STATES = [
   /: decided /,
   /: change_(voiding|given_up) /,
-  /answers c\d+: done/,
-  /answers c\d+: voided/,
-  /answers c\d+: unknown/,
+  /responds to c\d+: done/,
+  /responds to c\d+: voided/,
+  /responds to c\d+: unknown/,
   /: stepped_down .*code=not_eligible/,
 ];
 

@@ -39,8 +39,8 @@ export function deliverAck(world: World, link: string): void {
   if (lsn === undefined) throw new Error(`no ack is in flight on ${link}`);
   world.acksInFlight.delete(link);
   const leader = world.machine(to).postgres;
-  if (leader.primary === null) return world.print(`${to} leads no more: the acknowledgement of ${from} is nobody's`);
-  world.print(`${to} receives the acknowledgement of ${from} up to ${lsn}`);
+  if (leader.primary === null) return world.print(`${to} is no longer a primary and ignores the ack of ${from}`);
+  world.print(`${to} receives the ack of ${from} up to ${lsn}`);
   leader.senders.set(from, lsn);
   releaseCommits(world, leader);
 }

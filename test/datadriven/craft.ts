@@ -65,7 +65,7 @@ export function craft(world: World, line: string): void {
     postgres.foreign = {
       running: foreign[1] === undefined,
       primary: foreign[2] === "primary",
-      objections: objection === undefined ? [] : [{ code: objection, reason: objection, nextStep: "mend it" }],
+      objections: objection === undefined ? [] : [{ code: objection, reason: objection, nextStep: "fix it" }],
     };
   const held = hasData && foreign === null && !/held=no/.test(rest);
   const word = world.durableOf(machine);

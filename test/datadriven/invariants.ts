@@ -32,7 +32,7 @@ export function exemptForceRemovedWrites(world: World, { givenUp }: RulesetRecor
   for (const write of world.acknowledged.keys()) {
     if (left.includes(write)) continue;
     world.acknowledged.delete(write);
-    world.print(`${write} was acknowledged, and only nodes had it that are given up`);
+    world.print(`${write} was acknowledged, but only force-removed nodes had it`);
   }
 }
 

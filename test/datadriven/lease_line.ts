@@ -15,7 +15,7 @@ export function leaseLine({ id, loop }: Machine): string {
       ? ""
       : `holds ${list(Object.entries(lease.received).map(([n, l]) => [n, l.untilMs])) || "nothing"}`,
     leading?.stage === "established" ? `must fence in ${Math.round(mustFenceWithinMs(loop.state, nowMs))}` : "",
-    awaited.length === 0 ? "" : `awaits ${list(awaited.map((w) => [w.leader ?? "somebody", w.untilMs]))}`,
+    awaited.length === 0 ? "" : `awaits ${list(awaited.map((w) => [w.leader ?? "an unknown leader", w.untilMs]))}`,
     given.length === 0 ? "" : `has granted ${list(given.map(([n, l]) => [`${n}@${l.term}`, l.untilMs]))}`,
     lease.restartedUntilMs > nowMs ? `may have granted ${left(lease.restartedUntilMs)}` : "",
   ];

@@ -18,7 +18,7 @@ export function requestText(kind: string, request: Request): string {
   if ("source" in request) return `${what} from ${request.source} to ${formatPosition(request.position)}`;
   if ("position" in request) {
     const policies = request.rulesInForce.map((r) => r.cohort.map((m) => m.id).join(" ")).join(" | ");
-    return `${what} at ${formatPosition(request.position)}${request.founding ? ", founding" : ""}, for {${policies}}`;
+    return `${what} at ${formatPosition(request.position)}${request.founding ? ", bootstrap" : ""}, for {${policies}}`;
   }
   if ("leader" in request) return `${what}: ${request.leader}${request.ready === null ? "" : " is ready"}`;
   return what;
@@ -27,14 +27,14 @@ export function requestText(kind: string, request: Request): string {
 export function answerText(result: RecruitResult | PromoteResult | CatchUpResult | FollowResult): string {
   if (!result.ok) return `${result.refusal.code} promise=${result.refusal.promise}`;
   if ("answer" in result)
-    return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", without a vote"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
+    return `${formatPosition(result.answer.position)}${result.answer.voter ? "" : ", non-voter"}${result.answer.replayLsn === undefined ? "" : ", unreplayed"}`;
   return "yes";
 }
 
 export function actionText(action: PostgresAction): string {
   switch (action.kind) {
     case "promote":
-      return `promote ${action.term}${action.founding ? " founding" : ""} with ${action.syncStandbyNames}`;
+      return `promote ${action.term}${action.founding ? " bootstrap" : ""} with ${action.syncStandbyNames}`;
     case "write_record":
       return `write ${action.record.state} (${action.record.number.term}, ${action.record.number.subterm})`;
     case "clone":
@@ -46,9 +46,9 @@ export function actionText(action: PostgresAction): string {
     case "catch_up":
       return `catch up from ${action.source} to ${formatPosition(action.position)}`;
     case "revoke":
-      return action.afresh ? "start afresh" : "revoke";
+      return action.afresh ? "revoke with restart" : "revoke";
     case "set_door":
-      return action.open ? "open the door" : "shut the door";
+      return action.open ? "open client access" : "close client access";
     case "set_names":
       return `names ${action.syncStandbyNames}`;
     case "set_followers":

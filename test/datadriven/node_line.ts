@@ -18,11 +18,11 @@ export function nodeLine({ id, loop, postgres }: Machine): string {
   const rest = [
     election.stage === "idle" ? "" : `, ${election.stage} ${election.term}`,
     blocked === null ? "" : `, blocked: ${blocked.code}`,
-    durable.nonVoter ? ", no vote" : "",
-    durable.givenUp === true ? ", given up" : "",
+    durable.nonVoter ? ", non-voter" : "",
+    durable.givenUp === true ? ", force-removed" : "",
     durable.pause.paused ? ", PAUSED" : "",
     volatile.leaderTransfer === null ? "" : `, ${volatile.leaderTransfer.kind} ${volatile.leaderTransfer.stage}`,
-    volatile.postgres.clientAccess === "open" ? ", door open" : "",
+    volatile.postgres.clientAccess === "open" ? ", accepts clients" : "",
   ].join("");
   return `${id} ${role}, promised ${durable.promise.term}${rest}; ${log}`;
 }

@@ -21,5 +21,5 @@ export function deliverPoolerResponses({ loop }: Machine, words: readonly string
 export function routeLine({ id, loop }: Machine): string {
   if (loop === null) return `${id} is off`;
   const { state, term, askedMs } = routeOf(loop.state);
-  return `${id} ${state}${term === 0n ? "" : ` ${term}`}${askedMs === null ? "" : ", and asks to hold clients"}`;
+  return `${id} ${state}${term === 0n ? "" : ` ${term}`}${askedMs === null ? "" : ", hold requested"}`;
 }

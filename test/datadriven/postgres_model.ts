@@ -250,7 +250,7 @@ export class PostgresModel {
       return {
         kind: "failed",
         op,
-        reason: `VIOLATION: ${action.kind} of a Postgres that is not adopted`,
+        reason: `VIOLATION: ${action.kind} of an unmanaged server`,
         data: "present",
       };
     switch (action.kind) {
@@ -297,7 +297,7 @@ export class PostgresModel {
       case "emergency_fence": {
         const { running } = this;
         this.stop();
-        return running ? { kind: "exited", reason: "its emergency fence" } : undefined;
+        return running ? { kind: "exited", reason: "emergency fence" } : undefined;
       }
       case "fence":
         this.stop();
@@ -323,11 +323,11 @@ export class PostgresModel {
   ): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
     if (this.rewindInterrupted)
-      return { kind: "failed", op, reason: "VIOLATION: what a rewind left was started", data: "present" };
+      return { kind: "failed", op, reason: "VIOLATION: partially rewound data was started", data: "present" };
     if (this.walDamaged) {
       const obstacle = this.keepsDamaged ? "earlier data is kept" : null;
       const walDamage = { detail: "no checkpoint record", systemIdentifier: this.system ?? "?", blocker: obstacle };
-      return { kind: "failed", op, reason: "Postgres did not start", data: "present", walDamage };
+      return { kind: "failed", op, reason: "PostgreSQL did not start", data: "present", walDamage };
     }
     this.wasAdopted ||= this.foreign !== null;
     this.foreign = null;
@@ -369,7 +369,8 @@ export class PostgresModel {
 
   /** If the source has no checkpoint of its own timeline, pg_rewind changes nothing and reports success (docs/development/postgres.md#trap-8). */
   private rewind(op: number, leader: PostgresModel): PostgresReport {
-    if (leader.primary === null) return { kind: "failed", op, reason: `${leader.id} is no primary`, data: "present" };
+    if (leader.primary === null)
+      return { kind: "failed", op, reason: `${leader.id} is not a primary`, data: "present" };
     if (leader.checkpointed === leader.primary && !this.rewindsNothing) this.replaceLog(leader.log);
     this.rewindInterrupted = false;
     return { kind: "rewound", op };
@@ -402,7 +403,7 @@ export class PostgresModel {
     } else if (this.replayLsn !== null) {
       return { kind: "failed", op, reason: "VIOLATION: promoted before the end of replay", data: "present" };
     } else if (comparePositions(this.position, action.position) !== 0) {
-      const reason = `stands at ${formatPosition(this.position)}, not at ${formatPosition(action.position)}`;
+      const reason = `position is ${formatPosition(this.position)}, expected ${formatPosition(action.position)}`;
       return { kind: "failed", op, reason, data: this.data };
     }
     this.slots = new Map(action.followers.map((f) => [f.id, f.incarnation]));

@@ -10,7 +10,7 @@ interface Contents {
 }
 
 /** The location of a machine whose file system does not report one. */
-export const UNKNOWN_LOCATION = "untold";
+export const UNKNOWN_LOCATION = "unknown";
 
 const otherCopies = new WeakMap<Machine, Contents>();
 
@@ -23,7 +23,7 @@ export function relocate(machine: Machine, place: string): void {
 
 /**
  * Replaces this stopped machine with the one that has the other copy. A second call switches back.
- * @param isUntold whether its file system reports no location.
+ * @param isLocationUnknown whether its file system reports no location.
  */
 export function switchToOtherCopy(machine: Machine, isLocationUnknown: boolean): void {
   const old = otherCopies.get(machine);

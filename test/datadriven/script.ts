@@ -30,16 +30,16 @@ import { World } from "./world.js";
  *   start N... · crash N... · restart N...     power on; power off (sidecar and PostgreSQL); both
  *   dies-within-record N                       power off N while its followers have only part of a record
  *   replay-lags N on|after K|off               pause replay now or after K records; replay to the end
- *   keeps-part N                               N cannot discard a partial record
- *   sidecar-dies N [with-its-fuse]             crash the sidecar; the fencing watchdog leaves a restart record
+ *   keeps-partial-record N                     N cannot discard a partial record
+ *   sidecar-dies N [with-watchdog]             crash the sidecar; the fencing watchdog leaves a restart record
  *   kill-postgres N                            crash PostgreSQL
- *   fuse-deaf N                                stop updating the fencing watchdog's restart record
- *   leave N MS                                 planned sidecar restart, announced to take at most MS
+ *   watchdog-stale N                           stop updating the fencing watchdog's restart record
+ *   detach N MS                                planned sidecar restart, announced to take at most MS
  *   rulesets-gone N                            the leader finds its ruleset records missing
  *   drop-rulesets N                            drop the ruleset table externally, which writes a WAL record
  *   wipe N · wipe-data N                       lose the state file and the data; lose only the data
- *   move N PLACE                               while N is down: copy its `data_dir` to another location
- *   old-machine N [untold]                     while N is down: switch to the other copy; with `untold`, on a file
+ *   relocate N LOCATION                        while N is down: copy its `data_dir` to another location
+ *   old-machine N [no-location]                while N is down: switch to the other copy; with `no-location`, on a file
  *                                              system that reports no location
  *   only-copy N                                while N is down: declare that no other instance will run
  *   configure N n1 n2.. [policy] [founded]     replace the configuration file, optionally with `founded: true`
@@ -58,7 +58,7 @@ import { World } from "./world.js";
  *   send KIND/TERM A->B [KEY=VALUE..]          resend the last such request, to another node or modified
  *   replay K                                   deliver the K-th delivered message again
  *   finish N · fail N                          complete or fail the held PostgreSQL operation
- *   names N TEXT                               set synchronous_standby_names externally; empty without TEXT
+ *   names N TEXT|none                          set synchronous_standby_names externally; `none` empties it
  *   standby N NAME LSN [waiting]               add a connection to N that has flushed LSN; `waiting`: not streaming
  *   standby N NAME gone                        close the connections of this name
  *   data-size BYTES                            set the data size of every node; 2 GiB or more is rewound
@@ -66,40 +66,42 @@ import { World } from "./world.js";
  *   remove-damaged N                           remove the damaged data that a clone has replaced
  *   other-system N                             while N is down: give its data another system identifier
  *   vote N                                     print whether N is a voter, and if not, why
+ *   corrupt-pages N                            clones of N fail because its data has corrupt pages
  *   no-rewind N REASON                         N cannot be rewound
  *   no-clone N REASON                          N has no disk space for a clone; reset without REASON
  *   rewind-does-nothing N                      the next rewind changes nothing and reports success
- *   clone-said N TIMELINE LSN SYSTEM           falsify the report about the next clone of N
+ *   clone-reports N TIMELINE LSN SYSTEM        falsify the report about the next clone of N
  *   settle · advance MS                        process everything that needs no time; advance the clock
  *   write N NAME [BYTES]                       commit a write; N may be `leader`, the newest established one
- *   afresh                                     reset the simulation
+ *   reset                                      reset the simulation
  *   change N CALL [policy] [{n1 n2! n3=n3-b}] [wait MS]
  *                                              request a ruleset change (change_text.ts)
  *   switchover|failover N CALL [to n2] [force] [deadline MS]
  *                                              request a switchover or failover (admin_request_text.ts)
+ *   cancel N CALL [CAUSE]                      cancel the requests in progress on N, or only that with CAUSE
  *   pause|resume N CALL                        pause or resume elections
  *   give-up N CALL n2 n3 [policy POLICY] [deadline MS]
  *                                              force-remove n2 and n3
  *   poolers N app1 app2:holds app3:runs        set the pooler agents of N and their responses (poolers.ts)
  *   route                                      print the route that each node publishes to the agents
- *   look                                       inspect each unmanaged server again
+ *   inspect                                    inspect each unmanaged server again
  *   write-before N NAME                        commit a write if N has the unmanaged primary
  *   adopt N CALL [dry] [unlogged] [clones] [deadline MS]
  *                                              adopt the PostgreSQL server of N
  *   restart-postgres N CALL [force] [pending] [deadline MS]
  *                                              request a PostgreSQL restart
- *   short-log N                                a witness removes the WAL before its current position
- *   keeps N                                    print the WAL retention of a witness
+ *   truncate-wal N                             a witness removes the WAL before its current position
+ *   retention N                                print the WAL retention of a witness
  *   cannot-write N on|off                      a witness cannot write WAL to its disk
  *   free N MB                                  set the free disk space; less than 32 MB is insufficient
  *   cannot-follow N A B                        N reports that the servers of A and B reject its connections
- *   setting N NAME FROM TO                     a setting of N requires a restart; none does without NAME
+ *   setting N NAME FROM TO · setting N none    a setting of N requires a restart; no setting does
  *   earlier-version N...                       before `start`: accept only the names and rulesets of old versions
- *   takes N A                                  the held catch-up of N receives one more record from A
+ *   receive-record N A                         the held catch-up of N receives one more record from A
  *   busy N on|off                              disk I/O keeps N from receiving WAL (use with `hold lag`)
  *   new-password N                             the passwords on N have changed
- *   cohort N CALL +n4 -n3 [wait MS]            request to add and remove members
- *   rules N CALL WORDS                         request a ruleset change (change_text.ts)
+ *   members N CALL +n4 -n3 [wait MS]           request to add and remove members
+ *   ruleset N CALL WORDS                       request a ruleset change (change_text.ts)
  *   had-promised A TERM                        while A is down: store a promise to an unknown node in its state file
  *   admit-observers [asked]                    before `start`: serve spare nodes (or only requested ones) as observers,
  *                                              and let wiped nodes rejoin
@@ -145,7 +147,7 @@ export class Script {
         this.world.trace.push(...fatal);
         return;
       }
-      case "afresh": {
+      case "reset": {
         const { trace } = this.world;
         this.world = new World();
         this.world.trace.push(...trace);
@@ -178,13 +180,13 @@ export class Script {
         this.world.dieWithinRecord(first());
         return this.world.settle();
       case "sidecar-dies":
-        if (args[1] === "with-its-fuse") first().left = null;
+        if (args[1] === "with-watchdog") first().left = null;
         this.world.crash(first(), false);
         return this.world.settle();
-      case "fuse-deaf":
+      case "watchdog-stale":
         first().watchdogStale = true;
         return;
-      case "leave":
+      case "detach":
         return detachSidecar(this.world, first(), Number(args[1]));
       case "kill-postgres":
         first().postgres.stop();
@@ -201,7 +203,7 @@ export class Script {
       }
       case "vote":
         return this.world.print(voteLine(first()));
-      case "keeps":
+      case "retention":
         return this.world.print(retentionText(first()));
       case "settle":
         return this.world.settle();
@@ -229,7 +231,7 @@ export class Script {
       case "adopt":
         first().loop?.deliver(parseAdoptRequest(args.slice(1)));
         return this.world.settle();
-      case "look":
+      case "inspect":
         return inspectUnmanaged(this.world);
       case "write-before":
         return writeUnmanaged(this.world, first(), args[1] ?? "");
@@ -244,13 +246,13 @@ export class Script {
         target.loop?.deliver({ kind: "cancel_request", call: args[1] ?? "", request: { cause } });
         return this.world.settle();
       }
-      case "cohort": {
+      case "members": {
         const target = args[0] === "leader" ? newestLeader(this.world) : first();
         const request = { ...parseMembershipChange(args.slice(2)), policy: null, members: [], dryRun: false };
         target.loop?.deliver({ kind: "change_ruleset", call: args[1] ?? "", request });
         return this.world.settle();
       }
-      case "rules": {
+      case "ruleset": {
         const target = args[0] === "leader" ? newestLeader(this.world) : first();
         target.loop?.deliver({
           kind: "change_ruleset",
@@ -289,10 +291,10 @@ export class Script {
         machine.incarnations++;
         return;
       }
-      case "move":
+      case "relocate":
         return relocate(first(), args[1] ?? "");
       case "old-machine":
-        return switchToOtherCopy(first(), args[1] === "untold");
+        return switchToOtherCopy(first(), args[1] === "no-location");
       case "only-copy":
         return declareOnlyInstance(first());
       case "earlier-version":
@@ -307,7 +309,7 @@ export class Script {
         return world.settle();
       }
       case "standby":
-      case "clone-said":
+      case "clone-reports":
         return this.injectReport(verb, args);
       case "data-size":
         for (const { postgres } of world.machines.values()) postgres.bytes = Number(args[0]);
@@ -327,7 +329,7 @@ export class Script {
         if (args[1] === "off") loop?.deliver({ kind: "postgres", report: { kind: "replay_ended" } });
         return world.settle();
       }
-      case "keeps-part":
+      case "keeps-partial-record":
         first().postgres.keepsPartialEntry = true;
         return;
       case "rewind-does-nothing":
@@ -336,7 +338,7 @@ export class Script {
       case "no-rewind":
         first().postgres.noRewind = args.slice(1).join(" ");
         return;
-      case "short-log":
+      case "truncate-wal":
         first().postgres.shortenLog();
         return;
       case "cannot-write":
@@ -391,7 +393,7 @@ export class Script {
         });
         return world.settle();
       }
-      case "takes":
+      case "receive-record":
         first().postgres.takeNext(world.machine(args[1] ?? "").postgres);
         return world.settle();
       case "busy":
@@ -412,7 +414,7 @@ export class Script {
       case "had-promised": {
         const disk = world.durableOf(first());
         const made = { term: BigInt(args[1] ?? 0), sidecarStart: "an older version" };
-        const promise = { term: made.term, attempt: { node: "stranger", nonce: "x" } };
+        const promise = { term: made.term, attempt: { node: "unknown", nonce: "x" } };
         first().disk = { ...disk, promise, promises: withPromise(disk.promises, made) };
         return;
       }
@@ -437,7 +439,7 @@ export class Script {
     }
   }
 
-  private injectReport(verb: "standby" | "clone-said", [id = "", ...words]: string[]): void {
+  private injectReport(verb: "standby" | "clone-reports", [id = "", ...words]: string[]): void {
     const machine = this.world.machine(id);
     if (verb === "standby") {
       const [name = "", lsn = "0", waiting] = words;

@@ -161,7 +161,7 @@ export class World {
     const pendingCall = this.calls.get(call);
     if (pendingCall === undefined) return;
     const event = { kind: `${kind}_result`, peer: from, request: pendingCall.request, result } as unknown as Event;
-    const text = `answer to ${kind} ${pendingCall.request.term}: ${answerText(result)}`;
+    const text = `response to ${kind} ${pendingCall.request.term}: ${answerText(result)}`;
     this.post({ id: `m${this.next++}`, kind: "answer", from, to: pendingCall.from, text, event });
   }
 
@@ -340,7 +340,7 @@ export class World {
     const lags = this.holds.has(`lag ${leader.id}->${id}`);
     if (lags && !postgres.log.some((e) => e.timeline === leader.primary)) postgres.emptyTimeline = leader.primary;
     if (!lags && !postgres.streamFrom(leader)) {
-      this.print(`${id} is no part of ${leader.id}: its log diverged`);
+      this.print(`${id} cannot stream from ${leader.id}: WAL has diverged`);
       postgres.receiver = null;
       postgres.streaming = false;
       return true;

@@ -61,7 +61,7 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
 function healAll(world: World, core: readonly Machine[], boundUs: number): boolean {
   const { machines } = world;
   if (core.length === machines.length) return true;
-  world.log("--- all are healed");
+  world.log("--- all nodes are healed");
   for (const machine of machines) if (!core.includes(machine)) machine.postgres.kill("power");
   heal(world, machines);
   return waitForConvergence(world, machines, boundUs);

@@ -41,7 +41,7 @@ export function assertFewTerms(world: World, core: readonly Machine[]): void {
   const leader = leaderOf(core);
   if (leader === undefined || !mustElectLeader(world, core)) return;
   const before = highestTerm(core);
-  world.log(`--- ${leader.id} loses its Postgres, and all are slow`);
+  world.log(`--- ${leader.id} loses PostgreSQL while all hosts are slow`);
   leader.postgres.killPostmaster();
   const boundUs = BOUND_DETECTS * world.detectMs * 1000 + BOUND_US * world.config.slowAtTheEnd;
   if (!waitForConvergence(world, core, boundUs)) return;

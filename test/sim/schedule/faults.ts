@@ -267,7 +267,7 @@ function restartSidecar(world: World, machine: Machine, forUs: number): void {
       }
       if (departure === "fences") {
         machine.postgres.operations.watched = false;
-        machine.postgres.kill("the sidecar may not leave it");
+        machine.postgres.kill("the sidecar cannot detach");
       }
       machine.isPlannedRestart = departure === "leaves";
       if (machine.isPlannedRestart) machine.watchdog.leave(buildRestartRecord(loop.state, machine.nowMs()));

@@ -64,7 +64,7 @@ export class AdminRequests {
   send(machine: Machine, adminRequest: AdminRequest): void {
     const { world } = this;
     this.sentCount++;
-    const call = `order ${this.sentCount}`;
+    const call = `request ${this.sentCount}`;
     this.pending.set(call, adminRequest);
     if (adminRequest.what === "pause") this.paused = true;
     world.mark(`order_of ${adminRequest.what}`);
@@ -81,7 +81,7 @@ export class AdminRequests {
     const { boot } = machine;
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
-      world.log(`${machine.id} is ordered a ${what}${to === null ? "" : ` to ${to}`} (${call})`);
+      world.log(`${machine.id} receives a request for ${what}${to === null ? "" : ` to ${to}`} (${call})`);
       this.epochsAtRequest.set(call, machine.postgres.epoch);
       machine.deliver(event);
     });
@@ -90,14 +90,14 @@ export class AdminRequests {
   /** Requests the adoption of this machine's PostgreSQL and its standbys. */
   adopt(machine: Machine): void {
     this.sentCount++;
-    const call = `order ${this.sentCount}`;
+    const call = `request ${this.sentCount}`;
     const { detectMs } = this.world.config;
     this.pending.set(call, { at: 0, kind: "order", what: "failover", node: machine.index, deadlineMs: detectMs });
     const accepted = { dryRun: false, emptyUnlogged: true, waitForClones: true };
     const { boot } = machine;
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
-      this.world.log(`${machine.id} is to adopt its Postgres (${call})`);
+      this.world.log(`${machine.id} receives a request for adoption (${call})`);
       machine.deliver({ kind: "adopt", call, request: { ...accepted, deadlineMs: 4 * detectMs, cause: call } });
     });
   }
@@ -105,7 +105,7 @@ export class AdminRequests {
   restarted(machine: Machine, call: string, result: RestartResult): void {
     const { world } = this;
     world.mark(`restart ${result.kind}`);
-    world.log(`${machine.id} answers ${call}: ${result.kind}`);
+    world.log(`${machine.id} responds to ${call}: ${result.kind}`);
     if (!this.pending.delete(call)) return world.violate("ledger", `${call} received two responses, or was never sent`);
     if (result.kind === "refused") world.mark(`restart_refused ${result.refusal.code}`);
     if (result.kind !== "done") return;
@@ -119,7 +119,7 @@ export class AdminRequests {
     const adminRequest = this.pending.get(call);
     world.mark(`order ${result.kind}`);
     const refusalCode = result.kind === "refused" ? `: ${result.refusal.code}` : "";
-    world.log(`${machine.id} answers ${call}: ${result.kind}${refusalCode}`);
+    world.log(`${machine.id} responds to ${call}: ${result.kind}${refusalCode}`);
     if (adminRequest === undefined) return world.violate("ledger", `${call} received two responses, or was never sent`);
     this.pending.delete(call);
     if (result.kind === "refused") world.mark(`order_refused ${result.refusal.code}`);

@@ -45,7 +45,7 @@ export class Clients {
         return;
       }
       this.admitted(postgres);
-      if (world.trace !== null) world.log(`${postgres.machine.id} takes write ${id} under ${postgres.primary}`);
+      if (world.trace !== null) world.log(`${postgres.machine.id} accepts write ${id} under ${postgres.primary}`);
       postgres.commits.begin(id + 1);
     });
     return id;

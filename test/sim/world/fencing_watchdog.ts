@@ -67,7 +67,7 @@ export class FencingWatchdog {
     world.after(machine.rng.between(KILL_US[0], KILL_US[1]), () => {
       if (postgres.epoch !== epoch || (!postgres.running && postgres.orphansOf === null)) return;
       world.mark("fuse_burnt");
-      postgres.kill("its fuse");
+      postgres.kill("fencing watchdog");
     });
   }
 

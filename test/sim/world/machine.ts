@@ -259,7 +259,7 @@ export class Machine {
     this.loop.start(runningPostgres);
     const { leading, following } = this.loop.state.volatile;
     // This must happen before the previous sidecar's watchdog is stopped.
-    if (runningPostgres !== null && leading === null && following === null) postgres.kill("it is not gone on with");
+    if (runningPostgres !== null && leading === null && following === null) postgres.kill("not reattached");
     if (leading !== null && world.config.leases)
       world.mark(this.isPlannedRestart ? "leader_adopted_under_a_lease" : "killed_leader_adopted_under_its_lease");
     if (leading !== null && leading.number.subterm > 0) world.mark("leader_adopted_after_a_change");

@@ -39,7 +39,7 @@ export abstract class OperationQueue {
     if (next === undefined) return;
     this.current = next;
     if (next.action.kind === "revoke" && this.postgres.probes.refuses && !this.hasStandbySession) {
-      this.step(1_000, () => this.fail("Postgres accepts no connection after its start"));
+      this.step(1_000, () => this.fail("PostgreSQL accepts no connections after startup"));
       return;
     }
     const { operationFails, operationSlow, detectMs } = this.world.config;
@@ -47,7 +47,7 @@ export abstract class OperationQueue {
     const calm = this.world.network.faultsDisabled;
     if (!calm && rng.chance(operationFails) && rng.below(2) === 0) {
       this.world.mark(`operation_failed_before ${next.action.kind}`);
-      this.step(1_000, () => this.fail("failed before it began"));
+      this.step(1_000, () => this.fail("failed before starting"));
       return;
     }
     const slow = !calm && rng.chance(operationSlow) ? rng.below(detectMs * 2000) : 0;
@@ -81,7 +81,7 @@ export abstract class OperationQueue {
   protected running(range: Range, run: () => void): void {
     this.takeStep(range, () => {
       const { postgres } = this;
-      if (!postgres.running) return this.fail("Postgres is not running");
+      if (!postgres.running) return this.fail("PostgreSQL is not running");
       const frozenUs = postgres.pausedUntilUs - this.world.nowUs;
       if (frozenUs > 0) this.step(frozenUs, run);
       else run();
@@ -99,7 +99,7 @@ export abstract class OperationQueue {
     const { world } = this;
     if (!world.network.faultsDisabled && rng.chance(world.config.operationFails) && rng.below(2) === 0) {
       world.mark(`operation_failed_after ${operation.action.kind}`);
-      return this.fail("its outcome was lost");
+      return this.fail("the result was lost");
     }
     world.log(`${this.postgres.machine.id} postgres ${describe(operation.action)}${outcome(report)}`);
     this.end(operation, { ...report, op: operation.op } as Report);
@@ -130,7 +130,7 @@ function describe(action: PostgresAction): string {
     case "write_record":
       return `writes ${action.record.state} (${action.record.number.term}, ${action.record.number.subterm})`;
     case "set_door":
-      return action.open ? "opens its door" : "shuts its door";
+      return action.open ? "opens client access" : "closes client access";
     case "set_names":
       return `names ${action.syncStandbyNames}`;
     default:
@@ -139,7 +139,7 @@ function describe(action: PostgresAction): string {
 }
 
 function outcome(report: WithoutOp<Report>): string {
-  if (report.kind === "revoked") return `: stands at ${formatPosition(report.position)}`;
+  if (report.kind === "revoked") return `: position is ${formatPosition(report.position)}`;
   if (report.kind === "record_written") return ` at ${report.lsn}`;
   return "";
 }

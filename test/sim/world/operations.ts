@@ -187,11 +187,13 @@ export class Operations extends RevocationOperations {
       return;
     }
     this.running(SYNC_STANDBY_NAMES, () => {
-      if (postgres.primary !== null) return this.fail("Postgres is out of recovery already");
-      if (postgres.replication.streams) return this.fail("a walreceiver runs");
+      if (postgres.primary !== null) return this.fail("PostgreSQL is not in recovery");
+      if (postgres.replication.streams) return this.fail("a walreceiver is running");
       if (comparePositions(positionOf(postgres.replayed), action.position) !== 0 || !postgres.replayedAll) {
         world.mark("promote_position_moved");
-        return this.fail(`stands at ${formatPosition(postgres.position())}, not at ${formatPosition(action.position)}`);
+        return this.fail(
+          `position is ${formatPosition(postgres.position())}, expected ${formatPosition(action.position)}`,
+        );
       }
       this.requestPromotion(action);
     });
@@ -254,8 +256,7 @@ export class Operations extends RevocationOperations {
     });
     const poll = () => {
       if (this.current !== operation) return;
-      if (!postgres.running || postgres.epoch !== epoch)
-        return this.fail("Postgres died in the middle of its promotion");
+      if (!postgres.running || postgres.epoch !== epoch) return this.fail("PostgreSQL crashed during promotion");
       if (postgres.primary === null) return this.step(5_000, poll);
       const { flushed } = postgres;
       // PostgreSQL chooses the timeline itself, so verify it once the first record is flushed.
@@ -307,7 +308,7 @@ export class Operations extends RevocationOperations {
       });
       this.deadline(5_000_000, () => {
         put(before, () => undefined);
-        this.fail("a walsender did not load the names");
+        this.fail("a walsender did not reload synchronous_standby_names");
       });
     });
   }

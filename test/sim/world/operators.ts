@@ -56,7 +56,7 @@ export class Operators {
     const { boot } = machine;
     machine.whenAwake(() => {
       if (machine.boot !== boot) return;
-      world.log(`${machine.id} is asked for ${action.what} (${call}): ${formatChange(desired, request)}`);
+      world.log(`${machine.id} receives change request ${action.what} (${call}): ${formatChange(desired, request)}`);
       machine.deliver({ kind: "change_ruleset", call, request });
     });
   }
@@ -66,7 +66,7 @@ export class Operators {
     const entry = this.ledger.get(call);
     if (entry === undefined) return;
     world.mark(`change ${result.kind}`);
-    world.log(`${machine.id} answers ${call}: ${result.kind}`);
+    world.log(`${machine.id} responds to ${call}: ${result.kind}`);
     if (entry.outcome !== "waiting") world.violate("ledger", `${call} received two responses`);
     entry.outcome = result.kind;
     switch (result.kind) {
@@ -208,7 +208,7 @@ function policyFor(rng: Rng, now: Policy, nodes: number): Policy | null {
 }
 
 function formatChange({ policy, cohort }: RulesetTarget, { waitMs, dryRun }: RulesetChangeRequest): string {
-  const rule = policy === null ? "the policy there is" : policyText(policy);
+  const rule = policy === null ? "the current policy" : policyText(policy);
   const members = cohort?.map((m) => `${m.id}${m.eligible === false ? "!" : ""}`).join("+") ?? "the same nodes";
   return `${rule} of ${members}, ${dryRun ? "as a dry run" : `waiting ${waitMs} ms`}`;
 }

@@ -131,7 +131,7 @@ export class Postgres {
     if (!this.running) return;
     const { machine } = this;
     const { world } = machine;
-    world.log(`${machine.id} postgres gone: ${reason}`);
+    world.log(`${machine.id} postgres exited: ${reason}`);
     this.running = false;
     this.epoch++;
     if (this.pending !== null && !sameTip(this.pending, this.flushed)) {
@@ -230,13 +230,13 @@ export class Postgres {
 
   sidecarGone(): void {
     // A witness receives WAL in the sidecar, so no process survives it.
-    if (this.machine.witness) this.kill("its sidecar is gone");
+    if (this.machine.witness) this.kill("the sidecar is down");
     this.operations.sidecarGone();
     this.poller.idle();
   }
 
   wipe(): void {
-    this.kill("its data is gone");
+    this.kill("the data is lost");
     this.hasData = false;
     this.previousDataKept = false;
     this.system = null;

@@ -171,7 +171,7 @@ export abstract class RevocationOperations extends OperationQueue {
 
   private failOnExit(epoch: number): void {
     this.step(20_000, () => {
-      if (this.postgres.epoch !== epoch || !this.postgres.running) this.fail("Postgres died meanwhile");
+      if (this.postgres.epoch !== epoch || !this.postgres.running) this.fail("PostgreSQL crashed during the operation");
       else if (!this.postgres.replayedAll || this.waitingReplay.length > 0) this.failOnExit(epoch);
     });
   }
@@ -184,13 +184,13 @@ export abstract class RevocationOperations extends OperationQueue {
     this.running(FOLLOW, () => {
       const source = world.machineById(action.source);
       if (source === undefined) return this.fail(`no address is known for ${action.source}`);
-      if (!holds(source.postgres.flushed, postgres.flushed)) return this.fail("its log is no part of the other one");
+      if (!holds(source.postgres.flushed, postgres.flushed)) return this.fail("WAL has diverged from the source");
       postgres.replication.connect(source, `${postgres.machine.id}@${action.term}${CATCH_UP_SUFFIX}`);
       const operation = this.current;
       const { epoch } = postgres;
       const poll = () => {
         if (this.current !== operation) return;
-        if (!postgres.running || postgres.epoch !== epoch) return this.fail("Postgres died meanwhile");
+        if (!postgres.running || postgres.epoch !== epoch) return this.fail("PostgreSQL crashed during the operation");
         const hasReachedTarget = comparePositions(postgres.position(), action.position) >= 0 && postgres.replayedAll;
         if (hasReachedTarget) {
           markCaughtUp(source.postgres);
@@ -198,7 +198,7 @@ export abstract class RevocationOperations extends OperationQueue {
         }
         if (hasReachedTarget || this.cancelled === operation?.op) return this.caughtUp();
         if (!postgres.replication.streams && hasRemovedWal(source.postgres, postgres))
-          return this.fail(`${action.source} says that it has removed WAL that is needed here`);
+          return this.fail(`${action.source} has removed the required WAL`);
         this.step(5_000, poll);
       };
       poll();
