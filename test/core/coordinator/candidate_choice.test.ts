@@ -20,7 +20,7 @@ test("breaks a tie between equal positions by priority, then by name", () => {
   expect(choiceReason("crash n1", "advance 9000")).toMatch(
     /^it has the newest WAL position \(2:0\/\w+\), tied with n3, and its name sorts first$/,
   );
-  expect(choiceReason("rules n1 c1 n3^5", "crash n1", "advance 9000")).toMatch(
+  expect(choiceReason("ruleset n1 c1 n3^5", "crash n1", "advance 9000")).toMatch(
     /tied with n2, and it has the highest priority \(5\)$/,
   );
 });

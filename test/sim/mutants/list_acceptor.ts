@@ -10,7 +10,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "config.initial.founded === true ||\n",
     replace: "",
     why: "A node configured with `founded: true` neither starts nor joins a bootstrap (docs/development/protocol.md#bootstrap)",
-    script: "founded_already.txt",
+    script: "bootstrap_refused_by_founded_setting.txt",
   },
   {
     name: "bootstrap-promote-despite-founded-setting",
@@ -18,7 +18,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (request.founding && isBootstrapDisabled(ctx))\n",
     replace: "  if (false)\n",
     why: "A node configured with `founded: true` rejects a bootstrap that started before the setting was added (docs/development/protocol.md#bootstrap)",
-    script: "founded_already.txt",
+    script: "bootstrap_refused_by_founded_setting.txt",
   },
   {
     name: "bootstraps-after-seeing-cluster",
@@ -26,7 +26,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "(durable.sawCluster === true && (!durable.hadData || durable.adopting != null))",
     replace: "false",
     why: "A node that observed the cluster before it had data does not bootstrap (docs/development/protocol.md#bootstrap)",
-    script: "founded_already_seen.txt",
+    script: "bootstrap_refused_after_seeing_cluster.txt",
   },
   {
     name: "recruited-below-promise",
@@ -34,7 +34,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "`);\n  if (request.term < promise.term)",
     replace: "`);\n  if (Boolean(0))",
     why: "A promise never decreases (docs/development/protocol.md#i5)",
-    script: "same_attempt_asked_again.txt",
+    script: "same_attempt_repeated.txt",
   },
   {
     name: "restored-node-elects",
@@ -42,7 +42,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (lookUp(ctx.volatile.peers, from.node)?.lostPromise === true)\n",
     replace: "  if (false)\n",
     why: "A node restored from a snapshot is a non-voter, even in an election that it coordinates (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_elects_nobody.txt",
+    script: "restored_starts_no_election.txt",
   },
   {
     name: "two-attempts-per-term",
@@ -50,7 +50,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "if (!sameAttempt(promise.attempt, request.attempt))",
     replace: "if (false)",
     why: "A node accepts only one attempt per term (docs/development/protocol.md#recruitment)",
-    script: "same_attempt_asked_again.txt",
+    script: "same_attempt_repeated.txt",
   },
   {
     name: "attempt-compared-without-nonce",
@@ -74,7 +74,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  ctx.set({ following: null });\n  cancelClone(ctx);",
     replace: "  cancelClone(ctx);",
     why: "A follower that promises a higher term stops following (docs/development/protocol.md#recruitment)",
-    script: "bootstrap_founder_dies_before_its_first_record.txt",
+    script: "bootstrap_node_dies_before_first_record.txt",
   },
   {
     name: "recruited-without-promise",
@@ -91,7 +91,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     replace:
       "  if (postgres.op !== null) return { ...NO_WAL, position: postgres.position, rulesets: postgres.rulesets };\n",
     why: "A node reports its position only after fencing, when it is final (docs/development/protocol.md#h10)",
-    script: "answer_of_an_older_attempt.txt",
+    script: "response_to_older_attempt.txt",
   },
   {
     name: "rulesets-older-than-position",
@@ -107,7 +107,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "          voter: hasVote(ctx),",
     replace: "          voter: !ctx.durable.nonVoter,",
     why: "A node that has lost its data is a non-voter (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "lost_data_is_no_answer.txt",
+    script: "lost_data_response_does_not_count.txt",
   },
   {
     name: "promoted-without-promise",
@@ -131,7 +131,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (promotionStarted >= request.term)\n",
     replace: "  if (promotionStarted > request.term)\n",
     why: "A node starts at most one promotion per term (docs/development/protocol.md#promotion)",
-    script: "promoted_once_a_term.txt",
+    script: "promoted_once_per_term.txt",
   },
   {
     name: "promotion-not-persisted",
@@ -160,10 +160,10 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "bootstraps-over-data",
     file: FILE,
-    find: "if (runsInitdb && ctx.postgres.data === \"present\" && ctx.durable.founding === TERM_NONE) {",
+    find: 'if (runsInitdb && ctx.postgres.data === "present" && ctx.durable.founding === TERM_NONE) {',
     replace: "if (false) {",
     why: "initdb never runs over existing data. Only the bootstrap node may discard its own WAL that has no ruleset (docs/development/protocol.md#bootstrap)",
-    script: "found_over_data_refused.txt",
+    script: "bootstrap_over_data_refused.txt",
   },
   {
     name: "follows-lower-term",
@@ -187,7 +187,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "following.leader !== request.leader)",
     replace: "Boolean(0))",
     why: "A follower rejects a second leader of the same term (docs/development/protocol.md#i3)",
-    script: "one_leader_a_term.txt",
+    script: "one_leader_per_term.txt",
   },
   {
     name: "follows-in-own-term",
@@ -195,7 +195,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "if (request.leader === ctx.self || (leading !== null && leading.term === request.term))",
     replace: "if (false)",
     why: "A leader follows no other node in its own term (docs/development/protocol.md#i3)",
-    script: "one_leader_a_term.txt",
+    script: "one_leader_per_term.txt",
   },
   {
     name: "wiped-node-follows-under-old-name",
@@ -208,7 +208,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "follows-after-data-loss",
     file: FILE,
-    find: "if (hasLostData(ctx.state()) && ctx.postgres.data !== \"rewind_incomplete\" && ctx.postgres.data !== \"wal_damaged\")",
+    find: 'if (hasLostData(ctx.state()) && ctx.postgres.data !== "rewind_incomplete" && ctx.postgres.data !== "wal_damaged")',
     replace: "if (false)",
     why: "A node that has lost its data does not follow, because the leader would count its acks (docs/development/protocol.md#restored-and-foreign-data)",
     script: "data_lost_while_following.txt",
@@ -219,7 +219,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (local === null || from.systemIdentifier === null || local === from.systemIdentifier) return null;\n",
     replace: "  return null;\n",
     why: "A message from a node with another system identifier does not change the promise (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "foreign_cluster_is_not_heard.txt",
+    script: "foreign_cluster_ignored.txt",
   },
   {
     name: "clone-continues-after-promise",
@@ -235,7 +235,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "  if (ctx.postgres.clone !== null && ctx.postgres.clone.term !== request.term) cancelClone(ctx);\n",
     replace: "",
     why: "Follow for a higher term cancels a clone from an older leader (docs/development/protocol.md#rejoining)",
-    script: "clone_of_a_passed_term_ends.txt",
+    script: "clone_cancelled_by_follow.txt",
   },
   {
     name: "clone-cancelled-during-swap",
@@ -251,7 +251,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "    nonVoter: true,\n",
     replace: "",
     why: "A node that detects that it was restored persists that it is a non-voter (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_unheard.txt",
+    script: "restored_without_status.txt",
   },
   {
     name: "restored-node-responds-as-voter",
@@ -259,7 +259,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "          voter: hasVote(ctx),",
     replace: "          voter: !hasLostData(ctx.state()),",
     why: "A restored node promises, but reports that it is a non-voter (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_unheard.txt",
+    script: "restored_without_status.txt",
   },
   {
     name: "restored-node-promoted",
@@ -283,7 +283,7 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
     find: "    promise: isBehindPromise ? { term: observed.term, attempt: null } : promise,\n",
     replace: "",
     why: "A restored node reinstates the promise that its peers observed (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_from_the_past.txt",
+    script: "restored_from_snapshot.txt",
   },
   {
     name: "promise-compared-by-term-only",

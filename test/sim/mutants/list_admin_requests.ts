@@ -42,7 +42,7 @@ export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
     find: "if (isSwitchingOver(ctx)) return applySyncStandbyNames(ctx);",
     replace: "if (isSwitchingOver(ctx)) return;",
     why: "A leader that is handing over still reverts external changes to synchronous_standby_names (docs/development/protocol.md#i6)",
-    script: "switchover_names_set_by_hand.txt",
+    script: "switchover_sync_standby_names_set_externally.txt",
   },
   {
     name: "drain-skipped",

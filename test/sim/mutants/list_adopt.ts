@@ -16,7 +16,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     find: "newest.includes(m.id) && ",
     replace: "",
     why: "The node with the newest adopted data is the first leader (docs/development/protocol.md#bootstrap-from-existing-data)",
-    script: "adopt_clones_the_empty.txt",
+    script: "adopt_empty_nodes_clone.txt",
   },
   {
     name: "adopted-data-counts-as-empty",
@@ -40,7 +40,7 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
     find: "if ((held && adopting == null) || sawCluster === true) return;",
     replace: "if (held || sawCluster === true) return;",
     why: "Adopted data bootstraps only one cluster (docs/development/protocol.md#bootstrap-from-existing-data)",
-    script: "adopted_data_founds_once.txt",
+    script: "adopted_data_bootstraps_once.txt",
   },
   {
     name: "primary-adopted-by-another-node",

@@ -54,7 +54,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     find: "  if (promotionStarted >= request.term)\n",
     replace: "  if (false)\n",
     why: "A node that started a promotion in this term is no longer at a position of an earlier term (docs/development/protocol.md#promotion)",
-    script: "catch_up_asked_late.txt",
+    script: "catch_up_requested_late.txt",
   },
   {
     name: "no-catch-up",
@@ -78,15 +78,15 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     find: "if (!notMember || leading === null",
     replace: "if (Boolean(1) || !notMember || leading === null",
     why: "A leader that is not in the new ruleset steps down when it learns of its successor (docs/development/protocol.md#i9)",
-    script: "replaced_while_it_was_left_out.txt",
+    script: "partitioned_leader_removed.txt",
   },
   {
     name: "unestablished-leader-stays",
     file: OWN_TERM,
-    find: "  if (!hasPassed(ctx, sinceMs) || hasFollowerInState(ctx, leading, \"cloning\")) return null;\n",
+    find: '  if (!hasPassed(ctx, sinceMs) || hasFollowerInState(ctx, leading, "cloning")) return null;\n',
     replace: "  return null;\n",
     why: "A leader that cannot become established starts another election, because another node may be able to (docs/development/protocol.md#establishing-a-leader)",
-    script: "founder_never_established.txt",
+    script: "bootstrap_node_never_established.txt",
   },
   {
     name: "undeliverable-marker-ignored",
@@ -94,7 +94,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     find: " ?? markerCannotBecomeDurable(ctx, leading);",
     replace: ";",
     why: "A leader whose decided marker cannot reach the old members starts an election, which the nodes with the marker decide (docs/development/protocol.md#the-decided-mark)",
-    script: "change_marked_in_vain.txt",
+    script: "change_marker_without_old_quorum.txt",
   },
   {
     name: "rejected-leader-waits",

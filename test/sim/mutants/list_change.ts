@@ -40,7 +40,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "if (!aborted && enforced && isDurable(leading, change.proposedLsn) && isQuorumConnected(ctx, leading))",
     replace: "if (!aborted && enforced && isDurable(leading, change.proposedLsn))",
     why: "The decided marker cannot be rolled back, so it is written only while a quorum of both rulesets is connected (docs/development/protocol.md#the-decided-mark)",
-    script: "change_marked_only_with_its_quorum.txt",
+    script: "change_marker_needs_connected_quorum.txt",
   },
   {
     name: "joint-quorum-left-before-marker-durable",
@@ -48,7 +48,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "return enforced && isDurable(leading, change.markedLsn) ? leaveJointConsensus(ctx, change) : undefined;",
     replace: "return enforced ? leaveJointConsensus(ctx, change) : undefined;",
     why: "The leader drops the old ruleset only when the decided marker is durable (docs/development/protocol.md#the-decided-mark)",
-    script: "change_interrupted_marked_not_let_go.txt",
+    script: "change_interrupted_marker_on_leader_only.txt",
   },
   {
     name: "voided-after-marker-requested",
@@ -130,7 +130,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "    return writerRulesets?.pending.some((p) => compareNumbers(p.number, number) === 0) === true;\n",
     replace: "    return writerRulesets !== undefined;\n",
     why: "A recruitment voids a change only if no writer has its marker (docs/development/protocol.md#voiding-a-change)",
-    script: "void_not_over_a_mark.txt",
+    script: "void_not_despite_marker.txt",
   },
   {
     name: "voided-without-writer",
@@ -171,7 +171,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: 'if (\n    typeof decidedMarker === "bigint" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {',
     replace: 'if (typeof leading.decidedMarker === "bigint" && leading.quorumLsn >= leading.decidedMarker) {',
     why: "The leader drops the old ruleset one step after the marker is reported, so that the core can check it (docs/development/protocol.md#i7)",
-    script: "mark_heard_of_late.txt",
+    script: "marker_reported_late.txt",
   },
   {
     name: "incarnations-ignored",
@@ -187,7 +187,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "  if (lookUp(leading.senders, id) !== undefined) return false;\n",
     replace: "",
     why: "A wiped node does not get its old name while the old incarnation is still streaming (docs/development/protocol.md#adding-nodes)",
-    script: "seat_kept_while_it_streams.txt",
+    script: "standby_name_kept_while_streaming.txt",
   },
   {
     name: "slot-given-to-any-incarnation",
@@ -219,7 +219,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "    if (other !== undefined)\n",
     replace: "    if (other === null)\n",
     why: "PostgreSQL would count one node's acks for the other (docs/installation/configuration.md#node-names)",
-    script: "cohort_names.txt",
+    script: "member_names.txt",
   },
   {
     name: "joins-with-name-conflicting-with-observer",
@@ -227,7 +227,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "[...members, ...join, ...served]",
     replace: "[...members, ...join]",
     why: "PostgreSQL would count the acks of an observer that is already streaming (docs/installation/configuration.md#node-names)",
-    script: "cohort_names.txt",
+    script: "member_names.txt",
   },
   {
     name: "observer-with-conflicting-name",
@@ -235,7 +235,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "!ids.has(id) && findConflictingName(id, [...ids]) === undefined;",
     replace: "!ids.has(id);",
     why: "PostgreSQL would count an observer's acks for a member (docs/installation/configuration.md#node-names)",
-    script: "cohort_names.txt",
+    script: "member_names.txt",
   },
   {
     name: "only-proposal-in-recreated-table",
@@ -277,6 +277,6 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     find: "  updateLeading(ctx, { change: voided, effectiveRulesets: [change.before] });\n",
     replace: "  updateLeading(ctx, { change: null, effectiveRulesets: [change.before] });\n",
     why: "A leader that has written a void waits until it is durable before starting another change (docs/development/protocol.md#voiding-a-change)",
-    script: "change_taken_back_while_a_wiped_node_is_back.txt",
+    script: "change_rolled_back_while_wiped_node_rejoins.txt",
   },
 ];

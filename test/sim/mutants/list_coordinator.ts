@@ -20,7 +20,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "const voters = answers.filter((a) => a.voter && !a.unknownNode);",
     replace: "const voters = answers.filter((a) => !a.unknownNode);",
     why: "A non-voter's response does not count in a recruitment (docs/development/protocol.md#h7)",
-    script: "lost_data_is_no_answer.txt",
+    script: "lost_data_response_does_not_count.txt",
   },
   {
     name: "wiped-node-counts",
@@ -53,7 +53,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "  for (const position of distinctPositions(withData)) {",
     replace: "  for (const position of distinctPositions(withData).slice(0, 1)) {",
     why: "A recruitment may consist of any subset of the responses (docs/development/protocol.md#sufficient-recruitments)",
-    script: "any_subset_of_the_answers.txt",
+    script: "any_subset_of_responses.txt",
   },
   {
     name: "mixed-clusters-accepted",
@@ -61,7 +61,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "  if (systems.length > 1) {",
     replace: "  if (false) {",
     why: "Responses with two system identifiers prevent an election (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "foreign_cluster_is_not_heard.txt",
+    script: "foreign_cluster_ignored.txt",
   },
   {
     name: "bootstrap-with-missing-node",
@@ -70,7 +70,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     replace:
       "const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id)).slice(1);",
     why: "Bootstrap requires all initial members (docs/development/protocol.md#h9)",
-    script: "h9_wiped_founder.txt",
+    script: "h9_wiped_bootstrap_node.txt",
   },
   {
     name: "bootstrap-with-different-rulesets",
@@ -102,7 +102,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "    if (!sufficesByIncarnation(rules, recruited, candidate)) continue;\n",
     replace: "",
     why: "A candidate is promoted only if the recruitment is sufficient under every effective ruleset (docs/development/protocol.md#sufficient-recruitments)",
-    script: "answer_of_an_older_attempt.txt",
+    script: "response_to_older_attempt.txt",
   },
   {
     name: "responses-of-another-attempt-count",
@@ -110,7 +110,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "    election.term !== request.term ||\n    !sameAttempt(election.attempt, request.attempt)\n  )\n    return;",
     replace: "    false\n  )\n    return;",
     why: "A response counts only for the attempt that requested it (docs/development/protocol.md#recruitment)",
-    script: "answer_of_an_older_attempt.txt",
+    script: "response_to_older_attempt.txt",
   },
   {
     name: "restored-snapshot-votes",
@@ -118,7 +118,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "    voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),\n",
     replace: "    voter: a.voter,\n",
     why: "A node that reports a lower promise than its peers observed is a non-voter (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_others_remember.txt",
+    script: "restored_detected_by_peers.txt",
   },
   {
     name: "decreased-promise-undetected",
@@ -134,7 +134,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "seen: peerRecordOf(state, id),",
     replace: "seen: null,",
     why: "Recruit includes a node's last known promise, so that a restored node detects the restore before it responds (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_unheard.txt",
+    script: "restored_without_status.txt",
   },
   {
     name: "lost-promise-not-retained",
@@ -150,7 +150,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "    seen: allPeerRecords(state),\n",
     replace: "    seen: [],\n",
     why: "Each status includes the last known promises of the other nodes (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "restored_from_the_past.txt",
+    script: "restored_from_snapshot.txt",
   },
   {
     name: "two-candidates-per-attempt",
@@ -167,7 +167,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "  if (ctx.durable.promise.term > election.term) return true;\n",
     replace: "",
     why: "A coordinator that promises a higher term ends its own attempt (docs/development/protocol.md#recruitment)",
-    script: "answer_of_an_older_attempt.txt",
+    script: "response_to_older_attempt.txt",
   },
   {
     name: "superseded-attempt-continues",
@@ -183,7 +183,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "    if (!reason.firstHand && !corroborates(status.suspects, reason)) continue;\n",
     replace: "",
     why: "An unresponsive leader is replaced only if enough nodes for an election cannot reach it (docs/development/protocol.md#failure-detection)",
-    script: "answer_of_an_older_attempt.txt",
+    script: "response_to_older_attempt.txt",
   },
   {
     name: "recruits-only-configured-nodes",
@@ -191,7 +191,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);",
     replace: "void record;",
     why: "Recruit is sent to the members of all known rulesets, not only to the configured nodes (docs/development/protocol.md#recruitment)",
-    script: "members_that_no_file_names.txt",
+    script: "member_in_no_configuration_file.txt",
   },
   {
     name: "recruits-only-ruleset-members",
@@ -199,6 +199,6 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     find: "widened: election.widened || !decideOnReplies(ctx, election).ok,",
     replace: "widened: false,",
     why: "If the ruleset members are not sufficient, the coordinator also recruits the other nodes that the pre-vote counted (docs/development/protocol.md#recruitment)",
-    script: "asks_whom_only_a_status_names.txt",
+    script: "recruits_node_known_only_from_status.txt",
   },
 ];

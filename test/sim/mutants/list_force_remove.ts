@@ -12,7 +12,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "if (running.length > 0)",
     replace: "if (false)",
     why: "A reachable node is not force-removed (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "give_up_refused.txt",
+    script: "force_remove_refused.txt",
   },
   {
     name: "removes-followed-leader",
@@ -20,7 +20,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "if (served !== null)",
     replace: "if (Boolean(0) && served !== null)",
     why: "A leader from which another node streams is not force-removed (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "give_up_refused.txt",
+    script: "force_remove_refused.txt",
   },
   {
     name: "removes-responding-node",
@@ -28,7 +28,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "if (responding.length > 0)",
     replace: "if (false)",
     why: "A node that responds to the recruitment is not force-removed (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "give_up_comes_too_late.txt",
+    script: "force_remove_node_returns_meanwhile.txt",
   },
   {
     name: "removal-without-all-remaining-members",
@@ -36,7 +36,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "if (missing.length > 0)",
     replace: "if (false)",
     why: "Every remaining member of every effective ruleset takes part (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "give_up_refused.txt",
+    script: "force_remove_refused.txt",
   },
   {
     name: "removal-ignores-observers",
@@ -44,7 +44,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "(observing.length === 0 ? null : among([...voters, ...observing])) ?? ",
     replace: "",
     why: "An observer may have the highest remaining position (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "give_up_takes_the_log_of_an_observer.txt",
+    script: "force_remove_catches_up_from_observer.txt",
   },
   {
     name: "removed-nodes-still-required",
@@ -52,7 +52,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "          decided = proposal;\n          pending = [];\n",
     replace: "          pending.push(proposal);\n",
     why: "The force-removal ruleset supersedes all earlier ones (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "give_up_leader_dies_at_once.txt",
+    script: "force_remove_new_leader_dies.txt",
   },
   {
     name: "removal-lost-in-compaction",
@@ -60,7 +60,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "if (forceRemovedBy === null || forceRemovedBy === base) return binding;",
     replace: "if (forceRemovedBy !== undefined) return binding;",
     why: "Later leaders retain the list of force-removed nodes (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "given_up_nodes_come_back.txt",
+    script: "force_removed_nodes_return.txt",
   },
   {
     name: "removed-node-ignores-removal",
@@ -68,7 +68,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "    handleForceRemoval(ctx, status);\n",
     replace: "",
     why: "A force-removed node steps down as soon as it learns of its removal (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "given_up_nodes_come_back.txt",
+    script: "force_removed_nodes_return.txt",
   },
   {
     name: "removed-node-votes",
@@ -76,7 +76,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "givenUp !== true && ",
     replace: "",
     why: "A force-removed node is a non-voter, even if it reaches only other removed nodes (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "given_up_nodes_come_back.txt",
+    script: "force_removed_nodes_return.txt",
   },
   {
     name: "removed-node-follows",
@@ -84,7 +84,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "  if (ctx.durable.givenUp === true)\n",
     replace: "  if (false)\n",
     why: "No clone replaces the data of a force-removed node (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "given_up_nodes_come_back.txt",
+    script: "force_removed_nodes_return.txt",
   },
   {
     name: "removed-node-serves-reads",
@@ -92,7 +92,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: 'if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {',
     replace: "if (false) {",
     why: "A force-removed node rejects client connections (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "given_up_nodes_come_back.txt",
+    script: "force_removed_nodes_return.txt",
   },
   {
     name: "removed-node-rejoins",
@@ -100,6 +100,6 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
     find: "if (givenUp.length > 0) {",
     replace: "if (false) {",
     why: "No later ruleset contains a force-removed incarnation (docs/development/protocol.md#force-removing-lost-nodes)",
-    script: "given_up_nodes_come_back.txt",
+    script: "force_removed_nodes_return.txt",
   },
 ];

@@ -18,7 +18,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "new Set([...observers, ...invited])",
     replace: "new Set([...observers, ...invited, ...Object.keys(ctx.volatile.peers)])",
     why: "Only nodes listed in a ruleset, the configuration or a request receive passwords and data (docs/development/protocol.md#adding-nodes)",
-    script: "nobody_clones_unasked.txt",
+    script: "no_clone_without_request.txt",
   },
   {
     name: "removed-node-still-served",
@@ -26,7 +26,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "leading.invited.filter((id) => !remove.includes(id))",
     replace: "leading.invited",
     why: "A removed node receives no more data until a request lists it again (docs/development/protocol.md#adding-nodes)",
-    script: "nobody_clones_unasked.txt",
+    script: "no_clone_without_request.txt",
   },
   {
     name: "established-without-quorum",
@@ -60,7 +60,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "const rulesInForce = [...request.rulesInForce];",
     replace: "const rulesInForce = [request.ruleset];",
     why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/development/protocol.md#establishing-a-leader)",
-    script: "h1_successor_outside_the_old_cohort.txt",
+    script: "h1_successor_outside_old_members.txt",
   },
   {
     name: "setting-for-newest-ruleset-only",
@@ -68,7 +68,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "enforcementFor(rulesInForce, ctx.self, undefined, counted)",
     replace: "enforcementFor([request.ruleset], ctx.self, undefined, counted)",
     why: "A new leader's synchronous_standby_names satisfies every ruleset that its recruitment had to satisfy (docs/development/protocol.md#promotion)",
-    script: "h1_undecided_ruleset_obliges_both.txt",
+    script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
     name: "old-rulesets-dropped-before-marker-durable",
@@ -76,7 +76,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (\n    typeof decidedMarker === "bigint" &&\n    leading.decidedMarker === decidedMarker &&\n    leading.quorumLsn >= decidedMarker\n  ) {',
     replace: 'if (typeof decidedMarker === "bigint") {',
     why: "A new leader drops the earlier rulesets only when its decided marker is durable (docs/development/protocol.md#establishing-a-leader)",
-    script: "mark_must_be_durable_before_the_old_rules_go.txt",
+    script: "marker_durable_before_old_ruleset_retired.txt",
   },
   {
     name: "marker-before-established",
@@ -125,7 +125,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (actual === "")',
     replace: 'if (Boolean(0) && actual === "")',
     why: "A leader whose synchronous_standby_names was emptied steps down, because a new value would take effect too late (docs/development/postgres.md#trap-16)",
-    script: "names_set_by_hand.txt",
+    script: "sync_standby_names_set_externally.txt",
   },
   {
     name: "external-setting-kept",
@@ -133,7 +133,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: 'if (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames) return',
     replace: 'if (Boolean(1) || (leading.syncStandbyNames === "" || actual === leading.syncStandbyNames)) return',
     why: "The leader reverts external changes to synchronous_standby_names (docs/development/protocol.md#i6)",
-    script: "names_set_by_hand.txt",
+    script: "sync_standby_names_set_externally.txt",
   },
   {
     name: "setting-kept-after-ruleset-change",
@@ -141,7 +141,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     find: "if (syncStandbyNames === leading.syncStandbyNames) return",
     replace: "if (Boolean(1) || (syncStandbyNames === leading.syncStandbyNames)) return",
     why: "The leader updates synchronous_standby_names when the effective rulesets change (docs/development/protocol.md#the-decided-mark)",
-    script: "h1_undecided_ruleset_obliges_both.txt",
+    script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
     name: "follow-sent-to-wiped-node",

@@ -64,7 +64,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     find: "    if (!known(id, incarnation)) continue;\n",
     replace: "",
     why: "A wiped node's grant does not count under its old name (docs/development/protocol.md#h8)",
-    script: "lease_grant_of_a_stranger.txt",
+    script: "lease_grant_of_wiped_node.txt",
   },
   {
     name: "restored-node-grant-counts",
@@ -72,7 +72,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     find: ".filter(([id]) => !doubted.includes(id))",
     replace: "",
     why: "A restored node's grant does not count (docs/development/protocol.md#restored-and-foreign-data)",
-    script: "lease_grant_from_the_past.txt",
+    script: "lease_grant_of_restored_node.txt",
   },
   {
     name: "old-lease-not-awaited",

@@ -27,7 +27,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return ruleset.cohort.some((m) => m.eligible && others.has(m.id) && hasQuorum(ruleset, m, others));",
     replace: "return ruleset.cohort.some((m) => hasQuorum(ruleset, m, others));",
     why: "A leader that is not an eligible member needs a quorum of some eligible member (docs/development/protocol.md#h5)",
-    script: "h5_quorum_needs_somebody_who_may_lead.txt",
+    script: "h5_quorum_needs_eligible_member.txt",
   },
   {
     name: "quorum-lsn-of-fastest-node",
@@ -59,7 +59,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "return rules.all.every((ruleset) => {",
     replace: "return [rules.newest].every((ruleset) => {",
     why: "A recruitment satisfies every effective ruleset, not only the newest (docs/development/protocol.md#h1)",
-    script: "h1_undecided_ruleset_obliges_both.txt",
+    script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
     name: "intermediate-rulesets-ignored",
@@ -75,7 +75,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "const newest = pending.at(-1) ?? decided;",
     replace: "pending = [];\n  const newest = decided;",
     why: "A new leader completes an undecided ruleset (docs/development/protocol.md#ruleset-changes)",
-    script: "h1_successor_outside_the_old_cohort.txt",
+    script: "h1_successor_outside_old_members.txt",
   },
   {
     name: "decided-marker-ignored",
@@ -83,7 +83,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "        if (marked !== undefined) {",
     replace: "        if (false) {",
     why: "A decided marker supersedes the earlier rulesets (docs/development/protocol.md#the-decided-mark)",
-    script: "decided_rules_let_the_old_ones_go.txt",
+    script: "decided_ruleset_retires_old.txt",
   },
   {
     name: "void-ignored",
@@ -91,7 +91,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "pending = laterThan(record.number, pending);",
     replace: "",
     why: "A void ruleset is not in effect (docs/development/protocol.md#voiding-a-change)",
-    script: "void_obliges_nobody.txt",
+    script: "voided_ruleset_not_required.txt",
   },
   {
     name: "compaction-drops-undecided",
@@ -99,7 +99,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "const binding = [base, ...pending].map(asProposed);",
     replace: "const binding = [base].map(asProposed);",
     why: "Nodes report every effective ruleset to each other (docs/development/protocol.md#recruitment)",
-    script: "h1_successor_outside_the_old_cohort.txt",
+    script: "h1_successor_outside_old_members.txt",
   },
   {
     name: "lsn-compared-before-timeline",
@@ -124,7 +124,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "const need = Math.max(1, failing + 1);",
     replace: "const need = Math.max(1, failing);",
     why: "synchronous_standby_names releases no commit that does not satisfy the policy (docs/development/protocol.md#commits)",
-    script: "h1_undecided_ruleset_obliges_both.txt",
+    script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
     name: "setting-unsafe-for-some-sets",
@@ -132,7 +132,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     find: "satisfies ? Math.max(-1, ",
     replace: "satisfies ? Math.min(size, ",
     why: "If several rulesets have no exact setting, the setting is stricter than each of them (docs/development/protocol.md#commits)",
-    script: "h1_undecided_ruleset_obliges_both.txt",
+    script: "h1_undecided_ruleset_requires_both.txt",
   },
   {
     name: "standby-name-without-term",

@@ -1,10 +1,10 @@
 import type { Mutant } from "./mutant.js";
 
 const RELOCATION = "src/core/acceptor/relocation.ts";
-const NODE = "moved_node.txt";
-const BACK = "moved_back.txt";
-const EARLY = "moved_early.txt";
-const APART = "moved_apart.txt";
+const NODE = "relocated_node.txt";
+const BACK = "relocated_back.txt";
+const EARLY = "relocated_from_outdated_copy.txt";
+const APART = "relocated_during_partition.txt";
 
 /** Guards against duplicate instances of one node (docs/development/protocol.md#copied-nodes). */
 export const RELOCATION_MUTANTS: readonly Mutant[] = [

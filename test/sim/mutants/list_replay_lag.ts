@@ -27,7 +27,7 @@ export const REPLAY_LAG_MUTANTS: readonly Mutant[] = [
     find: "    if (writer?.replayLsn !== undefined) return false;\n",
     replace: "",
     why: "A writer that has not replayed its WAL may have the marker (docs/development/protocol.md#voiding-a-change)",
-    script: "replay_lag_hides_a_mark.txt",
+    script: "replay_lag_hides_a_marker.txt",
   },
   {
     name: "walreceiver-with-partial-record",

@@ -48,7 +48,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     find: "if (lease.servesUntilMs > 0 && grant.stampMs < (leading.establishedMs ?? 0)) return;",
     replace: "",
     why: "A response to the previous sidecar does not shorten the extended lease obtained for the restart (docs/development/protocol.md#sidecar-restarts)",
-    script: "bridged_past_an_old_answer.txt",
+    script: "restart_lease_outlasts_old_grant.txt",
   },
   {
     name: "restart-record-during-handover",
@@ -72,7 +72,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     find: "const leaseMs = Math.max(ordinaryMs, grantedMs);",
     replace: "const leaseMs = ordinaryMs;",
     why: "A follower that has granted an extended lease persists it and reports it after a restart (docs/development/protocol.md#leases)",
-    script: "leaves_with_a_longer_lease.txt",
+    script: "detach_with_extended_lease.txt",
   },
   {
     name: "extended-lease-dropped-early",
@@ -80,7 +80,7 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     find: "Object.values(lease.granted).some(({ untilMs }) => untilMs > coveredUntilMs)",
     replace: "Object.values(lease.granted).length < 0",
     why: "The persisted lease duration decreases only when every longer grant has expired (docs/development/protocol.md#leases)",
-    script: "leaves_with_a_longer_lease.txt",
+    script: "detach_with_extended_lease.txt",
   },
   {
     name: "extended-lease-under-later-ruleset",
@@ -88,6 +88,6 @@ export const RESTART_MUTANTS: readonly Mutant[] = [
     find: "if (ctx.volatile.lease.servesUntilMs > 0 && holdsLease(",
     replace: "if (ctx.volatile.lease.servesUntilMs < 0 && holdsLease(",
     why: "An extended lease holds only under the ruleset for which it was granted (docs/development/protocol.md#sidecar-restarts)",
-    script: "leaves_with_a_longer_lease.txt",
+    script: "detach_with_extended_lease.txt",
   },
 ];

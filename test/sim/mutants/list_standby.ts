@@ -35,7 +35,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: " || recoverFromUnavailableWal(ctx, following)",
     replace: "",
     why: "A server that switched to a timeline without receiving a record does not follow a leader that lacks that timeline (docs/development/protocol.md#partial-wal-records)",
-    script: "empty_timeline_is_left.txt",
+    script: "empty_timeline_abandoned.txt",
   },
   {
     name: "swap-below-old-position",
@@ -43,7 +43,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && contains(following.ready.history, ready.position);",
     why: "A clone replaces the old data only at or above the old position (docs/development/protocol.md#h7)",
-    script: "clone_that_does_not_fit.txt",
+    script: "clone_validated_before_swap.txt",
   },
   {
     name: "swap-uncontained",
@@ -51,7 +51,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: "old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);",
     replace: "old !== null && comparePositions(ready.position, old) >= 0;",
     why: "A clone replaces the old data only if its position is contained in the leader's history (docs/development/protocol.md#rejoining)",
-    script: "clone_that_does_not_fit.txt",
+    script: "clone_validated_before_swap.txt",
   },
   {
     name: "swap-with-other-system-id",
@@ -59,7 +59,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: "if (!isSafe || ready.systemIdentifier !== following.ready.systemIdentifier) {",
     replace: "if (!isSafe) {",
     why: "A clone with another system identifier never replaces the old data (docs/development/protocol.md#rejoining)",
-    script: "clone_that_does_not_fit.txt",
+    script: "clone_validated_before_swap.txt",
   },
   {
     name: "receives-from-older-leader",
@@ -67,7 +67,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: "volatile.pending !== null ||\n    following === null ||\n    streamsFromOtherTerm ||\n    refused ||\n",
     replace: "volatile.pending !== null || following === null || refused || ",
     why: "A node stops receiving from the old leader before it follows a new one (docs/development/protocol.md#promotion)",
-    script: "old_leader_is_not_received_from.txt",
+    script: "streaming_from_old_leader_stops.txt",
   },
   {
     name: "recruited-follower-receives",
@@ -75,7 +75,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: "volatile.pending !== null ||\n    following === null ||\n    streamsFromOtherTerm ||\n    refused ||\n",
     replace: "refused || ",
     why: "A node that has promised a higher term stops receiving WAL (docs/development/protocol.md#recruitment)",
-    script: "answer_of_an_older_attempt.txt",
+    script: "response_to_older_attempt.txt",
   },
   {
     name: "client-access-before-streaming",
@@ -99,7 +99,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
     find: "const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;",
     replace: "const position = report.position;",
     why: "WAL without a ruleset counts as empty (docs/development/protocol.md#bootstrap)",
-    script: "bootstrap_founder_dies_before_its_first_record.txt",
+    script: "bootstrap_node_dies_before_first_record.txt",
   },
   {
     name: "restored-directory-accepted",

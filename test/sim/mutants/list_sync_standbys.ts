@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.js";
 const SYNC_STANDBYS = "src/core/leader/sync_standbys.ts";
 /** The simulated adapter follows the same procedure as the real one, so mutating it shows why each step is needed. */
 const WORLD = "test/sim/world/operations.ts";
-const LOSSES = "counted_after_losses.txt";
+const LOSSES = "sync_standbys_after_failures.txt";
 
 /** Guards of a setting that is stricter than the policy (docs/concepts/durability.md#enforcement-by-postgresql). */
 export const SYNC_STANDBY_MUTANTS: readonly Mutant[] = [

@@ -3,8 +3,8 @@ import type { Mutant } from "./mutant.js";
 const ACCEPTOR = "src/core/acceptor/acceptor.ts";
 const MEMBERSHIP = "src/core/view/membership.ts";
 const LEADERS = "src/core/view/leaders.ts";
-const UNKNOWN_NODES = "strangers_are_promised_nothing.txt";
-const LEAP = "a_leap_of_a_member_is_refused.txt";
+const UNKNOWN_NODES = "unknown_nodes_get_no_promise.txt";
+const LEAP = "term_jump_by_member_refused.txt";
 
 /** Guards that keep unknown nodes and implausibly high terms out of elections. */
 export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
@@ -46,7 +46,7 @@ export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
     find: "      if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;\n",
     replace: "",
     why: "A ruleset reported by an unknown node does not establish membership",
-    script: "what_strangers_tell_changes_nothing.txt",
+    script: "unknown_node_status_ignored.txt",
   },
   {
     name: "unknown-node-pauses-elections",
@@ -54,7 +54,7 @@ export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
     find: "if (isProvenMember(ctx.state(), status)) {",
     replace: "if (status !== null) {",
     why: "Only members propagate a pause",
-    script: "what_strangers_tell_changes_nothing.txt",
+    script: "unknown_node_status_ignored.txt",
   },
   {
     name: "new-members-treated-as-unknown",
@@ -62,7 +62,7 @@ export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
     find: "isConclusive(state, proven, reporting) ? proven :",
     replace: "reporting !== null ? proven :",
     why: "A node that was down while members were replaced elects together with the new members (I9)",
-    script: "asks_whom_only_a_status_names.txt",
+    script: "recruits_node_known_only_from_status.txt",
   },
   {
     name: "term-jump-promised",

@@ -32,7 +32,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     find: "      ...(n.witness === true ? { witness: true as const } : {}),\n",
     replace: "",
     why: "The initial ruleset flags each witness",
-    script: "witness_given_up_beside.txt",
+    script: "witness_and_force_removal.txt",
   },
   {
     name: "witness-omits-wal-start",
@@ -48,7 +48,7 @@ export const WITNESS_MUTANTS: readonly Mutant[] = [
     find: "eligible: !isWitness(member)",
     replace: "eligible: true",
     why: "A witness never leads, even if no eligible node remains",
-    script: "witness_given_up_beside.txt",
+    script: "witness_and_force_removal.txt",
   },
   {
     name: "witness-ignores-unreachable-node",

@@ -45,33 +45,33 @@ const FORCE_REMOVED = /^I1: n[45]\/\S+ .* term [34] /;
 
 /** These scripts contain a fault. Their recordings must be rejected, with only the given problem. */
 const REFUSED: Readonly<Record<string, RegExp>> = {
-  "foreign_cluster_is_not_heard.txt": /^system_mismatch: /,
+  "foreign_cluster_ignored.txt": /^system_mismatch: /,
   "pause_of_another_cluster.txt": /^system_mismatch: /,
-  "give_up_with_the_leader.txt": FORCE_REMOVED,
-  "given_up_nodes_come_back.txt": FORCE_REMOVED,
+  "force_remove_including_leader.txt": FORCE_REMOVED,
+  "force_removed_nodes_return.txt": FORCE_REMOVED,
   // n4 leads a separate cluster.
-  "what_strangers_tell_changes_nothing.txt": /^I1: n4\/n4-a .* term 10 /,
+  "unknown_node_status_ignored.txt": /^I1: n4\/n4-a .* term 10 /,
   "restored_directory_is_quarantined.txt": /^n3: run 2: I5: it began with .* having left /,
   // A stale instance of a node runs instead of the current one.
   ...Object.fromEntries(
-    ["moved_apart", "moved_back", "moved_node", "moved_only_copy"].map((name) => [
+    ["relocated_during_partition", "relocated_back", "relocated_node", "relocated_only_copy"].map((name) => [
       `${name}.txt`,
       /^n2: run \d+: I5: it began with .* having left /,
     ]),
   ),
   ...Object.fromEntries(
     [
-      "lease_grant_from_the_past",
+      "lease_grant_of_restored_node",
       "restored_catches_up",
-      "restored_elects_nobody",
+      "restored_starts_no_election",
       "restored_follows_again",
-      "restored_from_the_past",
+      "restored_from_snapshot",
       "restored_is_not_promoted",
-      "restored_others_remember",
+      "restored_detected_by_peers",
       "restored_streams_and_lags",
-      "restored_unheard",
-      "spoiled_promises_are_dropped",
-      "switchover_best_placed",
+      "restored_without_status",
+      "impossible_promises_are_dropped",
+      "switchover_best_candidate",
       "switchover_without_a_vote",
     ].map((name) => [`${name}.txt`, RESTORED]),
   ),
