@@ -3,7 +3,7 @@ import { checkSetting, rejectionMessage } from "../../src/postgres/managed_setti
 
 const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])[] = [
   ["synchronous_standby_names", "*", /durability policy/],
-  ["primary_conninfo", "", /which leader/],
+  ["primary_conninfo", "", /the current leader/],
   ["hba_file", "/x", /postgres.hba/],
   ["port", "1", /set `postgres.port` instead/],
   ["restore_command", "cp", /WAL only from its leader/],

@@ -6,11 +6,11 @@ import { describeUntrustedPeer } from "../../src/transport/tls.js";
 import { senderOf } from "./test_peers.js";
 
 test.each([
-  ["certificate has expired", /^not trusted: its certificate has expired; renew it$/],
-  ["certificate is not yet valid", /is not valid yet; check the clocks of both hosts/],
-  ["unable to verify the first certificate", /its certificate is signed by another authority/],
-  ["unsuitable certificate purpose", /is not meant for this end/],
-  ["wrong version number", /^not trusted: it speaks no TLS/],
+  ["certificate has expired", /^peer not trusted: the peer certificate has expired; renew it$/],
+  ["certificate is not yet valid", /is not yet valid; check the clocks on both hosts/],
+  ["unable to verify the first certificate", /is signed by an untrusted certificate authority/],
+  ["unsuitable certificate purpose", /has an unsuitable purpose/],
+  ["wrong version number", /^peer not trusted: the peer does not use TLS/],
 ])("the OpenSSL error `%s`", (details, text) => {
   expect(describeUntrustedPeer(details)).toMatch(text);
 });

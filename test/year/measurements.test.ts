@@ -37,8 +37,8 @@ describe("the segments that a restore needs", () => {
 });
 
 test("a timeout names what was awaited", async () => {
-  await expect(withDeadline(10, "a thing that never happens", new Promise(() => undefined))).rejects.toThrow(
-    "timed out after 0.01 s waiting for a thing that never happens",
+  await expect(withDeadline(10, "something that never happens", new Promise(() => undefined))).rejects.toThrow(
+    "timed out after 0.01 s waiting for something that never happens",
   );
 });
 
