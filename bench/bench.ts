@@ -84,7 +84,7 @@ export interface ClusterOptions {
   readonly adjustNodes?: (planned: readonly NodePlan[]) => readonly NodePlan[];
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Path to the built `main.js` of another version. */
-  readonly program?: string;
+  readonly entryPoint?: string;
   readonly walSegment?: string;
   /** The failure detection timeout. Omit it for the default. */
   readonly detect?: string;
@@ -113,7 +113,7 @@ export async function startCluster(
     ...(options.walSegment === undefined ? {} : { walSegment: options.walSegment }),
   };
   for (const { dataDir } of nodes) await options.prepare?.(dataDir);
-  const cluster = new LocalCluster(home, plan, signal, options.program);
+  const cluster = new LocalCluster(home, plan, signal, options.entryPoint);
   await cluster.writeConfig();
   log(`starting a cluster of ${count} nodes with PostgreSQL ${binaries.version} in ${home.dir}`);
   cluster.startAll();

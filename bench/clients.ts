@@ -64,7 +64,7 @@ async function measure(bench: Bench): Promise<Result> {
 async function runTrial(bench: Bench, cluster: LocalCluster, application: Application, fault: Fault) {
   await delay(SETTLE_MS, undefined, { signal: bench.signal });
   const baseline = application.take();
-  const atMs = await change(bench, cluster, fault);
+  const atMs = await applyFault(bench, cluster, fault);
   await cluster.untilHealthy("the old leader to follow", RECOVERY_TIMEOUT_MS);
   await delay(SETTLE_MS, undefined, { signal: bench.signal });
   return application.take().map((each, i) => {
@@ -86,7 +86,7 @@ async function createTable({ signal }: Bench, cluster: LocalCluster, leader: str
 }
 
 /** @returns the time at which the leader was killed or the switchover was requested. */
-async function change({ signal }: Bench, cluster: LocalCluster, fault: Fault): Promise<number> {
+async function applyFault({ signal }: Bench, cluster: LocalCluster, fault: Fault): Promise<number> {
   const leader = leaderOf(await cluster.untilHealthy("a healthy cluster", RECOVERY_TIMEOUT_MS));
   if (fault === "postmaster") return (await injectFault("postmaster", cluster.paths, leader, signal)).atMs;
   const port = cluster.plan.nodes.find(({ id }) => id === leader.id)?.port ?? 0;

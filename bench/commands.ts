@@ -34,13 +34,13 @@ async function measure(bench: Bench): Promise<Result> {
   const beside = flag(bench.flags, "beside");
   const programs = [quorateCommand(), ...(beside === "" ? [] : [join(resolve(beside), "bin/quorate.js")])];
   await startCluster(bench);
-  const runs = COMMANDS.flatMap((args) => programs.map((program) => ({ program, args, ms: [] as number[] })));
+  const runs = COMMANDS.flatMap((args) => programs.map((entryPoint) => ({ entryPoint, args, ms: [] as number[] })));
   for (let round = 1; round <= rounds; round += 1) {
     bench.log(`round ${round} of ${rounds}`);
-    for (const { program, args, ms } of runs) ms.push(await measureCpuMs(bench, [program, ...args]));
+    for (const { entryPoint, args, ms } of runs) ms.push(await measureCpuMs(bench, [entryPoint, ...args]));
   }
-  const medianOf = (program: string | undefined, args: readonly string[]) =>
-    rounded(quantile(runs.find((run) => run.program === program && run.args === args)?.ms ?? [], 0.5) ?? 0, 0);
+  const medianOf = (entryPoint: string | undefined, args: readonly string[]) =>
+    rounded(quantile(runs.find((run) => run.entryPoint === entryPoint && run.args === args)?.ms ?? [], 0.5) ?? 0, 0);
   return {
     schema: "quorate.bench/1",
     bench: "commands",

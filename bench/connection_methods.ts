@@ -42,7 +42,7 @@ export async function startConnectionMethods(
       `--only ${filter} matches no connection method; available: ${Object.keys(METHODS).join(", ")}`,
     );
   // Check first, so that a failure leaves no process running.
-  for (const { program } of selected.map(([, way]) => way)) if (program !== null) requireBinary(program);
+  for (const { binary } of selected.map(([, way]) => way)) if (binary !== null) requireBinary(binary);
   const methods: ConnectionMethod[] = [];
   for (const [name, { start }] of selected) methods.push({ name, ...(await start(cluster, dir)) });
   return methods;
@@ -54,20 +54,20 @@ const METHODS: Readonly<
   Record<
     string,
     {
-      readonly program: string | null;
+      readonly binary: string | null;
       readonly start: (cluster: LocalCluster, dir: string) => Promise<Started>;
     }
   >
 > = {
-  "PgBouncer with quorate pooler": { program: "pgbouncer", start: pgbouncerWithPooler("held", "") },
+  "PgBouncer with quorate pooler": { binary: "pgbouncer", start: pgbouncerWithPooler("held", "") },
   "the same without server_check_delay = 0": {
-    program: "pgbouncer",
+    binary: "pgbouncer",
     start: pgbouncerWithPooler("unchecked", UNCHECKED),
   },
-  "PgBouncer reconfigured by a script": { program: "pgbouncer", start: pgbouncerWithScript },
-  "HAProxy with health checks": { program: "haproxy", start: haproxy },
+  "PgBouncer reconfigured by a script": { binary: "pgbouncer", start: pgbouncerWithScript },
+  "HAProxy with health checks": { binary: "haproxy", start: haproxy },
   "a list of hosts in the client": {
-    program: null,
+    binary: null,
     start: async ({ plan }) => ({ ports: plan.nodes.map(({ pgPort }) => pgPort), end: async () => undefined }),
   },
 };
@@ -77,10 +77,10 @@ async function pgbouncerSetup(dir: string, name: string): Promise<BouncerOptions
   return { binary: requireBinary("pgbouncer"), directory: join(dir, name), port, user: await chooseOsUser({}) };
 }
 
-function requireBinary(program: string): string {
-  const found = findBinary(program);
-  if (found === null) throw new UsageError(`${program} is not installed. Hint: run apt-get install ${program}.`);
-  return found;
+function requireBinary(binary: string): string {
+  const binaryPath = findBinary(binary);
+  if (binaryPath === null) throw new UsageError(`${binary} is not installed. Hint: run apt-get install ${binary}.`);
+  return binaryPath;
 }
 
 function pgbouncerWithPooler(name: string, settings: string) {

@@ -62,7 +62,7 @@ async function measure(bench: Bench): Promise<Result> {
     const walSegment = flag(bench.flags, "wal-segment");
     all.push(await startSeries(bench, walSegment === "" ? {} : { walSegment }));
     if (otherHome !== null)
-      all.push(await startSeries({ ...bench, home: otherHome }, { program: join(resolve(other), "dist/main.js") }));
+      all.push(await startSeries({ ...bench, home: otherHome }, { entryPoint: join(resolve(other), "dist/main.js") }));
     for (let round = 0; round < each; round++) {
       // Alternate faults and versions, so that each runs at about the same cluster age.
       for (const fault of faults) for (const series of all) await trial(series, fault);
@@ -98,7 +98,7 @@ async function measure(bench: Bench): Promise<Result> {
   }
 }
 
-async function startSeries(bench: Bench, options: Pick<ClusterOptions, "program" | "walSegment">): Promise<Series> {
+async function startSeries(bench: Bench, options: Pick<ClusterOptions, "entryPoint" | "walSegment">): Promise<Series> {
   const cluster = await startCluster(bench, options);
   await createTable(nodeOf(cluster, leaderOf(await cluster.untilHealthy("a leader", RECOVERY_TIMEOUT_MS)).id));
   const ledger = new Ledger(bench.home.ledger);
@@ -111,7 +111,7 @@ async function startSeries(bench: Bench, options: Pick<ClusterOptions, "program"
   const writer = new Writer({ targets: addresses, ledger, clients: integerFlag(bench.flags, "clients", 1) });
   writer.pause();
   writer.start();
-  return { bench, cluster, writer, ledger, beside: options.program !== undefined, bounds: [], trials: [] };
+  return { bench, cluster, writer, ledger, beside: options.entryPoint !== undefined, bounds: [], trials: [] };
 }
 
 async function trial(series: Series, fault: Fault): Promise<void> {

@@ -77,8 +77,8 @@ async function write(client: pg.Client, rows: number, rounds: number): Promise<s
     await client.query(
       `insert into bench select i, 'item number ' || i, i / 7.0 from generate_series(${i + 1}, ${Math.min(rows, i + ROWS_PER_TRANSACTION)}) i`,
     );
-  const { rows: found } = await client.query<{ lsn: string }>("select pg_current_wal_flush_lsn()::text as lsn");
-  return found[0]?.lsn ?? "";
+  const { rows: lsnRows } = await client.query<{ lsn: string }>("select pg_current_wal_flush_lsn()::text as lsn");
+  return lsnRows[0]?.lsn ?? "";
 }
 
 async function timed({ signal }: Bench, work: () => Promise<void>): Promise<number> {
@@ -88,10 +88,10 @@ async function timed({ signal }: Bench, work: () => Promise<void>): Promise<numb
   return (performance.now() - startedMs) / 1000;
 }
 
-async function runToCompletion(program: string, args: readonly string[], signal: AbortSignal): Promise<void> {
-  const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"], signal });
+async function runToCompletion(binary: string, args: readonly string[], signal: AbortSignal): Promise<void> {
+  const child = spawn(binary, args, { stdio: ["ignore", "ignore", "inherit"], signal });
   const [code] = (await once(child, "exit")) as [number | null];
-  if (code !== 0) throw new Error(`${program} exited with code ${code}`);
+  if (code !== 0) throw new Error(`${binary} exited with code ${code}`);
 }
 
 /** Runs `quorate feed` until it has printed the last row. */

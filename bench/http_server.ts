@@ -42,10 +42,10 @@ function routes(kept: ResponseCache): RouteOptions {
     termStarts: () => Promise.resolve([]),
     source: { readView: () => Promise.resolve({ kind: "current", view: leader() }) },
     cache: kept,
-    metrics: async (look) => {
+    metrics: async (viewResult) => {
       const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
       const names = { cluster: "shop", node: "n1", version: "0", nodeVersion: process.versions.node };
-      const body = `${await renderGauges(look, figures, names)}${await metrics.registry.metrics()}`;
+      const body = `${await renderGauges(viewResult, figures, names)}${await metrics.registry.metrics()}`;
       return { type: metrics.registry.contentType, body };
     },
   };

@@ -24,7 +24,7 @@ export async function compareIdle(bench: Bench, other: string, minutes: number, 
   const home = await createClusterDir(join(bench.home.dir, "beside"));
   try {
     const own = await startCluster(bench);
-    const beside = await startCluster({ ...bench, home }, { program: join(resolve(other), "dist/main.js") });
+    const beside = await startCluster({ ...bench, home }, { entryPoint: join(resolve(other), "dist/main.js") });
     bench.log(`waiting until both clusters are ${minutes} minutes old`);
     await pause(minutes * 60_000, bench.signal);
     const pids = [await leaderPid(own), await leaderPid(beside)] as const;

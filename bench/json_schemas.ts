@@ -74,7 +74,7 @@ export const benchClientsShape = z.looseObject({
   ),
 });
 
-export const benchMoveShape = z.looseObject({
+export const benchMigrationShape = z.looseObject({
   ...bench,
   bench: z.literal("move"),
   settings: z.looseObject({ gb: count, clients: count, large_objects: count }),

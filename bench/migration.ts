@@ -42,17 +42,18 @@ export async function startSourceServer(bench: Bench): Promise<ConnectTarget> {
 }
 
 /** Runs `quorate move`, and returns its standard output. */
-export async function move(
+export async function runMigrationCommand(
   { signal, log }: Bench,
   cluster: LocalCluster,
-  words: readonly string[],
+  commandArgs: readonly string[],
   exitCode = 0,
 ): Promise<string> {
-  log(`quorate move ${words.join(" ")}`);
-  const args = [quorateCommand(), "move", ...words, "-c", cluster.paths.config];
+  log(`quorate move ${commandArgs.join(" ")}`);
+  const args = [quorateCommand(), "move", ...commandArgs, "-c", cluster.paths.config];
   const command = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"], signal });
   const [output, [code]] = await Promise.all([text(command.stdout), once(command, "exit")]);
-  if (code !== exitCode) throw new Error(`${output}quorate move ${words[0]} exited with ${code}, not ${exitCode}`);
+  if (code !== exitCode)
+    throw new Error(`${output}quorate move ${commandArgs[0]} exited with ${code}, not ${exitCode}`);
   return output.trimEnd();
 }
 

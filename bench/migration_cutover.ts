@@ -4,8 +4,15 @@ import { type ConnectTarget, connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from
 import type { LocalCluster } from "../src/local_cluster/cluster.js";
 import { HOST } from "../src/local_cluster/plan.js";
 import { type Bench, describeMachine, runBench, startCluster } from "./bench.js";
-import type { benchMoveShape } from "./json_schemas.js";
-import { DATABASE, move, RECOVERY_TIMEOUT_MS, SETTINGS, startSourceServer, Writers } from "./migration.js";
+import type { benchMigrationShape } from "./json_schemas.js";
+import {
+  DATABASE,
+  RECOVERY_TIMEOUT_MS,
+  runMigrationCommand,
+  SETTINGS,
+  startSourceServer,
+  Writers,
+} from "./migration.js";
 import { integerFlag } from "./options.js";
 import { longestPause, rounded } from "./statistics.js";
 
@@ -14,7 +21,7 @@ import { longestPause, rounded } from "./statistics.js";
  * checks that no acknowledged row is lost.
  */
 
-type Result = z.output<typeof benchMoveShape>;
+type Result = z.output<typeof benchMigrationShape>;
 
 const SETTLE_MS = 3_000;
 /** Pads a row, including its header and key, to 1 kB. */
@@ -32,12 +39,12 @@ async function measure(bench: Bench): Promise<Result> {
   try {
     await delay(SETTLE_MS, undefined, { signal: bench.signal });
     const startedMs = performance.now();
-    await move(bench, cluster, ["start", `postgresql://postgres@${HOST}:${source.port}/`]);
-    await move(bench, cluster, ["status", "--wait"]);
+    await runMigrationCommand(bench, cluster, ["start", `postgresql://postgres@${HOST}:${source.port}/`]);
+    await runMigrationCommand(bench, cluster, ["status", "--wait"]);
     const copiedMs = performance.now();
-    await move(bench, cluster, ["verify"]);
+    await runMigrationCommand(bench, cluster, ["verify"]);
     const verifiedMs = performance.now();
-    await move(bench, cluster, ["switch"]);
+    await runMigrationCommand(bench, cluster, ["switch"]);
     await delay(SETTLE_MS, undefined, { signal: bench.signal });
     const doneMs = performance.now();
     const withObjects = objects === 0 ? null : await pauseWithLargeObjects(bench, cluster, source, writers, objects);
@@ -74,7 +81,7 @@ async function pauseWithLargeObjects(
   writers: Writers,
   count: number,
 ) {
-  await move(bench, cluster, ["back"]);
+  await runMigrationCommand(bench, cluster, ["back"]);
   const client = await connect({ ...source, database: DATABASE }, LONG_CONNECT_TIMEOUT_MS);
   await client.query(
     "select count(lo_from_bytea(0, repeat(md5(i::text), 6)::bytea)) from generate_series(1, $1) as i",
@@ -83,7 +90,7 @@ async function pauseWithLargeObjects(
   disconnect(client);
   await delay(SETTLE_MS, undefined, { signal: bench.signal });
   const startedMs = performance.now();
-  await move(bench, cluster, ["switch"]);
+  await runMigrationCommand(bench, cluster, ["switch"]);
   await delay(SETTLE_MS, undefined, { signal: bench.signal });
   return rounded(longestPause(writers.ackedMs, startedMs, performance.now()), 0);
 }

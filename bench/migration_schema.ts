@@ -14,7 +14,14 @@ import { HOST } from "../src/local_cluster/plan.js";
 import { until } from "../src/local_cluster/waiting.js";
 import type { VerifyResult } from "../src/migration/api.js";
 import { type Bench, chooseBinaries, runBench, startCluster } from "./bench.js";
-import { DATABASE, move, RECOVERY_TIMEOUT_MS, SETTINGS, startSourceServer, Writers } from "./migration.js";
+import {
+  DATABASE,
+  RECOVERY_TIMEOUT_MS,
+  runMigrationCommand,
+  SETTINGS,
+  startSourceServer,
+  Writers,
+} from "./migration.js";
 import { flag, integerFlag, UsageError } from "./options.js";
 import { insertInto, isRejection, pick, randomWrite, type Table, tablesOf } from "./schema_load.js";
 
@@ -101,9 +108,9 @@ async function run(bench: Bench) {
   const cluster = await startCluster(bench, { nodes: integerFlag(bench.flags, "nodes", 2), settings: SETTINGS });
   const { leader } = await cluster.untilHealthy("a healthy cluster", LONG_CONNECT_TIMEOUT_MS);
   const targetPort = cluster.plan.nodes.find(({ id }) => id === leader)?.pgPort ?? 0;
-  const command = (...words: string[]) => move(bench, cluster, words);
+  const command = (...args: string[]) => runMigrationCommand(bench, cluster, args);
   const verify = async (exitCode: number) =>
-    JSON.parse(await move(bench, cluster, ["verify", "-o", "json"], exitCode)) as VerifyResult;
+    JSON.parse(await runMigrationCommand(bench, cluster, ["verify", "-o", "json"], exitCode)) as VerifyResult;
   const writers = new Writers([source.port, targetPort], integerFlag(bench.flags, "clients", 1), {
     user: ROLE,
     pauseMs: 20,
@@ -141,9 +148,12 @@ async function run(bench: Bench) {
   });
   await withClient(targetPort, (client) =>
     withRowMissing(client, filled, async (planted) => {
-      const found = (await verify(1)).differences.map((each) => [each.table, each.source_rows - each.target_rows]);
-      assert.deepEqual(found, [[planted, 1]]);
-      await move(bench, cluster, ["switch"], 4);
+      const rowDifferences = (await verify(1)).differences.map((each) => [
+        each.table,
+        each.source_rows - each.target_rows,
+      ]);
+      assert.deepEqual(rowDifferences, [[planted, 1]]);
+      await runMigrationCommand(bench, cluster, ["switch"], 4);
     }),
   );
   await command("switch");

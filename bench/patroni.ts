@@ -19,7 +19,7 @@ const [PATRONI, PATRONICTL, ETCD] = ["/usr/bin/patroni", "/usr/bin/patronictl", 
 const DEADLINE_MS = 180_000;
 
 /** The required binaries that are not installed. */
-export const missingBinaries = [PATRONI, PATRONICTL, ETCD].filter((program) => !existsSync(program));
+export const missingBinaries = [PATRONI, PATRONICTL, ETCD].filter((binary) => !existsSync(binary));
 
 export interface PatroniPlan {
   readonly home: ClusterPaths;
@@ -145,10 +145,10 @@ export class PatroniCluster {
   }
 
   /** Sets the environment variable by which `destroyLocalCluster` finds the processes to kill. */
-  private spawn(name: string, program: string, args: readonly string[]): void {
+  private spawn(name: string, binary: string, args: readonly string[]): void {
     const { home, user } = this.plan;
     const log = openSync(join(home.logs, `${name}.patroni.log`), "a");
-    const child = spawn(program, args, {
+    const child = spawn(binary, args, {
       ...spawnIdentity(user),
       cwd: "/",
       detached: true,

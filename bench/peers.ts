@@ -165,8 +165,8 @@ function choose<T extends string>({ flags }: Bench, name: string, known: readonl
 }
 
 async function versions(): Promise<Readonly<Record<string, string>>> {
-  const first = async (program: string) =>
-    (await promisify(execFile)(program, ["--version"])).stdout.split("\n")[0]?.replace(/^\D+/, "") ?? "";
+  const first = async (binary: string) =>
+    (await promisify(execFile)(binary, ["--version"])).stdout.split("\n")[0]?.replace(/^\D+/, "") ?? "";
   return { patroni: await first("/usr/bin/patroni"), etcd: await first("/usr/bin/etcd") };
 }
 

@@ -24,13 +24,13 @@ slowest batch. Computations marked "first" use a ruleset that is not cached yet.
 `;
 
 const zones2 = { spread: "zone", at_least: 2 };
-const POLICIES: Readonly<Record<string, (cohort: readonly Member[]) => Policy>> = {
+const POLICIES: Readonly<Record<string, (members: readonly Member[]) => Policy>> = {
   majority: () => "majority",
   "acks in 2 zones": () => zones2,
   "nested, 4 rules": () => ({ all: ["majority", { any: [zones2, { at_least: 2, of: { same: "zone" } }] }] }),
-  "distinct weights": (cohort) => ({
-    weight: Object.fromEntries(cohort.map(({ id }, i) => [id, i + 1])),
-    at_least: Math.ceil((cohort.length * (cohort.length + 1)) / 4),
+  "distinct weights": (members) => ({
+    weight: Object.fromEntries(members.map(({ id }, i) => [id, i + 1])),
+    at_least: Math.ceil((members.length * (members.length + 1)) / 4),
   }),
 };
 
@@ -53,13 +53,13 @@ function createMembers(nodes: number): Member[] {
 function computations(
   nodes: number,
   policy: Policy,
-  cohort: readonly Member[],
+  members: readonly Member[],
 ): Readonly<Record<string, () => unknown>> {
-  const newRuleset = (): Ruleset => ({ policy, cohort: [...cohort] });
-  const ids: NodeId[] = cohort.map(({ id }) => id);
+  const newRuleset = (): Ruleset => ({ policy, cohort: [...members] });
+  const ids: NodeId[] = members.map(({ id }) => id);
   const [leader = ""] = ids;
-  const rules = [newRuleset()];
-  const live = Object.fromEntries(cohort.map((m) => [m.id, m.incarnation]));
+  const rulesets = [newRuleset()];
+  const live = Object.fromEntries(members.map((m) => [m.id, m.incarnation]));
   const flushed = new Map(ids.map((id, i): [NodeId, Lsn] => [id, 0x5_0000_0000n + BigInt((i * 7919) % 101)]));
   const half = ids.slice(0, Math.ceil(nodes / 2) - 1);
   const effective = (ruleset: Ruleset): EffectiveRulesets => {
@@ -77,9 +77,9 @@ function computations(
       forceRemovedBy: null,
     };
   };
-  const granted = Object.fromEntries(cohort.map((m, i) => [m.id, { incarnation: m.incarnation, untilMs: i }]));
+  const granted = Object.fromEntries(members.map((m, i) => [m.id, { incarnation: m.incarnation, untilMs: i }]));
   return {
-    "quorum LSN": () => quorumLsn(rules, leader, flushed, live),
+    "quorum LSN": () => quorumLsn(rulesets, leader, flushed, live),
     "sync names, first": () => enforcementFor([newRuleset()], leader, live),
     "sync names, 1 down, first": () => enforcementFor([newRuleset()], leader, live, ids.slice(2)),
     "missing votes": () => missingFor([newRuleset()], new Set(half)),
@@ -125,8 +125,8 @@ if (values.help) {
 const results: Result[] = [];
 for (const nodes of [3, 7, 25])
   for (const [name, policyOf] of Object.entries(POLICIES)) {
-    const cohort = createMembers(nodes);
-    for (const [question, compute] of Object.entries(computations(nodes, policyOf(cohort), cohort)))
+    const members = createMembers(nodes);
+    for (const [question, compute] of Object.entries(computations(nodes, policyOf(members), members)))
       results.push({ question, nodes, policy: name, ...measure(compute) });
   }
 if (values.output === "json") process.stdout.write(`${JSON.stringify({ results })}\n`);

@@ -104,14 +104,14 @@ export function sizeOf(name: Size["name"]): Size {
 
 async function execute(address: ConnectTarget, signal: AbortSignal, text: string): Promise<void> {
   const client = await connect(address, LONG_CONNECT_TIMEOUT_MS);
-  const giveUp = () => disconnect(client);
-  signal.addEventListener("abort", giveUp, { once: true });
+  const abortConnection = () => disconnect(client);
+  signal.addEventListener("abort", abortConnection, { once: true });
   try {
     const statement: pg.QueryConfig & { readonly query_timeout: number } = { text, query_timeout: FILL_MS };
     signal.throwIfAborted();
     await client.query(statement);
   } finally {
-    signal.removeEventListener("abort", giveUp);
+    signal.removeEventListener("abort", abortConnection);
     disconnect(client);
   }
 }

@@ -96,7 +96,7 @@ process.exitCode = await runCli(
     commandModule(["report"], async () => (await import("./cli/commands/report.js")).registerReport),
     commandModule(["switchover"], async () => (await import("./cli/commands/switchover.js")).registerSwitchover),
     commandModule(["failover"], async () => (await import("./cli/commands/switchover.js")).registerFailover),
-    commandModule(["give-up"], async () => (await import("./cli/commands/force_remove.js")).registerGiveUp),
+    commandModule(["give-up"], async () => (await import("./cli/commands/force_remove.js")).registerForceRemove),
     commandModule(["adopt"], async () => (await import("./cli/commands/adopt.js")).registerAdopt),
     commandModule(["restart"], async () => (await import("./cli/commands/restart.js")).registerRestart(process)),
     commandModule(["reload"], async () => {
@@ -166,11 +166,11 @@ process.exitCode = await runCli(
       });
     }),
     commandModule(["move"], async () => {
-      const [{ registerMove }, { migration }] = await Promise.all([
+      const [{ registerMigration }, { migration }] = await Promise.all([
         import("./cli/commands/migration.js"),
         import("./migration/index.js"),
       ]);
-      return registerMove({ ...migration, environment: originalEnv, stderr: process.stderr });
+      return registerMigration({ ...migration, environment: originalEnv, stderr: process.stderr });
     }),
     commandModule(["pooler"], async () => {
       const [{ registerPooler }, { checkPgBouncer }, { startAgent }] = await Promise.all([

@@ -82,8 +82,8 @@ describe("SIGUSR1", () => {
     const source = createServer().listen(0, "127.0.0.1");
     onTestFinished(() => void source.close());
     await once(source, "listening");
-    const program = join(ROOT, "dist", "base_backup_child.js");
-    const { child, output } = captureStderr(fork(program, [], { execArgv: [FREE_PORT], silent: true }));
+    const script = join(ROOT, "dist", "base_backup_child.js");
+    const { child, output } = captureStderr(fork(script, [], { execArgv: [FREE_PORT], silent: true }));
     child.send(cloneFrom((source.address() as AddressInfo).port));
     await once(source, "connection");
     child.kill("SIGUSR1");

@@ -65,7 +65,7 @@ export class RtoCluster {
   }
 
   /** Resolves with the leader once the cluster is healthy. */
-  async start(program: string, leaderDiskCanHang: boolean): Promise<Node> {
+  async start(entryPoint: string, leaderDiskCanHang: boolean): Promise<Node> {
     const { home, nodes } = this;
     for (const number of [1, 2, 3])
       nodes.push({
@@ -91,16 +91,16 @@ export class RtoCluster {
       postgres,
     };
     await writeFile(home.config, stringify(config));
-    for (const node of nodes) await this.#startSidecar(node, program);
+    for (const node of nodes) await this.#startSidecar(node, entryPoint);
     const { leader } = await this.healthy();
     if (leader !== first.id) throw new Error(`${leader} leads the new cluster instead of ${first.id}`);
     return first;
   }
 
   node(id: string): Node {
-    const found = this.nodes.find((node) => node.id === id);
-    if (found === undefined) throw new Error(`${id} is not a node of this cluster`);
-    return found;
+    const match = this.nodes.find((node) => node.id === id);
+    if (match === undefined) throw new Error(`${id} is not a node of this cluster`);
+    return match;
   }
 
   healthy(): Promise<LocalStatus> {
@@ -160,11 +160,11 @@ export class RtoCluster {
     if (left.length > 0) throw new Error(`could not remove the cluster: ${left.join("; ")}`);
   }
 
-  async #startSidecar(node: Node, program: string): Promise<void> {
+  async #startSidecar(node: Node, entryPoint: string): Promise<void> {
     const { home } = this;
     const log = await open(logFile(home, node.id), "a");
     try {
-      const command = node.host.enter(process.execPath, program, "run", "-c", home.config, "--node", node.id);
+      const command = node.host.enter(process.execPath, entryPoint, "run", "-c", home.config, "--node", node.id);
       const env = { ...process.env, [CLUSTER_DIR_VARIABLE]: home.dir };
       const child = spawn("nsenter", command, {
         cwd: home.dir,

@@ -55,8 +55,8 @@ export class Host {
   }
 
   async droppedPackets(): Promise<number> {
-    const rules = await this.run("nft", "list table ip fault");
-    return [...rules.matchAll(/packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
+    const firewallRules = await this.run("nft", "list table ip fault");
+    return [...firewallRules.matchAll(/packets (\d+)/g)].reduce((sum, [, packets]) => sum + Number(packets), 0);
   }
 
   async remove(): Promise<void> {

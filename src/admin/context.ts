@@ -37,8 +37,8 @@ export interface RejectedSetting extends Problem {
  */
 export function invocationCommand(startedAs = process.argv[1] ?? ""): string {
   if (basename(startedAs) === "quorate" && basename(dirname(startedAs)) !== ".bin") return "quorate";
-  const program = startedAs.replace(/\/dist\/main\.js$/, "/bin/quorate.js");
-  return /^[\w@%+=:,./-]+$/.test(program) ? program : `'${program.replaceAll("'", `'\\''`)}'`;
+  const executable = startedAs.replace(/\/dist\/main\.js$/, "/bin/quorate.js");
+  return /^[\w@%+=:,./-]+$/.test(executable) ? executable : `'${executable.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Prompts the user on the terminal. Tests substitute their own. */

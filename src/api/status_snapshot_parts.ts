@@ -25,9 +25,9 @@ export function changeJson(leader: NodeStatus | null) {
 
 /** Only the requests that this node received. */
 export function adminRequestsJson(state: State) {
-  return activeAdminRequests(state).map(({ order, waitsFor, untilMs, tooLate }) => ({
+  return activeAdminRequests(state).map(({ description, waitsFor, untilMs, tooLate }) => ({
     node: state.config.self,
-    order,
+    order: description,
     waits_for: waitsFor === "" ? null : waitsFor,
     left_ms: untilMs === null ? null : Math.max(0, Math.round(untilMs - state.volatile.nowMs)),
     cancellable: tooLate === null,

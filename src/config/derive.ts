@@ -49,7 +49,7 @@ export function deriveTimings(detect_ms: number): Timings {
     leaseMs,
     leaseRenewMs,
     leaseFenceMs,
-    backWithinMs: awayMs,
+    backWithinMs: plannedRestartMs,
     fencingWatchdogMs,
   } = coreTimings(detect_ms);
   return {
@@ -66,7 +66,7 @@ export function deriveTimings(detect_ms: number): Timings {
     lease_ms: leaseMs,
     lease_renew_ms: leaseRenewMs,
     lease_fence_ms: leaseFenceMs,
-    away_ms: awayMs,
+    away_ms: plannedRestartMs,
     fuse_ms: fencingWatchdogMs,
   };
 }

@@ -45,18 +45,18 @@ export function checkPolicy(input: CheckInput): PolicyCheckResult {
 
 /** The ruleset of a new cluster, in the core's representation. */
 export function bootstrapRuleset(policy: Policy, nodes: readonly NodeConfig[]): Ruleset {
-  const cohort = membersOf(nodes).map(({ id, labels, lead }) => ({ id, incarnation: "", labels, eligible: lead }));
-  return { policy, cohort: cohort.sort((a, b) => (a.id < b.id ? -1 : 1)) };
+  const members = membersOf(nodes).map(({ id, labels, lead }) => ({ id, incarnation: "", labels, eligible: lead }));
+  return { policy, cohort: members.sort((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
 /** Warns about policies that are valid but probably unintended. */
 export function policyWarnings({ source, nodes }: CheckInput, policy: Policy): readonly Problem[] {
   const ruleset = bootstrapRuleset(policy, nodes);
-  const { cohort } = ruleset;
+  const { cohort: members } = ruleset;
   const warn = (message: string) => source.problem(["policy"], message);
   const policies = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];
   const unlabelled = [...new Set(policies.flatMap(failureDomainLabels))].flatMap((label) => {
-    const lacking = describeMissingLabel(cohort, label);
+    const lacking = describeMissingLabel(members, label);
     return lacking === null
       ? []
       : [`${lacking.reason}, so a copy there does not count toward any ${label}; ${lacking.nextStep}`];
@@ -64,8 +64,8 @@ export function policyWarnings({ source, nodes }: CheckInput, policy: Policy): r
   const needed = indispensableNodes(ruleset);
   const { copies } = faultToleranceOf(ruleset);
   const advice =
-    needed.length === cohort.length
-      ? `with ${copies} copies on ${cohort.length} nodes, failover is impossible because it would need the failed ` +
+    needed.length === members.length
+      ? `with ${copies} copies on ${members.length} nodes, failover is impossible because it would need the failed ` +
         "leader's copy; add a node"
       : `no leader can be elected without ${needed.join(" or ")}; use a policy that tolerates the loss of any one ` +
         "node";

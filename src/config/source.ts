@@ -138,9 +138,9 @@ export class ConfigSource {
   problem(path: Path, message: string): Problem {
     let offset = 0;
     for (let depth = path.length; depth > 0; depth--) {
-      const found = this.#find(path.slice(0, depth));
-      if (found === undefined) continue;
-      offset = found.offset;
+      const located = this.#find(path.slice(0, depth));
+      if (located === undefined) continue;
+      offset = located.offset;
       break;
     }
     return this.#at(offset, path.join("."), message);
@@ -168,10 +168,10 @@ export class ConfigSource {
     let offset = 0;
     for (const step of path) {
       const target = this.#resolved(node);
-      const found = isMap(target) ? this.#entry(target, String(step)) : undefined;
-      if (found !== undefined) {
-        offset = found.offset;
-        node = found.value;
+      const located = isMap(target) ? this.#entry(target, String(step)) : undefined;
+      if (located !== undefined) {
+        offset = located.offset;
+        node = located.value;
       } else {
         node = isSeq(target) ? target.items[Number(step)] : undefined;
         if (!isNode(node)) return undefined;
@@ -194,8 +194,8 @@ export class ConfigSource {
       .flatMap((value) => (isSeq(value) ? value.items : [value]));
     for (const each of maps) {
       const target = this.#resolved(each);
-      const found = isMap(target) ? this.#entry(target, key) : undefined;
-      if (found !== undefined) return found;
+      const located = isMap(target) ? this.#entry(target, key) : undefined;
+      if (located !== undefined) return located;
     }
     return undefined;
   }

@@ -61,7 +61,7 @@ import { updatePolling } from "./polling.js";
 import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
-import { onRunningServerFound } from "./sidecar_restart/reattach.js";
+import { onRunningServer } from "./sidecar_restart/reattach.js";
 import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
 import type { Durable } from "./state/durable.js";
@@ -124,8 +124,8 @@ export function step(before: State, event: Event, stamp: Stamp): { readonly stat
   const ctx = new StepContext(before);
   const nowMs = Math.max(stamp.nowMs, before.volatile.nowMs);
   const last = before.volatile.lastContactMs;
-  const heardMs = event.kind === "peer_status" ? withEntry(last, event.peer, nowMs) : last;
-  ctx.set({ nowMs, jitter: stamp.jitter, lastContactMs: heardMs });
+  const lastContactMs = event.kind === "peer_status" ? withEntry(last, event.peer, nowMs) : last;
+  ctx.set({ nowMs, jitter: stamp.jitter, lastContactMs });
   dispatch(ctx, event);
   for (const phase of PHASES) phase(ctx);
   const { durable, after } = ctx;
@@ -140,7 +140,7 @@ function dispatch(ctx: StepContext, event: Event): void {
       if (event.lateMs !== undefined) onLocalStall(ctx, event.lateMs);
       return;
     case "running_server":
-      return onRunningServerFound(ctx, event.postgres);
+      return onRunningServer(ctx, event.postgres);
     case "peer_status":
       return onPeerStatus(ctx, event.peer, event.status);
     case "peer_lost":

@@ -44,11 +44,11 @@ export async function findLeader(
   slot: string,
   known: ClusterIdentity | null,
 ): Promise<Leader> {
-  let found = false;
+  let hasLeader = false;
   const attempts = addresses.map(async (address) => {
     const leader = await connectIfLeader(address, slot, known);
-    if (!found) {
-      found = true;
+    if (!hasLeader) {
+      hasLeader = true;
       return leader;
     }
     disconnectLeader(leader);

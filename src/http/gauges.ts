@@ -96,7 +96,7 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       "quorate_troubles",
       "Number of detected problems that would affect the next failover, restart or backup of this node; listed " +
         "by quorate status",
-      (status.troubles ?? []).filter((trouble) => !isOnlyWarning(trouble)).length,
+      (status.troubles ?? []).filter((problem) => !isOnlyWarning(problem)).length,
     ],
     [
       "quorate_free_bytes",
@@ -171,15 +171,15 @@ function rejoinSamples({ local: { status } }: View): readonly Sample[] {
  * `survives`: a cluster may survive the loss of a whole zone but not of two nodes in different zones.
  */
 function failuresTolerated(snapshot: ReturnType<View["cluster"]>): number {
-  const rules = rulesetFromStatus(snapshot);
+  const ruleset = rulesetFromStatus(snapshot);
   const available = snapshot.nodes.filter(({ reachable, voter, role, streaming, lacks_room }) => {
     return reachable && voter && (role === "leader" || streaming) && lacks_room !== true;
   });
   const arbitraryLosses =
-    rules === null
+    ruleset === null
       ? 0
       : toleratedFailures(
-          rules,
+          ruleset,
           available.map(({ id }) => id),
         );
   return Math.min(snapshot.survives[0]?.length ?? 0, arbitraryLosses);

@@ -98,7 +98,7 @@ function adviceText({ blocked, paused, orders, nodes }: Snapshot): string {
       next: cancellable ? "wait for the request to finish, or run quorate cancel" : "wait for the request to finish",
     })),
     ...nodes.flatMap(({ id, troubles }) =>
-      (troubles ?? []).map((trouble) => ({ reason: `${id}: ${trouble.text}`, next: trouble.next })),
+      (troubles ?? []).map((problem) => ({ reason: `${id}: ${problem.text}`, next: problem.next })),
     ),
   ];
   return notices

@@ -110,13 +110,13 @@ function setCluster(gauge: SetGauge, { local, cluster }: View, { nowUnixMs }: Pa
 
 /** Time since this node last had contact with enough nodes to elect a leader. Null if it never had. */
 function quorumSeenAgeMs(snapshot: Snapshot): number | null {
-  const rules = rulesetFromStatus(snapshot);
-  if (rules === null) return null;
+  const ruleset = rulesetFromStatus(snapshot);
+  if (ruleset === null) return null;
   const contacted = new Set<string>();
   const ages = snapshot.nodes.flatMap(({ id, seen_age_ms: ageMs }) => (ageMs === null ? [] : [{ id, ageMs }]));
   for (const { id, ageMs } of ages.sort((a, b) => a.ageMs - b.ageMs)) {
     contacted.add(id);
-    if (sufficesForAny([rules], contacted)) return ageMs;
+    if (sufficesForAny([ruleset], contacted)) return ageMs;
   }
   return null;
 }

@@ -66,12 +66,12 @@ async function findPrimary(
       "invalid_address",
     );
   const addresses = addressesOf(uriWithDatabase(uri, database), startupSettings(kind));
-  let found = false;
+  let hasPrimary = false;
   const attempt = async (address: string) => {
     const client = await openSession({ uri: address, logins }, APPLICATION_NAME, protocol);
     const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery() as standby");
-    if (!found && row?.standby === "f") {
-      found = true;
+    if (!hasPrimary && row?.standby === "f") {
+      hasPrimary = true;
       lastPrimary.set(uri, hostPortOf(address));
       return client;
     }
@@ -81,7 +81,7 @@ async function findPrimary(
   const likely = addresses.find((address) => hostPortOf(address) === lastPrimary.get(uri));
   const first = likely === undefined ? null : attempt(likely);
   if (first !== null) await withTimeout(Promise.allSettled([first]), HEAD_START_MS, () => null, { ref: false });
-  if (found && first !== null) return first;
+  if (hasPrimary && first !== null) return first;
   const attempts = addresses.map((address) => (address === likely && first !== null ? first : attempt(address)));
   try {
     return await Promise.any(attempts);

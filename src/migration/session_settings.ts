@@ -77,7 +77,7 @@ const asOptions = (settings: Settings) =>
 export const startupSettings = (kind: SessionKind): readonly string[] => assignments(SESSIONS[kind]);
 
 /** PGOPTIONS of the client programs. pg_dump and pg_restore turn `transaction_timeout` off themselves. */
-export const PROGRAM_OPTIONS = asOptions({
+export const CLIENT_BINARY_OPTIONS = asOptions({
   ...NO_TIMEOUTS,
   ...WRITABLE,
   ...INPUT_FORMATS,

@@ -105,9 +105,9 @@ export class WaitReporter {
   }
 
   private check(): void {
-    const silentMs = performance.now() - this.stepMs;
-    if (silentMs < SILENCE_MS) return;
-    this.reportOnce("step", `still running after ${Math.floor(silentMs / 1000)} s: ${this.step}`);
+    const stalledMs = performance.now() - this.stepMs;
+    if (stalledMs < SILENCE_MS) return;
+    this.reportOnce("step", `still running after ${Math.floor(stalledMs / 1000)} s: ${this.step}`);
     for (const [kind, endpoint] of this.endpoints) {
       if (this.checking.has(kind)) continue;
       this.checking.add(kind);

@@ -110,17 +110,17 @@ export class Agent {
       }),
     );
     for (const [id, route] of before) if (this.routes.get(id) !== route) route.client.close();
-    const hosts = nodes.map(({ id, side, address: { host } }) => [id, { host, side }] as const);
+    const hosts = nodes.map(({ id, clusterIndex, address: { host } }) => [id, { host, side: clusterIndex }] as const);
     this.routing = withNodes(this.routing, Object.fromEntries(hosts));
   }
 
   private connectTo({ id, address }: SidecarEndpoint): RouteClient {
-    const heard = (route: Route) => this.handleEvent({ kind: "route", node: id, route });
+    const onRoute = (route: Route) => this.handleEvent({ kind: "route", node: id, route });
     const lost = (reason: string | null) => {
       if (reason !== null) this.options.log.warn(`no connection to the sidecar of ${id}: ${reason}`);
       this.handleEvent({ kind: "lost", node: id });
     };
-    const client = new RouteClient({ ...address, pooler: this.pooler, onRoute: heard, lost });
+    const client = new RouteClient({ ...address, pooler: this.pooler, onRoute, lost });
     client.report(this.problems);
     return client;
   }
@@ -207,18 +207,18 @@ export class Agent {
 interface SidecarEndpoint {
   /** Qualified by the cluster if necessary, because both clusters may have a node of the same name. */
   readonly id: string;
-  readonly side: number;
+  readonly clusterIndex: number;
   readonly address: Omit<RouteClientOptions, "pooler" | "onRoute" | "lost">;
 }
 
 function nodesOf(
   { cluster, nodes }: ClusterConfig,
-  side: number,
+  clusterIndex: number,
   tls: ClusterConnection["tls"],
 ): readonly SidecarEndpoint[] {
   return nodes.map(({ id: node, host, port, data_dir: dataDir }) => ({
-    id: side === 0 ? node : `${node} of ${cluster}`,
-    side,
+    id: clusterIndex === 0 ? node : `${node} of ${cluster}`,
+    clusterIndex,
     address: { node, host, port, dataDir, cluster, tls },
   }));
 }

@@ -40,7 +40,7 @@ export function hostsText(
   const readTargets = readers.length === 0 ? [leader] : readers;
   // PgBouncer accepts several hosts, but only one port for all of them.
   const port = readTargets[0]?.port ?? leader.port;
-  const hosts = readTargets.filter((place) => place.port === port).map(({ host }) => host);
+  const hosts = readTargets.filter((address) => address.port === port).map(({ host }) => host);
   const named = new Set(lines.map(({ name }) => name));
   for (const name of [FALLBACK, ...reads.map(({ name }) => name)]) named.delete(name);
   return [

@@ -50,7 +50,11 @@ export class NodeAddresses {
 /** A name that does not resolve is compared as text. */
 async function addressesOf(host: string): Promise<readonly string[]> {
   if (/^([/@]|$)/.test(host)) return [THIS_HOST];
-  const found = (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
+  const resolved = (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
   const local = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return [host.toLowerCase(), ...found, ...(local.some(({ address }) => found.includes(address)) ? [THIS_HOST] : [])];
+  return [
+    host.toLowerCase(),
+    ...resolved,
+    ...(local.some(({ address }) => resolved.includes(address)) ? [THIS_HOST] : []),
+  ];
 }

@@ -44,9 +44,9 @@ export function initialRoutingState(nodes: Hosts, standalone: StandaloneSource |
 /** Replaces the set of nodes after a configuration change, keeping the state of those that remain. */
 export function withNodes(state: RoutingState, nodes: Hosts): RoutingState {
   const disconnected = { route: null, connected: false, postgresReachable: null };
-  const known = Object.entries(nodes).map(([id, { host, side = 0 }]) => {
+  const known = Object.entries(nodes).map(([id, { host, side: clusterIndex = 0 }]) => {
     const before = lookUp(state.nodes, id);
-    return [id, before?.host === host ? before : { host, clusterIndex: side, ...disconnected }] as const;
+    return [id, before?.host === host ? before : { host, clusterIndex, ...disconnected }] as const;
   });
   // As at startup, the route is left unchanged until a leader is known.
   const { leader } = state;
@@ -130,7 +130,11 @@ function servingCluster({ nodes, standalone }: RoutingState): number | null {
   if (standalone !== null) return standalone.isCutOver ? 1 : 0;
   const all = Object.values(nodes);
   const parts = [...new Set(all.map(({ clusterIndex }) => clusterIndex))].map(
-    (side) => [side, migrationRoleOf(all.filter((node) => node.clusterIndex === side)) ?? NO_MIGRATION] as const,
+    (clusterIndex) =>
+      [
+        clusterIndex,
+        migrationRoleOf(all.filter((node) => node.clusterIndex === clusterIndex)) ?? NO_MIGRATION,
+      ] as const,
   );
   const serving = parts.filter(([, { serves }]) => serves);
   serving.sort(([a, one], [b, other]) => other.turn - one.turn || a - b);

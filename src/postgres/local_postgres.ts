@@ -25,7 +25,7 @@ import { ReachabilityMonitor, testReplicationLogin } from "./monitoring/reachabi
 import { ServerTimesReader } from "./monitoring/server_times.js";
 import { WitnessRulesetSender } from "./monitoring/witness_ruleset_sender.js";
 import { ClientAccessManager } from "./operations/client_access.js";
-import { type FoundInstance, findRunning } from "./operations/find_running.js";
+import { findRunning, type RunningInstance } from "./operations/find_running.js";
 import { Following } from "./operations/following.js";
 import { Leading } from "./operations/leading.js";
 import { ServerLifecycle } from "./operations/lifecycle.js";
@@ -70,7 +70,7 @@ export class LocalPostgres implements PostgresPort {
   private cleanly = false;
   private catchingUp = new AbortController();
   /** The server that was running when the sidecar started, until the core decides on it in its first step. */
-  private found: FoundInstance | null = null;
+  private runningInstance: RunningInstance | null = null;
   /**
    * Operations wait for emergency fencing and for the core's decision on a running server, since either may kill any
    * server.
@@ -96,7 +96,7 @@ export class LocalPostgres implements PostgresPort {
     const sources = new Sources({
       self: options.self,
       replicationUser: options.start.hba.replicationUser,
-      placeOf: options.addressOf,
+      addressOf: options.addressOf,
       credentials: () => credentials.current(),
     });
     this.clientAccess = new ClientAccessManager(options, lifecycle);
@@ -153,11 +153,11 @@ export class LocalPostgres implements PostgresPort {
   async inspect(): Promise<StartupInspection> {
     const { dataDir, user } = this.options.start;
     await finishSwap(dataDir, user);
-    const found = await findRunning(this.options);
-    if (found === null) await fence({ dataDir });
+    const runningInstance = await findRunning(this.options);
+    if (runningInstance === null) await fence({ dataDir });
     const present = await hasDataOrIsEmpty(dataDir);
-    this.found = found;
-    if (found !== null)
+    this.runningInstance = runningInstance;
+    if (runningInstance !== null)
       this.fencing = new Promise((resolve) => {
         this.decided = resolve;
       });
@@ -167,7 +167,7 @@ export class LocalPostgres implements PostgresPort {
       present,
       previousDataKept: existsSync(this.rejoining.paths.oldDir),
       rewindIncomplete: await isRewindIncomplete(dataDir),
-      running: found?.facts ?? null,
+      running: runningInstance?.facts ?? null,
     };
   }
 
@@ -181,14 +181,14 @@ export class LocalPostgres implements PostgresPort {
 
   /** Reattaches to the running server, as decided by the core. */
   private adopt(followers: readonly NodeIdentity[]): void {
-    const { found } = this;
-    this.found = null;
-    if (found !== null) {
-      const { instance, facts } = found;
+    const { runningInstance } = this;
+    this.runningInstance = null;
+    if (runningInstance !== null) {
+      const { instance, facts } = runningInstance;
       this.clientAccess.adopt(facts.clientAccess);
       this.leading.adopt(facts, followers);
       this.following.adopt(facts.as);
-      this.lifecycle.adopt(found);
+      this.lifecycle.adopt(runningInstance);
       this.syncStandbyNames.selfAck.update(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
       this.serialized(() => this.clientAccess.refreshHba()).catch((error: unknown) =>
         this.options.warn("could not apply the changes to postgres.hba", error),
@@ -202,12 +202,12 @@ export class LocalPostgres implements PostgresPort {
    * any other action, and before the previous sidecar's watchdog, which guards the server until then, is stopped.
    */
   async fenceUnlessReattached(): Promise<void> {
-    const { found } = this;
-    this.found = null;
+    const { runningInstance } = this;
+    this.runningInstance = null;
     try {
-      if (found === null) return;
+      if (runningInstance === null) return;
       await fence({ dataDir: this.options.start.dataDir });
-      await found.instance.detach();
+      await runningInstance.instance.detach();
     } finally {
       this.decided();
     }
@@ -226,7 +226,7 @@ export class LocalPostgres implements PostgresPort {
     await Promise.allSettled([
       this.backlog.stop(),
       this.lifecycle.detach(),
-      this.found?.instance.detach(),
+      this.runningInstance?.instance.detach(),
       this.rejoining.stop(),
     ]);
   }

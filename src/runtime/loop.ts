@@ -305,7 +305,9 @@ export function earlyOperation(persist: Durable, effects: readonly Effect[]): Po
   const operations = effects.filter((effect) => effect.kind === "postgres");
   const fences = operations.some(({ action }) => action.kind === "emergency_fence");
   if (fences || persist.adopting != null) return undefined;
-  return operations.find(({ action }) => action.kind === "revoke" || (action.kind === "promote" && !action.founding));
+  return operations.find(
+    ({ action }) => action.kind === "revoke" || (action.kind === "promote" && !action.bootstrapping),
+  );
 }
 
 /**

@@ -65,5 +65,5 @@ export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boole
 /** Returns the initial on-disk state for a server that the sidecar does not manage yet. */
 export async function inspectUnmanaged(adopted: AdoptedPostgres, isUnknownData: boolean): Promise<StartupInspection> {
   const common = { present: true, previousDataKept: false, running: null };
-  return isUnknownData ? { ...common, unadopted: await adopted.inspectInitial() } : common;
+  return isUnknownData ? { ...common, unmanaged: await adopted.inspectInitial() } : common;
 }

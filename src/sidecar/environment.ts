@@ -61,13 +61,13 @@ export async function openEnvironment(
         knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
         reportProblems,
       );
-  const { durable, persist, place } = await openState(config, node, stateDir, reserve);
+  const { durable, persist, place: location } = await openState(config, node, stateDir, reserve);
   // An interrupted bootstrap leaves a data directory, and is repeated.
   const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.founding > 0n || !durable.hadData;
   const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};
   const credentials = await reserve.retryOnDiskFull(() => CredentialFile.open(stateDir, configuredPasswords(node)));
   const otherName = await findDataUnderOtherName(config, node, durable);
-  const nodeState = { durable, persist, credentials, otherName, place, locale, sidecarStart: newIdentity() };
+  const nodeState = { durable, persist, credentials, otherName, place: location, locale, sidecarStart: newIdentity() };
   return { reserve, stateDir, dataDir, lock, user, programs, ...nodeState };
 }
 

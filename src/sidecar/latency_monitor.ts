@@ -28,7 +28,7 @@ export class LatencyMonitor {
 
   constructor(
     private readonly detectMs: number,
-    private readonly report: (troubles: readonly Problem[]) => void,
+    private readonly report: (problems: readonly Problem[]) => void,
   ) {}
 
   record(what: DelayKind, ms: number, nowMs: number): void {

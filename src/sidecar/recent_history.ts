@@ -32,7 +32,7 @@ const TERMS_RETENTION_MS = 86_400_000;
 const TERMS_MAX = 300;
 
 export class RecentHistory {
-  private sights: readonly StatusSample[] = [];
+  private samples: readonly StatusSample[] = [];
   private terms: readonly Term[] = [];
   private statusKey = "";
   private changedMs = Number.NEGATIVE_INFINITY;
@@ -51,7 +51,7 @@ export class RecentHistory {
   }
 
   current() {
-    return { nowMs: this.options.nowMs(), samples: this.sights, terms: this.terms };
+    return { nowMs: this.options.nowMs(), samples: this.samples, terms: this.terms };
   }
 
   poll(): void {
@@ -61,11 +61,11 @@ export class RecentHistory {
     const hasChanged = statusKey !== this.statusKey;
     if (hasChanged) this.changedMs = nowMs;
     this.statusKey = statusKey;
-    const lastMs = this.sights.at(-1)?.at_ms ?? Number.NEGATIVE_INFINITY;
+    const lastMs = this.samples.at(-1)?.at_ms ?? Number.NEGATIVE_INFINITY;
     if (!hasChanged && Math.abs(nowMs - lastMs) < SAMPLE_INTERVAL_MS) return;
     const status = this.options.snapshot();
     if (status === null) return;
-    this.sights = appendSample(this.sights, takeStatusSample(status, nowMs));
+    this.samples = appendSample(this.samples, takeStatusSample(status, nowMs));
     const isRecent = nowMs - this.changedMs < ELECTION_DETAILS_DELAY_MS;
     if (isRecent || Math.abs(nowMs - this.termsFetchedMs) >= TERMS_REFRESH_MS) void this.fetchTerms(nowMs);
   }

@@ -51,10 +51,10 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
     );
   const read = await file.read();
   if (read.kind === "refused") throw new StartRefused(read.refusal.message, read.refusal.code);
-  const place = await directoryIdentity(directory);
+  const location = await directoryIdentity(directory);
   const stored = read.kind === "ok" ? read.value : initialDurable(cluster, node.id, newIdentity());
   const acceptsLocation = existsSync(onlyCopyMarker) || stored.place === undefined || !stored.hadData;
-  const durable = { ...stored, cluster, ...(acceptsLocation && place !== undefined ? { place } : {}) };
+  const durable = { ...stored, cluster, ...(acceptsLocation && location !== undefined ? { place: location } : {}) };
   if (read.kind !== "ok" || durable.place !== stored.place || stored.cluster !== cluster) await write(durable);
   // An operator's marker file applies only once.
   for (const marker of [onlyCopyMarker, join(directory, RENAMED_MARKER)].filter((path) => existsSync(path))) {
@@ -67,7 +67,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
       (error: unknown) => done(error instanceof Error ? error : new Error(String(error))),
     );
   };
-  return { durable, persist, place };
+  return { durable, persist, place: location };
 }
 
 /** Resolves the PostgreSQL data directory of this node. */

@@ -32,15 +32,15 @@ export async function createWitnessNode({ config, node, environment, link, log }
     lowestCopy: () => (link.loop === null ? null : lowestDataNodeLsn(link.loop.state)),
     streamingCopies: () => (link.loop === null ? [] : streamingDataNodeLsns(link.loop.state)),
     keepBytes: node.rejoin.keep_wal_kb * 1024,
-    holdRoom: () => environment.reserve.hold(),
+    reserveDiskSpace: () => environment.reserve.hold(),
     report: (report) => {
       if (report.kind === "observed") link.observedMs = link.clock.nowMs();
       link.loop?.deliver({ kind: "postgres", report });
     },
-    troubles: link.problems.report,
+    reportProblems: link.problems.report,
     warn: (text, err) => log.logger.warn({ err }, text),
   });
-  const found = await witness.inspect().catch((error: unknown) => {
+  const stored = await witness.inspect().catch((error: unknown) => {
     if (hasCode(error, "EADDRINUSE"))
       throw new StartRefused(
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
@@ -59,7 +59,7 @@ export async function createWitnessNode({ config, node, environment, link, log }
   });
   return {
     port: witness,
-    onDisk: { ...found, running: null },
+    onDisk: { ...stored, running: null },
     times: {
       fetch: () => Promise.reject(new Error("a witness has no PostgreSQL server")),
       startedUnixSeconds: () => null,

@@ -35,11 +35,11 @@ export async function inspectHost(dirs: readonly string[]): Promise<HostInfo> {
   };
 }
 
-async function inspectDisk(folder: string): Promise<Disk> {
+async function inspectDisk(directory: string): Promise<Disk> {
   try {
-    const { bavail, bsize, blocks } = await statfs(folder);
-    return { folder, total_bytes: blocks * bsize, free_bytes: bavail * bsize };
+    const { bavail, bsize, blocks } = await statfs(directory);
+    return { folder: directory, total_bytes: blocks * bsize, free_bytes: bavail * bsize };
   } catch {
-    return { folder, total_bytes: null, free_bytes: null };
+    return { folder: directory, total_bytes: null, free_bytes: null };
   }
 }

@@ -32,7 +32,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
     await removeClusterDir(paths);
     throw error;
   }
-  const pooler = checked.bouncer === null ? null : { program: checked.bouncer, port: poolerPort };
+  const pooler = checked.bouncer === null ? null : { binary: checked.bouncer, port: poolerPort };
   const cluster = new RunningCluster({ home: paths, plan, port, pooler, supervisor, signal: options.signal });
   const progress = reportStartupProgress(checked.nodes, paths.dir, options.tell);
   try {

@@ -18,9 +18,9 @@ const SOCKET_PATH_MAX = 107;
 /** The argument passed to the pooler's child process. */
 export interface PoolerTask {
   /** Path of the PgBouncer binary. */
-  readonly program: string;
+  readonly binary: string;
   /** Directory for PgBouncer's socket and files. */
-  readonly folder: string;
+  readonly directory: string;
   readonly port: number;
   /** The cluster's quorate.yaml. */
   readonly config: string;
@@ -33,8 +33,8 @@ export interface PoolerTask {
 }
 
 /** @throws if PgBouncer is not installed. */
-export function findBouncer(found = findBinary("pgbouncer")): string {
-  if (found !== null) return found;
+export function findBouncer(binary = findBinary("pgbouncer")): string {
+  if (binary !== null) return binary;
   throw new Error(
     "could not start the pooler: PgBouncer is not installed. Hint: install the `pgbouncer` package, or remove " +
       "`pooler: true`.",
@@ -42,18 +42,18 @@ export function findBouncer(found = findBinary("pgbouncer")): string {
 }
 
 /** Starts PgBouncer and its agent without waiting for them. They are stopped with the rest of the cluster. */
-export async function startPooler(paths: ClusterPaths, program: string, port: number): Promise<void> {
-  const folder = join(paths.dir, POOLER);
-  if (join(folder, `.s.PGSQL.${port}`).length > SOCKET_PATH_MAX)
+export async function startPooler(paths: ClusterPaths, binary: string, port: number): Promise<void> {
+  const directory = join(paths.dir, POOLER);
+  if (join(directory, `.s.PGSQL.${port}`).length > SOCKET_PATH_MAX)
     throw new Error(
-      `could not start the pooler: path ${folder} is too long for a Unix-domain socket. Hint: set TMPDIR to a ` +
+      `could not start the pooler: path ${directory} is too long for a Unix-domain socket. Hint: set TMPDIR to a ` +
         "shorter path.",
     );
   const { uid, gid } = await chooseOsUser({});
-  await mkdir(folder, { mode: 0o700 });
-  const handle = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  await mkdir(directory, { mode: 0o700 });
+  const handle = await open(directory, constants.O_DIRECTORY | constants.O_NOFOLLOW);
   await handle.chown(uid, gid).finally(() => handle.close());
-  const task: PoolerTask = { program, folder, port, config: paths.config, uid, gid };
+  const task: PoolerTask = { binary, directory, port, config: paths.config, uid, gid };
   const log = openSync(logFile(paths, POOLER), "a");
   try {
     const child = spawn(process.execPath, [builtScriptPath("pooler_main"), JSON.stringify(task)], {

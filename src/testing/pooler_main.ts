@@ -14,7 +14,7 @@ import { POOLER, type PoolerTask } from "./pooler.js";
 
 const HOLD_MS = 60_000;
 
-const { program, folder, port, config: file, uid, gid } = JSON.parse(process.argv[2] ?? "") as PoolerTask;
+const { binary, directory, port, config: file, uid, gid } = JSON.parse(process.argv[2] ?? "") as PoolerTask;
 const logLine = (text: string): void => void process.stderr.write(`${text}\n`);
 
 const loaded = await loadConfig({ file, env: {}, secrets: "skip" });
@@ -27,21 +27,24 @@ if (process.geteuid?.() === 0) {
 }
 
 const files = {
-  "pgbouncer.ini": bouncerConfig({ directory: folder, port }, "scram-sha-256"),
+  "pgbouncer.ini": bouncerConfig({ directory, port }, "scram-sha-256"),
   users: `"postgres" "${password}"\n`,
   "quorate.ini": "",
 };
-for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text, { mode: 0o600 });
-spawn(program, ["-q", join(folder, "pgbouncer.ini")], { cwd: folder, stdio: "inherit" }).on("exit", (code, signal) => {
-  logLine(`PgBouncer exited: ${signal ?? `exit code ${code}`}`);
-  process.exit(1);
-});
+for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text, { mode: 0o600 });
+spawn(binary, ["-q", join(directory, "pgbouncer.ini")], { cwd: directory, stdio: "inherit" }).on(
+  "exit",
+  (code, signal) => {
+    logLine(`PgBouncer exited: ${signal ?? `exit code ${code}`}`);
+    process.exit(1);
+  },
+);
 new Agent({
   config: loaded.config,
   name: POOLER,
   tls: () => null,
-  console: { directory: folder, port },
-  file: hostsFile({ directory: folder }),
+  console: { directory, port },
+  file: hostsFile({ directory }),
   reads: [],
   holdMs: HOLD_MS,
   log: { info: logLine, warn: logLine },

@@ -28,7 +28,7 @@ export interface CertificateDirOptions {
 
 export interface IssuedCertificate {
   readonly identity: Identity;
-  readonly folder: string;
+  readonly directory: string;
   /** False if an existing certificate was kept. */
   readonly written: boolean;
   readonly notAfterMs: number;
@@ -62,7 +62,8 @@ export async function writeCertificateDir(options: CertificateDirOptions): Promi
   if (existing === null) await writePair(paths, authority, "wx");
   const members: IssuedCertificate[] = [];
   for (const member of options.members) members.push(await writeMember(options, authority, member));
-  for (const written of new Set([...members.map(({ folder }) => dirname(folder)), dir])) await syncDirectory(written);
+  for (const written of new Set([...members.map(({ directory }) => dirname(directory)), dir]))
+    await syncDirectory(written);
   if (created !== undefined) await syncDirectory(dirname(created));
   return { authority: { ...paths, written: existing === null, notAfterMs: expiryMs(authority) }, members };
 }
@@ -76,20 +77,20 @@ async function writeMember(
   authority: CertificatePair,
   { identity, hosts }: CertificateDirOptions["members"][number],
 ): Promise<IssuedCertificate> {
-  const folder = identityDir(dir, identity);
-  const paths = { cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
+  const directory = identityDir(dir, identity);
+  const paths = { cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
   const existing = await readPair(paths);
-  if (existing !== null && !renew) return { identity, folder, written: false, notAfterMs: expiryMs(existing) };
+  if (existing !== null && !renew) return { identity, directory, written: false, notAfterMs: expiryMs(existing) };
   const pair = await issue(authority, { cluster, identity, hosts, days, nowMs });
-  await mkdir(folder, { recursive: true, mode: DIRECTORY_MODE });
-  await replaceFile(join(folder, "ca.crt"), authority.cert, CERT_FILE_MODE);
+  await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE });
+  await replaceFile(join(directory, "ca.crt"), authority.cert, CERT_FILE_MODE);
   if (existing === null) await writePair(paths, pair, "wx");
   else {
     await replaceFile(paths.key, pair.key, KEY_FILE_MODE);
     await replaceFile(paths.cert, pair.cert, CERT_FILE_MODE);
   }
-  await syncDirectory(folder);
-  return { identity, folder, written: true, notAfterMs: expiryMs(pair) };
+  await syncDirectory(directory);
+  return { identity, directory, written: true, notAfterMs: expiryMs(pair) };
 }
 
 /**

@@ -41,8 +41,8 @@ export class DuplicateDetector {
   private check(): void {
     const settled = [...this.open.values()].filter((stream) => stream.settled);
     const duplicates = [...new Set(settled.map(({ node }) => node))].sort().flatMap((node) => {
-      const places = new Set(settled.filter((stream) => stream.node === node).map(({ address }) => address));
-      return places.size > 1 ? [{ node, places: [...places].sort() }] : [];
+      const addresses = new Set(settled.filter((stream) => stream.node === node).map(({ address }) => address));
+      return addresses.size > 1 ? [{ node, places: [...addresses].sort() }] : [];
     });
     const text = JSON.stringify(duplicates);
     if (text === this.lastReported) return;

@@ -24,8 +24,8 @@ export interface WitnessOptions {
   /** The most WAL to retain for a node that is down, unless there is plenty of free disk space. */
   readonly keepBytes: number;
   /** Reserves disk space for the state file. Called while space is available. */
-  readonly holdRoom: () => Promise<void>;
+  readonly reserveDiskSpace: () => Promise<void>;
   readonly report: (report: PostgresReport) => void;
-  readonly troubles: (source: string, problems: readonly Problem[]) => void;
+  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
 }

@@ -59,7 +59,7 @@ export class Receiver {
     const next =
       "free space on that disk or repair it, without deleting any of the witness's files; streaming resumes " +
       "automatically";
-    this.options.troubles("witness_disk", failed === null ? [] : [{ code: "witness_disk", text, next }]);
+    this.options.reportProblems("witness_disk", failed === null ? [] : [{ code: "witness_disk", text, next }]);
   }
 
   private async receive(): Promise<void> {

@@ -65,7 +65,7 @@ export class Retention {
       if (isReceiving && missingSegments > 0n)
         await wal.removeBefore(lowerLsn(wal.from + missingSegments * segment, removalLimit));
       this.reportFreeSpace(await free());
-      if (missingSegments <= 0n) await this.options.holdRoom();
+      if (missingSegments <= 0n) await this.options.reserveDiskSpace();
     } catch (error) {
       this.options.warn("could not remove old WAL on the witness", error);
     }
@@ -82,7 +82,7 @@ export class Retention {
       `only ${formatMegabytes(free)} free on the disk of ${this.options.dir}: the witness is removing its oldest ` +
       "WAL, so a node that is down may be unable to take over";
     const next = "free space on that disk without deleting any of the witness's files";
-    this.options.troubles("witness_room", isLow ? [{ code: "witness_room", text, next }] : []);
+    this.options.reportProblems("witness_room", isLow ? [{ code: "witness_room", text, next }] : []);
   }
 }
 

@@ -11,7 +11,7 @@ import { STATUS } from "../http/fake_view.js";
 const NOW_MS = 60_000;
 
 interface SnapshotOptions {
-  readonly heardMsAgo?: number;
+  readonly lastContactMsAgo?: number;
   readonly rulesets?: readonly RulesetRecord[];
   readonly observers?: readonly string[];
   readonly rates?: ReplayMeter;
@@ -20,7 +20,7 @@ interface SnapshotOptions {
 /** Builds the snapshot of n1 from the statuses of its peers and its own rulesets. */
 function snapshotWith(
   reported: Readonly<Record<string, Partial<NodeStatus> | null>>,
-  { heardMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: SnapshotOptions = {},
+  { lastContactMsAgo = 0, rulesets = [], observers = [], rates = new ReplayMeter() }: SnapshotOptions = {},
 ) {
   const ids = ["n1", ...Object.keys(reported)];
   const config = {
@@ -43,24 +43,24 @@ function snapshotWith(
   const peers = Object.fromEntries(
     Object.entries(reported).map(([id, overrides]) => {
       const status = overrides === null ? null : { ...STATUS, node: id, ...overrides };
-      return [id, { id, status, connected: heardMsAgo === 0, lost: "it closed the connection" }];
+      return [id, { id, status, connected: lastContactMsAgo === 0, lost: "it closed the connection" }];
     }),
   ) as unknown as typeof state.volatile.peers;
-  const heardMs = Object.fromEntries(Object.keys(reported).map((id) => [id, NOW_MS - heardMsAgo]));
+  const lastContactMs = Object.fromEntries(Object.keys(reported).map((id) => [id, NOW_MS - lastContactMsAgo]));
   const postgres = { ...state.volatile.postgres, rulesets };
-  const places = ids.map((id) => ({ id, host: id, postgresPort: 1, labels: {}, dataDir: "data" }));
-  const observed = { ...state, volatile: { ...state.volatile, peers, lastContactMs: heardMs, postgres } };
-  return buildSnapshot(observed, { cluster: "shop", addresses: places, superuser: "postgres" }, rates);
+  const addresses = ids.map((id) => ({ id, host: id, postgresPort: 1, labels: {}, dataDir: "data" }));
+  const observed = { ...state, volatile: { ...state.volatile, peers, lastContactMs, postgres } };
+  return buildSnapshot(observed, { cluster: "shop", addresses, superuser: "postgres" }, rates);
 }
 
 /** Returns the `why_not` field that n1 reports for n2. */
 function whyNot(
   reported: Partial<NodeStatus>,
-  heardMsAgo = 0,
+  lastContactMsAgo = 0,
   rulesets: readonly RulesetRecord[] = [],
   observers: readonly string[] = [],
 ) {
-  return snapshotWith({ n2: reported }, { heardMsAgo, rulesets, observers }).nodes[1]?.why_not;
+  return snapshotWith({ n2: reported }, { lastContactMsAgo, rulesets, observers }).nodes[1]?.why_not;
 }
 
 test("each node has the version that it reports, 0.1.0 if it reports none, and null if it was never reachable", () => {
@@ -97,8 +97,8 @@ test("a configured observer is not reported as waiting for a join, and shows its
 test("a member that returns without its state reports the wipe, or the old data that it found", {
   tags: ["wording"],
 }, () => {
-  const cohort = ["n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
-  const ruleset = { policy: "majority", cohort } as const;
+  const members = ["n1", "n2"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: true }));
+  const ruleset = { policy: "majority", cohort: members } as const;
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }] as const;
   const wiped = { incarnation: "n2-b", whyNot: "it holds a Postgres that its state file does not know" };
   expect(whyNot({ ...wiped, whyNot: null }, 0, rulesets)).toMatch(/^node was wiped .* automatically readmitted it$/);
@@ -106,18 +106,18 @@ test("a member that returns without its state reports the wipe, or the old data 
   expect(whyNot({ ...wiped, whyNot: full }, 0, rulesets)).toMatch(
     new RegExp(`^node was wiped .* automatically readmitted it; current state: ${full}$`),
   );
-  const found = { systemIdentifier: "1", position: { timeline: 2n, lsn: 3n }, highestTimeline: 2n };
-  const unadopted = { ...found, running: false, primary: false, sample: null, compared: [], objections: [] };
-  expect(whyNot({ ...wiped, unadopted }, 0, rulesets)).toBe(wiped.whyNot);
+  const inspected = { systemIdentifier: "1", position: { timeline: 2n, lsn: 3n }, highestTimeline: 2n };
+  const unmanaged = { ...inspected, running: false, primary: false, sample: null, compared: [], objections: [] };
+  expect(whyNot({ ...wiped, unadopted: unmanaged }, 0, rulesets)).toBe(wiped.whyNot);
 });
 
 test("losing the leader is not tolerated while the standby is behind the WAL that the witness retains", () => {
   const member = (id: string) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n4" });
-  const cohort = [member("n2"), member("n3"), { ...member("n4"), witness: true as const }];
+  const members = [member("n2"), member("n3"), { ...member("n4"), witness: true as const }];
   const record: RulesetRecord = {
     number: { term: 2n, subterm: 0 },
     state: "proposed",
-    ruleset: { policy: "majority", cohort },
+    ruleset: { policy: "majority", cohort: members },
     writtenBy: "n2",
   };
   const reported = (id: string, flushLsn: bigint) => ({
@@ -140,8 +140,8 @@ test("losing the leader is not tolerated while the standby is behind the WAL tha
 });
 
 test("a witness that was never reachable is identified from the ruleset", () => {
-  const cohort = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n3" }));
-  const ruleset = { policy: "majority", cohort: cohort.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
+  const members = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-a`, labels: {}, eligible: id !== "n3" }));
+  const ruleset = { policy: "majority", cohort: members.map((m) => (m.id === "n3" ? { ...m, witness: true } : m)) };
   const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n1" }];
   const { nodes } = snapshotWith({ n2: {}, n3: null }, { rulesets: rulesets as readonly RulesetRecord[] });
   expect(nodes.map((node) => ["wal_from" in node, node.wal_from])).toEqual([
@@ -160,15 +160,15 @@ describe("replay lag and the expected failover time", () => {
 
   /** n2 leads n3 and n4. The snapshot is that of the observer n1. */
   function clusterSnapshot(change: Record<string, Partial<NodeStatus>>, rates = new ReplayMeter(), notEligible = "") {
-    const cohort = ["n2", "n3", "n4"].map((id) => ({
+    const members = ["n2", "n3", "n4"].map((id) => ({
       id,
       incarnation: `${id}-a`,
       labels: {},
       eligible: id !== notEligible,
     }));
-    const ruleset = { policy: "majority", cohort } as const;
+    const ruleset = { policy: "majority", cohort: members } as const;
     const rulesets = [{ number: { term: 2n, subterm: 0 }, state: "proposed", ruleset, writtenBy: "n2" }] as const;
-    const reported = cohort.map(({ id, incarnation }) => {
+    const reported = members.map(({ id, incarnation }) => {
       const role = id === "n2" ? {} : { role: "follower", established: false, streaming: true };
       return [id, { incarnation, term: 2n, leader: "n2", rulesets, ...role, ...change[id] }];
     });

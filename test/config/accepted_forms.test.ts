@@ -16,7 +16,7 @@ type Case = readonly [written: string, text: string, read: (config: ClusterConfi
 const hostOf = (config: ClusterConfig) => config.nodes[1]?.host;
 const portOf = (config: ClusterConfig) => config.nodes[1]?.port;
 const policyOf = (config: ClusterConfig) => config.policy;
-const founded = (config: ClusterConfig) => config.founded;
+const isBootstrapped = (config: ClusterConfig) => config.founded;
 const detect = (config: ClusterConfig) => config.timings.detect_ms;
 const rejoin = (config: ClusterConfig) => config.nodes[1]?.rejoin;
 const dataDir = (config: ClusterConfig) => config.nodes[1]?.data_dir;
@@ -41,11 +41,11 @@ const ACCEPTED: readonly Case[] = [
   ['policy: "at_least: 2"', policy('"at_least: 2"'), policyOf, { at_least: 2 }],
   ['policy: { at_least: "2" }', policy('{ at_least: "2" }'), policyOf, { at_least: 2 }],
   ["policy: Majority", policy("Majority"), policyOf, "majority"],
-  ["founded: Yes", withLines("founded: Yes"), founded, true],
-  ["founded: on", withLines("founded: on"), founded, true],
-  ['founded: "true"', withLines('founded: "true"'), founded, true],
-  ["founded: No", withLines("founded: No"), founded, false],
-  ["founded: OFF", withLines("founded: OFF"), founded, false],
+  ["founded: Yes", withLines("founded: Yes"), isBootstrapped, true],
+  ["founded: on", withLines("founded: on"), isBootstrapped, true],
+  ['founded: "true"', withLines('founded: "true"'), isBootstrapped, true],
+  ["founded: No", withLines("founded: No"), isBootstrapped, false],
+  ["founded: OFF", withLines("founded: OFF"), isBootstrapped, false],
   ['port: "7433"', withLines('port: "7433"'), portOf, 7433],
   ["port: 7_433", withLines("port: 7_433"), portOf, 7433],
   ["detect: 2 s", withLines("timings: { detect: 2 s }"), detect, 2000],

@@ -81,12 +81,12 @@ describe("docs/concepts/durability.md", () => {
         [...marks].map((mark, i) => ({ id: `${zone}${i + 1}`, holds: mark === "●" })),
       );
       const form = { at_least: "{ at_least: 2 }", zones: "{ zones: 2 }" }[preset] ?? preset;
-      const rules = rulesetOver(policyOf(form), nodes.map(({ id }) => id).join(" "));
+      const ruleset = rulesetOver(policyOf(form), nodes.map(({ id }) => id).join(" "));
       const holders = nodes.flatMap(({ id, holds }) => (holds ? [id] : []));
-      expect([preset, satisfied(rules, "a1", new Set(holders))]).toEqual([preset, true]);
+      expect([preset, satisfied(ruleset, "a1", new Set(holders))]).toEqual([preset, true]);
       for (const id of holders.filter((holder) => holder !== "a1")) {
         const fewer = new Set(holders.filter((other) => other !== id));
-        expect([preset, satisfied(rules, "a1", fewer)]).toEqual([preset, false]);
+        expect([preset, satisfied(ruleset, "a1", fewer)]).toEqual([preset, false]);
       }
     }
   });
@@ -107,9 +107,9 @@ describe("known systems as special cases", () => {
     ["Vitess, `semi_sync`", "a1 a2 b1 b2", "a1 a2", "a1", "a1 a2 b1", "a1 b1"],
     ["Vitess, `cross_cell`", "a1 a2 b1 b2", "a1 b1", "a1 a2", "a1 b1 b2", "a1 b1"],
   ])("%s", (system, nodes, commit, noCommit, elect, noElect) => {
-    const rules = rulesetOver(policyOf(SYSTEMS.get(system) ?? ""), nodes);
+    const ruleset = rulesetOver(policyOf(SYSTEMS.get(system) ?? ""), nodes);
     const set = (ids: string) => new Set(ids.split(" "));
-    expect([commit, noCommit].map((ids) => satisfied(rules, "a1", set(ids)))).toEqual([true, false]);
-    expect([elect, noElect].map((ids) => suffices([rules], set(ids), "a1"))).toEqual([true, false]);
+    expect([commit, noCommit].map((ids) => satisfied(ruleset, "a1", set(ids)))).toEqual([true, false]);
+    expect([elect, noElect].map((ids) => suffices([ruleset], set(ids), "a1"))).toEqual([true, false]);
   });
 });

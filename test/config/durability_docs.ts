@@ -17,23 +17,23 @@ export const HEAD = [
 
 /** The first letter of a node's name is its zone. */
 export function rulesetOver(policy: Policy, nodes: string) {
-  const cohort = nodes.split(" ").map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
-  return { policy, cohort };
+  const members = nodes.split(" ").map((id) => ({ ...member(id), labels: { zone: id.charAt(0) } }));
+  return { policy, cohort: members };
 }
 
 export function survivalRow(policy: Policy, nodes: string): string[] {
-  const rules = rulesetOver(policy, nodes);
-  const enforced = enforcementFor([rules], "a1");
+  const ruleset = rulesetOver(policy, nodes);
+  const enforced = enforcementFor([ruleset], "a1");
   if (!enforced.ok) throw new Error(enforced.reason);
   const { need, followers } = enforced.rule;
-  const losses = failureScenarios(rules);
+  const losses = failureScenarios(ruleset);
   const nodeLosses = losses.filter(({ label }) => label === undefined);
   const zones = losses.filter(({ label }) => label !== undefined);
   const inDifferentZones = ({ lost: [a = "", b = ""] }: FailureScenario) => b !== "" && a.charAt(0) !== b.charAt(0);
   const single = nodeLosses.filter(({ lost }) => lost.length === 1);
   return [
     nodes,
-    String(faultToleranceOf(rules).copies),
+    String(faultToleranceOf(ruleset).copies),
     `ANY ${need} (${followers.join(", ")})`,
     // With one node per zone, losing a zone is the same as losing a node.
     ...[single, zones.length === 0 ? single : zones, nodeLosses.filter(inDifferentZones)].map(outcomeOf),

@@ -189,16 +189,16 @@ export class ContainerCluster {
   }
 
   async #container(id: string): Promise<Container> {
-    const found = (await this.#containers()).find(({ Labels }) => Labels["com.docker.compose.service"] === id);
-    if (found === undefined) throw new Error(`${id} has no container`);
-    return this.client.container.getById(found.Id);
+    const matching = (await this.#containers()).find(({ Labels }) => Labels["com.docker.compose.service"] === id);
+    if (matching === undefined) throw new Error(`${id} has no container`);
+    return this.client.container.getById(matching.Id);
   }
 
   /** The containers of the nodes only. */
   async #containers(...status: readonly string[]) {
     const filters = { label: [`com.docker.compose.project=${this.#project}`], status: [...status] };
-    const found = await this.client.container.dockerode.listContainers({ all: true, filters });
-    return found.filter(({ Labels }) => IDS.includes(Labels["com.docker.compose.service"] ?? ""));
+    const matching = await this.client.container.dockerode.listContainers({ all: true, filters });
+    return matching.filter(({ Labels }) => IDS.includes(Labels["com.docker.compose.service"] ?? ""));
   }
 
   #network() {

@@ -3,8 +3,8 @@ import { promisify } from "node:util";
 
 const DEADLINE_MS = 30_000;
 
-function succeeds(program: string, ...args: string[]): Promise<boolean> {
-  return promisify(execFile)(program, args, { timeout: DEADLINE_MS }).then(
+function succeeds(binary: string, ...args: string[]): Promise<boolean> {
+  return promisify(execFile)(binary, args, { timeout: DEADLINE_MS }).then(
     () => true,
     () => false,
   );

@@ -11,7 +11,7 @@ import {
   benchHttpShape,
   benchIdlePairsShape,
   benchIdleShape,
-  benchMoveShape,
+  benchMigrationShape,
   benchPeersShape,
   benchScaleShape,
 } from "../../bench/json_schemas.js";
@@ -226,7 +226,7 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
   ["bench failover", benchFailoverShape, FAILOVER],
   [
     "bench move",
-    benchMoveShape,
+    benchMigrationShape,
     {
       ...BENCH,
       bench: "move",

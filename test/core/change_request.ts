@@ -6,7 +6,7 @@ import type { State } from "../../src/core/state/state.js";
 /** The target of a ruleset change. Null fields stay unchanged. */
 export interface RulesetTarget {
   readonly policy: Policy | null;
-  readonly cohort: readonly TargetMember[] | null;
+  readonly targetMembers: readonly TargetMember[] | null;
 }
 
 export interface TargetMember extends MemberUpdate {
@@ -23,7 +23,7 @@ export function reportedRuleset({ volatile }: State): Ruleset | undefined {
 /** Builds the request that an operator would send, given the current ruleset in `quorate status`. */
 export function buildChangeRequest(
   current: Ruleset | undefined,
-  { policy, cohort }: RulesetTarget,
+  { policy, targetMembers: cohort }: RulesetTarget,
 ): Omit<RulesetChangeRequest, "waitMs" | "cause"> {
   const present = current?.cohort.map(({ id }) => id) ?? [];
   const targetMembers = cohort ?? [];

@@ -6,21 +6,21 @@ export function satisfiesPolicy(
   policy: Policy,
   leader: Member,
   acked: readonly Member[],
-  cohort: readonly Member[],
+  members: readonly Member[],
 ): boolean {
   if (typeof policy === "object" && "leaders" in policy) {
     const own = Object.entries(policy.leaders).find(([id]) => id === leader.id);
-    return own !== undefined && satisfiesPolicy(own[1], leader, acked, cohort);
+    return own !== undefined && satisfiesPolicy(own[1], leader, acked, members);
   }
-  return ackFraction(policy, leader, acked, cohort) >= 1;
+  return ackFraction(policy, leader, acked, members) >= 1;
 }
 
 /** The fraction of the required acks that is present; 1 or more satisfies the rule. */
-function ackFraction(rule: Rule, leader: Member, acked: readonly Member[], cohort: readonly Member[]): number {
-  if (rule === "majority") return acked.length / (Math.floor(cohort.length / 2) + 1);
-  if (rule === "all") return acked.length / cohort.length;
-  if ("all" in rule) return Math.min(1, ...rule.all.map((part) => ackFraction(part, leader, acked, cohort)));
-  if ("any" in rule) return Math.max(0, ...rule.any.map((part) => ackFraction(part, leader, acked, cohort)));
+function ackFraction(rule: Rule, leader: Member, acked: readonly Member[], members: readonly Member[]): number {
+  if (rule === "majority") return acked.length / (Math.floor(members.length / 2) + 1);
+  if (rule === "all") return acked.length / members.length;
+  if ("all" in rule) return Math.min(1, ...rule.all.map((part) => ackFraction(part, leader, acked, members)));
+  if ("any" in rule) return Math.max(0, ...rule.any.map((part) => ackFraction(part, leader, acked, members)));
   if (rule.at_least <= 0) return 1;
   if ("weight" in rule)
     return acked.reduce((sum, { id }) => sum + (new Map(Object.entries(rule.weight)).get(id) ?? 0), 0) / rule.at_least;

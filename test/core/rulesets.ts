@@ -8,10 +8,10 @@ export function everyRuleset(size: number, eligibilities: "all" | "mixed" = "mix
   const policies: Policy[] = ["majority"];
   for (let copies = 1; copies <= size; copies++) policies.push({ at_least: copies });
   const masks = eligibilities === "all" ? [2 ** size - 1] : Array.from({ length: 2 ** size }, (_, mask) => mask);
-  return policies.flatMap((policy) => masks.map((mask) => ({ policy, cohort: cohort(size, mask, first) })));
+  return policies.flatMap((policy) => masks.map((mask) => ({ policy, cohort: members(size, mask, first) })));
 }
 
-function cohort(size: number, eligible: number, first: number): Member[] {
+function members(size: number, eligible: number, first: number): Member[] {
   return Array.from({ length: size }, (_, i) => member(`n${first + i}`, (eligible & (1 << i)) !== 0));
 }
 
@@ -51,10 +51,14 @@ function policyOver(members: readonly string[], copies: number, draws: Iterator<
 }
 
 /** Oracle: whether the acks of these nodes satisfy the policy. */
-export function hasEnoughAcks({ policy, cohort }: Ruleset, holders: readonly string[], leader: string): boolean {
-  const leaderMember = cohort.find((m) => m.id === leader);
-  const held = cohort.filter((m) => holders.includes(m.id));
-  return leaderMember !== undefined && satisfiesPolicy(policy, leaderMember, held, cohort);
+export function hasEnoughAcks(
+  { policy, cohort: members }: Ruleset,
+  holders: readonly string[],
+  leader: string,
+): boolean {
+  const leaderMember = members.find((m) => m.id === leader);
+  const held = members.filter((m) => holders.includes(m.id));
+  return leaderMember !== undefined && satisfiesPolicy(policy, leaderMember, held, members);
 }
 
 /** Oracle: whether the acks of these nodes satisfy the ruleset for this leader. */

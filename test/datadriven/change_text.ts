@@ -25,7 +25,7 @@ export function parseChange(text: string, now: Ruleset | undefined): RulesetChan
   const wait = rest.indexOf("wait");
   const targetMembers = cohort === undefined ? null : cohort.trim().split(/\s+/).map(memberFrom);
   return {
-    ...buildChangeRequest(now, { policy, cohort: targetMembers }),
+    ...buildChangeRequest(now, { policy, targetMembers }),
     waitMs: wait < 0 ? 0 : Number(rest[wait + 1]),
     cause: "the script asks",
   };

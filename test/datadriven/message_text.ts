@@ -34,7 +34,7 @@ export function answerText(result: RecruitResult | PromoteResult | CatchUpResult
 export function actionText(action: PostgresAction): string {
   switch (action.kind) {
     case "promote":
-      return `promote ${action.term}${action.founding ? " bootstrap" : ""} with ${action.syncStandbyNames}`;
+      return `promote ${action.term}${action.bootstrapping ? " bootstrap" : ""} with ${action.syncStandbyNames}`;
     case "write_record":
       return `write ${action.record.state} (${action.record.number.term}, ${action.record.number.subterm})`;
     case "clone":
@@ -46,7 +46,7 @@ export function actionText(action: PostgresAction): string {
     case "catch_up":
       return `catch up from ${action.source} to ${formatPosition(action.position)}`;
     case "revoke":
-      return action.afresh ? "revoke with restart" : "revoke";
+      return action.restartFirst ? "revoke with restart" : "revoke";
     case "set_door":
       return action.open ? "open client access" : "close client access";
     case "set_names":

@@ -319,7 +319,7 @@ export class PostgresModel {
 
   private revoke(
     op: number,
-    { afresh, acceptsUnreplayed }: Extract<PostgresAction, { kind: "revoke" }>,
+    { restartFirst, acceptsUnreplayed }: Extract<PostgresAction, { kind: "revoke" }>,
   ): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
     if (this.rewindInterrupted)
@@ -331,10 +331,14 @@ export class PostgresModel {
     }
     this.wasAdopted ||= this.foreign !== null;
     this.foreign = null;
-    if (this.primary !== null || !this.running || (afresh && (this.partialEntry ?? this.emptyTimeline) !== null)) {
+    if (
+      this.primary !== null ||
+      !this.running ||
+      (restartFirst && (this.partialEntry ?? this.emptyTimeline) !== null)
+    ) {
       this.stop();
       this.emptyTimeline = null;
-      if (afresh && !this.keepsPartialEntry) this.partialEntry = null;
+      if (restartFirst && !this.keepsPartialEntry) this.partialEntry = null;
     } else this.receiver = null;
     this.running = true;
     if (acceptsUnreplayed !== true) this.replayed = null;
@@ -392,7 +396,7 @@ export class PostgresModel {
   }
 
   private promote(op: number, action: Extract<PostgresAction, { kind: "promote" }>): PostgresReport {
-    if (action.founding && isEmptyPosition(action.position)) {
+    if (action.bootstrapping && isEmptyPosition(action.position)) {
       if (this.wasAdopted)
         return { kind: "failed", op, reason: "VIOLATION: initdb over adopted data", data: "present" };
       this.wipe();

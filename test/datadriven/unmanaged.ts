@@ -8,13 +8,13 @@ import type { World } from "./world.js";
 export function unmanagedReport(
   postgres: PostgresModel,
   compared: UnmanagedPostgres["compared"] = [],
-): Pick<StartupData, "unadopted"> {
+): Pick<StartupData, "unmanaged"> {
   const { foreign, position, system } = postgres;
   if (foreign === null) return {};
   const { lsn, timeline } = position;
   const digest = `${postgres.id}-${lsn}`;
   return {
-    unadopted: {
+    unmanaged: {
       ...foreign,
       systemIdentifier: system ?? "?",
       position,
@@ -33,15 +33,15 @@ export function inspectUnmanaged(world: World): void {
   for (const { postgres, loop } of machines) {
     if (postgres.foreign === null || loop === null) continue;
     const compared = machines.flatMap(({ id, postgres: other }) => {
-      const sample = unmanagedReport(other).unadopted?.sample;
+      const sample = unmanagedReport(other).unmanaged?.sample;
       if (sample == null || !postgres.foreign?.primary) return [];
       const result = other.log.every((entry, i) => postgres.log[i] === entry)
         ? ("same" as const)
         : ("differs" as const);
       return [{ node: id, digest: sample.digest, result }];
     });
-    const { unadopted } = unmanagedReport(postgres, compared);
-    if (unadopted !== undefined) loop.deliver({ kind: "postgres", report: { kind: "unmanaged_observed", unadopted } });
+    const { unmanaged } = unmanagedReport(postgres, compared);
+    if (unmanaged !== undefined) loop.deliver({ kind: "postgres", report: { kind: "unmanaged_observed", unmanaged } });
   }
   world.settle();
 }

@@ -50,12 +50,12 @@ describe("leader timeline", () => {
 
 describe("replication lag chart", () => {
   test("shows each node, and the periods without data", () => {
-    const sights = [
+    const samples = [
       sampleAt(1, "n1", { n1: 0, n2: 5_000_000 }),
       sampleAt(1.1, "n1", { n1: 0, n2: null }),
       sampleAt(1.2, "n1", { n1: 0, n2: 900 }),
     ];
-    const svg = drawLag(sights, ["n1", "n2", "constructor"], SPAN);
+    const svg = drawLag(samples, ["n1", "n2", "constructor"], SPAN);
     expectWellFormed(svg);
     expect(svg).toMatch(/n1: 0 B[^;]*; n2: 900 B[^;]*4\.8 MB[^;]*; constructor: /);
     expect(svg.match(/class="lag"/g)).toHaveLength(3);

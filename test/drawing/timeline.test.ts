@@ -20,33 +20,33 @@ test("the cause of a requested term keeps the format that released versions stor
 });
 
 test("a sample without a leader ends the last recorded term", () => {
-  const sights = [sampleAt(300, "n1"), sampleAt(310, null), sampleAt(320, null)];
-  const past = buildTimeline({ span: SPAN, terms: [term(1, "n1", 10)], samples: sights });
+  const samples = [sampleAt(300, "n1"), sampleAt(310, null), sampleAt(320, null)];
+  const past = buildTimeline({ span: SPAN, terms: [term(1, "n1", 10)], samples });
   expect(past.leaderPeriods).toMatchObject([{ leader: "n1", toMs: at(310) }]);
   expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(360), reason: "no_leader" }]);
 });
 
 test("a leader that is not in the history yet is taken from the samples", () => {
-  const sights = [sampleAt(300, "n1"), sampleAt(310, null), sampleAt(311, "n2"), sampleAt(312, "n2")];
-  const past = buildTimeline({ span: SPAN, terms: [term(1, "n1", 10)], samples: sights });
+  const samples = [sampleAt(300, "n1"), sampleAt(310, null), sampleAt(311, "n2"), sampleAt(312, "n2")];
+  const past = buildTimeline({ span: SPAN, terms: [term(1, "n1", 10)], samples });
   expect(past.leaderPeriods.map(({ leader, fromMs, toMs }) => [leader, fromMs, toMs]).slice(1)).toEqual([
     ["n2", at(311), at(360)],
   ]);
   expect(past.outages).toEqual([{ fromMs: at(310), toMs: at(311), reason: "no_leader" }]);
-  expect(buildTimeline({ span: SPAN, terms: [], samples: sights }).leaderPeriods.map(({ leader }) => leader)).toEqual([
+  expect(buildTimeline({ span: SPAN, terms: [], samples }).leaderPeriods.map(({ leader }) => leader)).toEqual([
     "n1",
     "n2",
   ]);
 });
 
 test("commits that are blocked under a leader count as a separate outage", () => {
-  const sights = [
+  const samples = [
     sampleAt(1, "n1", {}, true),
     sampleAt(1.2, "n1", {}, true),
     sampleAt(1.4, "n1"),
     sampleAt(50, "n1", {}, true),
   ];
-  const past = buildTimeline({ span: SPAN, terms: [term(1, "n1", 0)], samples: sights });
+  const past = buildTimeline({ span: SPAN, terms: [term(1, "n1", 0)], samples });
   expect(past.outages).toEqual([
     { fromMs: at(1), toMs: at(1.4), reason: "commits_blocked" },
     // There is no later sample.
@@ -63,6 +63,6 @@ test.each([
   ["seen from a witness", [], [sampleAt(57, "n1")], 57],
   ["without any data", [], [], 59],
   ["older than a day", [term(7, "n1", -2000)], [sampleAt(50, "n1")], 60 - 1440],
-])("the time axis fits a cluster %s", (_name, terms, sights, fromMinute) => {
-  expect(recentSpan(at(60), 86_400_000, earliestMs(terms, sights))).toEqual({ fromMs: at(fromMinute), toMs: at(60) });
+])("the time axis fits a cluster %s", (_name, terms, samples, fromMinute) => {
+  expect(recentSpan(at(60), 86_400_000, earliestMs(terms, samples))).toEqual({ fromMs: at(fromMinute), toMs: at(60) });
 });

@@ -11,11 +11,12 @@ export function blocks(page: string, heading: string, language: string): readonl
   const [, ...after] = text.split(new RegExp(`^#+ ${heading}$`, "m"));
   const section = (after[0] ?? "").split(/^#{2,} /m)[0] ?? "";
   // A block inside a numbered step is indented.
-  const found = [...section.matchAll(new RegExp(`^( *)\`\`\`${language}\n([\\s\\S]*?)^\\1\`\`\`$`, "gm"))].map(
+  const codeBlocks = [...section.matchAll(new RegExp(`^( *)\`\`\`${language}\n([\\s\\S]*?)^\\1\`\`\`$`, "gm"))].map(
     ([, indent = "", inner = ""]) => inner.replaceAll(new RegExp(`^${indent}`, "gm"), ""),
   );
-  if (found.length === 0) throw new Error(`${page} has no ${language} block under "${heading}", which test/hosts runs`);
-  return found;
+  if (codeBlocks.length === 0)
+    throw new Error(`${page} has no ${language} block under "${heading}", which test/hosts runs`);
+  return codeBlocks;
 }
 
 export function block(page: string, heading: string, language: string): string {

@@ -72,7 +72,7 @@ async function waitForWrites(ledger: Ledger): Promise<void> {
 }
 
 /** Compares all nodes with the ledger until they agree. At the deadline, returns the last result. */
-async function verdict(cluster: HostCluster, ledger: Ledger): Promise<VerificationResult> {
+async function verifyClusterRows(cluster: HostCluster, ledger: Ledger): Promise<VerificationResult> {
   const deadline = performance.now() + CAUGHT_UP_MS;
   for (;;) {
     const read = await Promise.all(
@@ -115,7 +115,7 @@ async function runScenarios(engine: Engine, ledger: Ledger): Promise<Verificatio
   } finally {
     await writer.stop();
   }
-  return verdict(cluster, ledger);
+  return verifyClusterRows(cluster, ledger);
 }
 
 await docker("version");

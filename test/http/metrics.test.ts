@@ -16,8 +16,8 @@ const FACTS: PatroniMetricsInput = {
 };
 
 /** Returns the values by metric name, including only the labels that are not common to all metrics. */
-async function gauges(look: View | ViewResult): Promise<Record<string, number>> {
-  const observed: ViewResult = "kind" in look ? look : { kind: "current", view: look };
+async function gauges(viewOrResult: View | ViewResult): Promise<Record<string, number>> {
+  const observed: ViewResult = "kind" in viewOrResult ? viewOrResult : { kind: "current", view: viewOrResult };
   return valuesOf(await renderGauges(observed, FIGURES, OPTIONS));
 }
 

@@ -12,10 +12,10 @@ const STUCK: ViewResult = { kind: "stuck", reason: "the disk <b>hangs</b>" };
 const BROWSER = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
 function get(url: string, view: View | ViewResult, accept?: string) {
-  const look: ViewResult = "kind" in view ? view : { kind: "current", view };
+  const viewResult: ViewResult = "kind" in view ? view : { kind: "current", view };
   const options: RouteOptions = {
     ...PAGE,
-    source: { readView: () => Promise.resolve(look) },
+    source: { readView: () => Promise.resolve(viewResult) },
     cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => 0 }),
     startedUnixSeconds: () => null,
     apiUrlOf: () => null,
@@ -98,12 +98,12 @@ describe("the status page", () => {
   });
 
   test("draws the leader, lag and fault tolerance charts, and escapes their input", () => {
-    const lately = () => ({
+    const recentActivity = () => ({
       nowMs: at(60),
       samples: [sampleAt(59, "n1", { n1: 0, n2: 10 })],
       terms: [term(1, "n1", 0), term(2, "n1", 30, { cause: "<b>" })],
     });
-    const page = renderPage({ kind: "current", view: leader() }, { ...PAGE, recentActivity: lately });
+    const page = renderPage({ kind: "current", view: leader() }, { ...PAGE, recentActivity });
     expect(page.match(/class="drawing" width="100%"/g)).toHaveLength(3);
     expect(page).toContain("&#60;b&#62;");
     const ids = [...page.matchAll(/<section\sid="(\w+)"/g)].map(([, id]) => id);
@@ -111,8 +111,8 @@ describe("the status page", () => {
   });
 
   test("fits both time axes to a cluster that is two minutes old", () => {
-    const lately = () => ({ nowMs: at(2), samples: [sampleAt(0, "n1", { n1: 0 })], terms: [term(1, "n1", 0)] });
-    const page = renderPage({ kind: "current", view: leader() }, { ...PAGE, recentActivity: lately });
+    const recentActivity = () => ({ nowMs: at(2), samples: [sampleAt(0, "n1", { n1: 0 })], terms: [term(1, "n1", 0)] });
+    const page = renderPage({ kind: "current", view: leader() }, { ...PAGE, recentActivity });
     expect(page.match(/x="0%"[^>]*>12:00:00</g)).toHaveLength(2);
     expect(page.match(/x="100%"[^>]*>12:02:00</g)).toHaveLength(2);
   });

@@ -8,12 +8,12 @@ const TERM_STARTS = [{ term: 3, leader: "n1", cause: "n2 says that it leads no m
 const STUCK: ViewResult = { kind: "stuck", reason: "the disk hangs" };
 
 function options(view: View | ViewResult): RouteOptions {
-  const look: ViewResult = "kind" in view ? view : { kind: "current", view };
+  const viewResult: ViewResult = "kind" in view ? view : { kind: "current", view };
   return {
-    self: look.kind === "current" ? look.view.local.id : "n1",
+    self: viewResult.kind === "current" ? viewResult.view.local.id : "n1",
     cluster: "shop",
     version: "0.1.0",
-    source: { readView: () => Promise.resolve(look) },
+    source: { readView: () => Promise.resolve(viewResult) },
     cache: new ResponseCache({ scheduler: new RequestScheduler(), nowMs: () => 0 }),
     startedUnixSeconds: () => 1_704_103_200.000_007,
     apiUrlOf: (id) => (id === "n3" ? null : `http://${id}:8008/patroni`),

@@ -31,7 +31,7 @@ function countingNode() {
       node.queries += 1;
       return Promise.resolve([]);
     },
-    metrics: (_look, compat) => Promise.resolve({ type: "text/plain", body: String(compat) }),
+    metrics: (_viewResult, compat) => Promise.resolve({ type: "text/plain", body: String(compat) }),
   };
   return { node, get: (url: string, accept = "") => routeRequest({ method: "GET", url, accept }, options) };
 }

@@ -16,11 +16,11 @@ test.each([
 
 test("pg_dump receives the password in its environment, and its output is used only on exit code 0", async () => {
   const directory = await tempDir();
-  const program = join(directory, "pg_dump");
-  await writeFile(program, `#!/bin/sh\necho "$PGPASSWORD $*" > "${program}.seen"; echo partial; exit 2\n`);
-  await chmod(program, 0o755);
+  const binary = join(directory, "pg_dump");
+  await writeFile(binary, `#!/bin/sh\necho "$PGPASSWORD $*" > "${binary}.seen"; echo partial; exit 2\n`);
+  await chmod(binary, 0o755);
   const from = { uri: "postgresql://admin:secret@127.0.0.1:1/shop", password: "secret", role: "postgres" };
-  await expect(dump({ directory, program: "pg_dump", args: [], from })).rejects.toMatchObject({ code: "dump_failed" });
-  const [password, ...args] = (await readFile(`${program}.seen`, "utf8")).trim().split(" ");
+  await expect(dump({ directory, binary: "pg_dump", args: [], from })).rejects.toMatchObject({ code: "dump_failed" });
+  const [password, ...args] = (await readFile(`${binary}.seen`, "utf8")).trim().split(" ");
   expect([password, args.at(-1)]).toEqual(["secret", "postgresql://admin@127.0.0.1:1/shop"]);
 });

@@ -45,10 +45,10 @@ interface Rules {
 const RULES: Rules = { take: applyStep, turnToEnter };
 
 const ROWS_MAX = 3;
-const other = (side: ClusterName): ClusterName => (side === "old" ? "new" : "old");
+const other = (clusterName: ClusterName): ClusterName => (clusterName === "old" ? "new" : "old");
 
-function withWriteBlock(model: ModelState, side: ClusterName, writeBlock: Access): ModelState {
-  return { ...model, [side]: { ...model[side], writeBlock } };
+function withWriteBlock(model: ModelState, clusterName: ClusterName, writeBlock: Access): ModelState {
+  return { ...model, [clusterName]: { ...model[clusterName], writeBlock } };
 }
 
 /** Executes one step of a command, in the same order as the cutover in src/migration. */
@@ -61,9 +61,9 @@ function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
     ...changed,
     commands: changed.commands.map((one, j) => (j === i ? { ...one, ...next } : one)),
   });
-  const tryStep = (side: ClusterName, name: StepName, what: Attempt, next: Command["at"]): ModelState => {
-    const writeBlock = rules.take(model[side].writeBlock, name, what);
-    return writeBlock === null ? at({ at: "ended" }) : at({ at: next }, withWriteBlock(model, side, writeBlock));
+  const tryStep = (clusterName: ClusterName, name: StepName, what: Attempt, next: Command["at"]): ModelState => {
+    const writeBlock = rules.take(model[clusterName].writeBlock, name, what);
+    return writeBlock === null ? at({ at: "ended" }) : at({ at: next }, withWriteBlock(model, clusterName, writeBlock));
   };
   if (command.at === "reads") {
     const left = model[from].writeBlock;
@@ -88,19 +88,19 @@ function stepCommand(model: ModelState, i: number, rules: Rules): ModelState {
 
 function successors(model: ModelState, rules: Rules): readonly ModelState[] {
   const next = model.commands.map((_, i) => stepCommand(model, i, rules));
-  for (const side of ["old", "new"] as const) {
-    const { writeBlock, rows } = model[side];
+  for (const clusterName of ["old", "new"] as const) {
+    const { writeBlock, rows } = model[clusterName];
     if (serves(writeBlock) && model.written < ROWS_MAX)
       next.push({
         ...model,
-        [side]: { writeBlock, rows: rows | (1 << model.written) },
+        [clusterName]: { writeBlock, rows: rows | (1 << model.written) },
         written: model.written + 1,
       });
     // An administrator ends the migration prematurely.
     const ended = rules.take(writeBlock, "end", { turn: writeBlock.turn, attempt: "end" });
-    if (ended !== null) next.push(withWriteBlock(model, side, ended));
+    if (ended !== null) next.push(withWriteBlock(model, clusterName, ended));
     const back = rules.take(writeBlock, "unblock", { turn: writeBlock.turn, attempt: writeBlock.attempt ?? "" });
-    if (back !== null) next.push(withWriteBlock(model, side, back));
+    if (back !== null) next.push(withWriteBlock(model, clusterName, back));
   }
   return next;
 }

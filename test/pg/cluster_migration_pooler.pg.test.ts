@@ -105,30 +105,30 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
     const port = await leaderPort(source);
     await query(port, "create database shop", "postgres");
     await query(port, "create table held (n int primary key)");
-    const move = async (...args: readonly string[]) => {
+    const runMigration = async (...args: readonly string[]) => {
       const { code, stderr } = await quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
       return code === 0 ? "" : `${code} ${stderr}`;
     };
     onTestFinished(async () => {
-      for (const end of ["cancel", "end"]) await move(end);
+      for (const end of ["cancel", "end"]) await runMigration(end);
       await query(await leaderPort(target), "drop database if exists shop with (force)", "postgres");
     });
     const bouncer = await Bouncer.start(source, "60s", ["--also", target.home.config]);
-    expect(await move("start", `postgresql://postgres@${HOST}:${port}/`)).toBe("");
-    expect(await move("status", "--wait")).toBe("");
+    expect(await runMigration("start", `postgresql://postgres@${HOST}:${port}/`)).toBe("");
+    expect(await runMigration("status", "--wait")).toBe("");
     await untilProblem(source, "move_under_way");
-    return { source, target, bouncer, move };
+    return { source, target, bouncer, runMigration };
   }
 
   test("see no error during a migration between Quorate clusters and its rollback", async (context) => {
-    const { source, target, bouncer, move } = await startMigration(context);
+    const { source, target, bouncer, runMigration } = await startMigration(context);
     const clients = await Promise.all(Array.from({ length: 8 }, () => bouncer.client("shop")));
     const writers = new Writers(clients);
     await writers.waitForProgress();
 
     const [slow, probeClient] = [await bouncer.client("shop"), await bouncer.client("shop")];
     await slow.query("begin; select 1");
-    const refused = await move("switch", "--deadline", "2s");
+    const refused = await runMigration("switch", "--deadline", "2s");
     expect(errorCode({ stderr: refused })).toBe("pooler_transaction_open");
     expect(refused).toMatch(/app1.*postgres.*127\.0\.0\.1:\d+/);
     await slow.query("insert into held values (0); commit");
@@ -142,9 +142,9 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
 
     // --force terminates the open transaction. All other clients only wait.
     await slow.query("begin; select 1");
-    expect(await move("switch", "--deadline", "2s", "--force")).toBe("");
+    expect(await runMigration("switch", "--deadline", "2s", "--force")).toBe("");
     await expect(slow.query("commit")).rejects.toThrow();
-    expect(await move("back")).toBe("");
+    expect(await runMigration("back")).toBe("");
     await writers.waitForProgress();
 
     for (const [args, cluster] of [
@@ -153,7 +153,7 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
       ["switch", target],
       ["end", target],
     ] as const) {
-      expect(await move(args)).toBe("");
+      expect(await runMigration(args)).toBe("");
       await writers.waitForProgress();
       const port = await probeClient.query<{ port: number }>("select inet_server_port() as port");
       expect([args, port.rows[0]?.port]).toEqual([args, await leaderPort(cluster)]);
@@ -169,32 +169,32 @@ describe("clients of a PgBouncer managed by quorate pooler", firstSkip(NEEDS_PGB
     const source = await StandaloneServer.start(target.home.dir);
     await source.query("create database shop");
     await source.query("create table held (n int primary key)", "shop");
-    const move = async (...args: readonly string[]) => {
+    const runMigration = async (...args: readonly string[]) => {
       const { code, stderr } = await quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
       return code === 0 ? "" : `${code} ${stderr}`;
     };
     onTestFinished(async () => {
-      for (const end of ["cancel", "end"]) await move(end);
+      for (const end of ["cancel", "end"]) await runMigration(end);
       await query(await leaderPort(target), "drop database if exists shop with (force)", "postgres");
     });
     const bouncer = await Bouncer.start(target, "60s", ["--from", `${HOST}:${source.port}`]);
     const clients = await Promise.all(Array.from({ length: 8 }, () => bouncer.client("shop")));
     const writers = new Writers(clients);
     await writers.waitForProgress();
-    expect(await move("start", source.uri)).toBe("");
-    expect(await move("status", "--wait")).toBe("");
+    expect(await runMigration("start", source.uri)).toBe("");
+    expect(await runMigration("status", "--wait")).toBe("");
     const probeClient = await bouncer.client("shop");
-    expect(await move("switch")).toBe("");
+    expect(await runMigration("switch")).toBe("");
     await killRollbackAfterDecision(source, target, await leaderPort(target));
     const pauseRequests = async () =>
       query(await leaderPort(target), "select count(attempt)::int from quorate_move.clients", "quorate_move");
     expect(await pauseRequests()).toBe(1);
-    expect(await move("back")).toBe("");
+    expect(await runMigration("back")).toBe("");
     // The request of the killed command would pause the clients until it expires.
     expect(await pauseRequests()).toBe(0);
     await writers.waitForProgress();
     for (const args of ["switch", "back", "switch", "end"]) {
-      expect(await move(args)).toBe("");
+      expect(await runMigration(args)).toBe("");
       await writers.waitForProgress();
       const { rows } = await probeClient.query<{ port: number }>("select inet_server_port() as port");
       expect([args, rows[0]?.port]).toEqual([args, args === "back" ? source.port : await leaderPort(target)]);

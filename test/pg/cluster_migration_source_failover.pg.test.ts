@@ -51,7 +51,7 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
     );
     const portsOf = ({ plan }: TestCluster) => plan.nodes.map(({ pgPort }) => pgPort);
     const run = (...args: readonly string[]) => quorate(["move", ...args, "-c", target.home.config], HEAL_MS);
-    const move = async (...args: readonly string[]) => {
+    const runMigration = async (...args: readonly string[]) => {
       const { code, stdout, stderr } = await run(...args);
       expect(code, `quorate move ${args.join(" ")}: ${stdout}${stderr}`).toBe(0);
     };
@@ -63,7 +63,7 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
     });
     await application.expectProgress();
     const hosts = portsOf(source).map((port) => `${HOST}:${port}`);
-    await move("start", `postgresql://postgres@${hosts.join(",")}/`);
+    await runMigration("start", `postgresql://postgres@${hosts.join(",")}/`);
     const syncsSlots = Number(await queryLeader(source, "show server_version_num")) >= SLOT_SYNC_MIN_MAJOR * 10_000;
 
     /**
@@ -80,8 +80,8 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
     const resumeReplication = async () => {
       if (!syncsSlots)
         expect(JSON.parse((await run("status", "-o", "json")).stdout).move.broken).toEqual(expect.any(String));
-      await move("start", ...(syncsSlots ? [] : ["--resync"]));
-      await move("status", "--wait");
+      await runMigration("start", ...(syncsSlots ? [] : ["--resync"]));
+      await runMigration("status", "--wait");
     };
     const expectNoRowLost = async () => {
       await application.expectProgress();
@@ -89,16 +89,13 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
       expect(await queryLeader(target, sql, database)).toBe("0");
       await until(source, `select (${sql}) = 0`, database);
     };
-    return { source, target, application, run, move, waitForSlotSync, resumeReplication, expectNoRowLost };
+    return { source, target, application, run, runMigration, waitForSlotSync, resumeReplication, expectNoRowLost };
   }
 
   test("continues after a source failover during the initial copy, or resynchronizes if the slot is lost", async (context) => {
     await queryLeader(shared(), "create role gate");
-    const { source, target, application, move, waitForSlotSync, resumeReplication, expectNoRowLost } = await begin(
-      context,
-      "shop",
-      SLOW_TABLE,
-    );
+    const { source, target, application, runMigration, waitForSlotSync, resumeReplication, expectNoRowLost } =
+      await begin(context, "shop", SLOW_TABLE);
     await until(target, "select count(*) = 1 from pg_subscription_rel where srsubstate <> 'r'", "shop");
     const leader = await waitForSlotSync();
     await source.killNode(leader);
@@ -106,17 +103,15 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
     source.start(leader);
     await queryLeader(target, "drop role gate");
     await resumeReplication();
-    await move("switch");
+    await runMigration("switch");
     await expectNoRowLost();
     expect(await queryLeader(target, "select count(*) from slow", "shop")).toBe("1");
   });
 
   test("cancels the cutover if the source leader dies during the write block, and completes it after the decision", async (context) => {
-    const { source, target, application, run, move, waitForSlotSync, resumeReplication, expectNoRowLost } = await begin(
-      context,
-      "shop",
-    );
-    await move("status", "--wait");
+    const { source, target, application, run, runMigration, waitForSlotSync, resumeReplication, expectNoRowLost } =
+      await begin(context, "shop");
+    await runMigration("status", "--wait");
     const first = await waitForSlotSync();
     const blocked = await pauseCutoverAt(target, "shut");
     await source.killNode(first);
@@ -137,21 +132,21 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
     // The next leader of the source may have been elected too late for this command.
     const { move: status } = JSON.parse((await run("status", "-o", "json")).stdout);
     expect(status.serves).toBe("new");
-    if (status.broken !== null) await move("switch");
+    if (status.broken !== null) await runMigration("switch");
     await expectNoRowLost();
   });
 
   test("blocks writes in database postgres too, if the application has tables in it", async (context) => {
-    const { target, application, move, expectNoRowLost } = await begin(context, "postgres");
-    await move("status", "--wait");
+    const { target, application, runMigration, expectNoRowLost } = await begin(context, "postgres");
+    await runMigration("status", "--wait");
     const { resume, ended } = await pauseCutoverAt(target, "shut", "60s");
     await delay(SIDECAR_CHECK_MS);
     resume();
     expect(await ended).toMatch(/^0 /);
     await application.expectProgress();
-    await move("back");
+    await runMigration("back");
     await application.expectProgress();
-    await move("switch");
+    await runMigration("switch");
     await expectNoRowLost();
   });
 });

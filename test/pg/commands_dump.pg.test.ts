@@ -34,9 +34,9 @@ afterAll(async () => {
   if (HAS_CLIENT_BINARIES) await rm(directory, { recursive: true });
 });
 
-async function run(program: string, args: readonly string[], more: NodeJS.ProcessEnv = {}) {
+async function run(binary: string, args: readonly string[], more: NodeJS.ProcessEnv = {}) {
   const env = { ...process.env, QUORATE_CONFIG: cluster.config, ...more };
-  const child = spawn(program, args, { env, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(binary, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   let [stdout, stderr] = ["", ""];
   child.stdout.on("data", (chunk) => {
     stdout += chunk;

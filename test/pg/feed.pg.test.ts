@@ -59,11 +59,11 @@ function trackChild(child: ChildProcess): { readonly child: ChildProcess; stderr
 /** Runs the example whose code fence has this name after the language. */
 async function example(name: string, environment: Readonly<Record<string, string>>) {
   const page = await readFile(join(ROOT, "docs", "connecting", "cdc.md"), "utf8");
-  const program = new RegExp(`\`\`\`js ${name}\\n(.*?)\`\`\``, "s").exec(page)?.[1] ?? "";
-  expect(program).toContain("quorate/feed");
+  const script = new RegExp(`\`\`\`js ${name}\\n(.*?)\`\`\``, "s").exec(page)?.[1] ?? "";
+  expect(script).toContain("quorate/feed");
   const env = { ...process.env, ...environment };
   // In the repository root, the package resolves its own name.
-  return trackChild(spawn(process.execPath, ["--input-type=module", "-e", program], { cwd: ROOT, env }));
+  return trackChild(spawn(process.execPath, ["--input-type=module", "-e", script], { cwd: ROOT, env }));
 }
 
 test("the command resumes where it stopped and writes lines in the documented format", {

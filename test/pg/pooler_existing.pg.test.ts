@@ -151,9 +151,9 @@ describe("a PgBouncer that was in use before the agent", NEEDS_PGBOUNCER, () => 
     const pool = await poolerSetup((at) => ({ before: `unrelated = ${at.other}` }));
     await (await pool.startAgent("my-shop = dbname=postgres\n")).close();
     const client = await pool.client("my-shop");
-    const listener = await listenerOn(socketOf(pool.place));
+    const listener = await listenerOn(socketOf(pool.bouncerOptions));
     if (listener === null) throw new Error("could not find the PgBouncer process");
-    const guard = Guard.watch(listener, socketOf(pool.place));
+    const guard = Guard.watch(listener, socketOf(pool.bouncerOptions));
     onTestFinished(() => guard.close());
     const names = [MARKER, "gone", '"my-shop"'];
     guard.arm(60);

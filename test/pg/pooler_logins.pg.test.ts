@@ -25,11 +25,11 @@ test("a query during the first login to the new leader waits, although the previ
   await chmod(directory, 0o755);
   const postgres = await StandaloneServer.start(directory);
   const [port = 0, dead = 0, next = 0] = await freePorts(3);
-  const place = { binary: PGBOUNCER ?? "", directory: join(directory, "bouncer"), port, user: testUser };
+  const bouncerOptions = { binary: PGBOUNCER ?? "", directory: join(directory, "bouncer"), port, user: testUser };
   // The test process may run as a different user than PgBouncer.
-  await prepareBouncer(place, "admin_users = pgbouncer\n");
-  await appendFile(join(place.directory, "users"), '"pgbouncer" ""\n');
-  const child = runBouncer(place);
+  await prepareBouncer(bouncerOptions, "admin_users = pgbouncer\n");
+  await appendFile(join(bouncerOptions.directory, "users"), '"pgbouncer" ""\n');
+  const child = runBouncer(bouncerOptions);
   onTestFinished(() => killChild(child));
   const routes: string[] = [];
   const log = {
@@ -37,8 +37,8 @@ test("a query during the first login to the new leader waits, although the previ
     warn: () => undefined,
   };
   const bouncer = new PgBouncerController({
-    console: place,
-    file: hostsFile(place),
+    console: bouncerOptions,
+    file: hostsFile(bouncerOptions),
     reads: [],
     holdMs: HEAL_MS,
     log,
@@ -60,7 +60,8 @@ test("a query during the first login to the new leader waits, although the previ
 
   await routeTo(dead);
   const waits = first.query("select 1");
-  const hasFailed = async () => (await readFile(join(place.directory, "log"), "utf8")).includes("connect failed");
+  const hasFailed = async () =>
+    (await readFile(join(bouncerOptions.directory, "log"), "utf8")).includes("connect failed");
   await waitFor("a login to fail", HEAL_MS, hasFailed);
   bouncer.setDesiredState({ hold: true, targets: at(dead) });
   await waitFor("the clients to be held", HEAL_MS, () => bouncer.isPaused);

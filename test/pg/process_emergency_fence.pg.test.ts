@@ -62,12 +62,12 @@ describe("an emergency fence does not wait for other operations", () => {
     const dataDir = join(cluster.dir, "fenced", "pgdata");
     const names = 'ANY 1 ("n2@2")';
     const term = 2n;
-    const cohort = [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }];
+    const members = [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }];
     const record: RulesetRecord = {
       number: { term, subterm: 0 },
       state: "proposed",
       writtenBy: "n1",
-      ruleset: { policy: "majority", cohort },
+      ruleset: { policy: "majority", cohort: members },
     };
     postgres.perform(1, {
       kind: "promote",
@@ -75,10 +75,17 @@ describe("an emergency fence does not wait for other operations", () => {
       position: POSITION_EMPTY,
       syncStandbyNames: names,
       followers: [{ id: "n2", incarnation: "i-n2" }],
-      founding: true,
+      bootstrapping: true,
     });
     postgres.permitPromotion(1);
-    postgres.perform(2, { kind: "write_record", term, record, effectiveRecords: [], founding: true, cause: "a test" });
+    postgres.perform(2, {
+      kind: "write_record",
+      term,
+      record,
+      effectiveRecords: [],
+      bootstrapping: true,
+      cause: "a test",
+    });
     postgres.perform(3, { kind: "set_door", open: true });
     await reported("client access to open", (r) => r.kind === "client_access_set");
 

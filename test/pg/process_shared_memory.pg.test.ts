@@ -69,7 +69,7 @@ describe("reinitializing a data directory releases its shared memory", () => {
       slots: () => null,
       evidence: () => null,
     });
-    const bootstrap = { term: 2n, position: POSITION_EMPTY, followers: [], founding: true } as const;
+    const bootstrap = { term: 2n, position: POSITION_EMPTY, followers: [], bootstrapping: true } as const;
     postgres.perform(1, { kind: "promote", syncStandbyNames: NO_SYNC_STANDBY, ...bootstrap });
     postgres.permitPromotion(1);
     await reported("promoted");

@@ -25,7 +25,7 @@ export function identityOf(id: string): NodeIdentity {
   return { id, incarnation: "0123456789abcdef" };
 }
 
-const NAMES_NOBODY = 'ANY 1 ("quorate_nobody")';
+const NO_SYNC_STANDBY_NAMES = 'ANY 1 ("quorate_nobody")';
 const DEADLINE_MS = 60_000;
 
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -97,7 +97,7 @@ export class Node {
     await writeFile(join(this.dataDir, "pg_hba.conf"), `${hba.join("\n")}\n`);
     const lines = Object.entries(SETTINGS).map(([name, value]) => `${name} = '${value}'`);
     await writeFile(join(this.dataDir, "postgresql.conf"), `${lines.join("\n")}\n`);
-    await this.setAutoConf({ synchronous_standby_names: NAMES_NOBODY });
+    await this.setAutoConf({ synchronous_standby_names: NO_SYNC_STANDBY_NAMES });
     await this.cluster.chownRecursive(this.dataDir);
   }
 
@@ -247,7 +247,7 @@ export class Node {
       position: options.position ?? (await this.position()),
       namesConfirmed: options.namesProven ?? false,
       permitted: Promise.resolve(),
-      names: options.names ?? NAMES_NOBODY.replace("nobody", `nobody@${term}`),
+      names: options.names ?? NO_SYNC_STANDBY_NAMES.replace("nobody", `nobody@${term}`),
       followers: (options.followers ?? []).map(identityOf),
       keepPids: this.#sessions.map((session) => session.backendPid),
       // These nodes do not control client access.

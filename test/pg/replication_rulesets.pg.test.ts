@@ -198,9 +198,9 @@ describe("rulesets in the WAL", () => {
     const elsewhere = { ...RULESET, cohort: RULESET.cohort.map((member) => ({ ...member, incarnation: "elsewhere" })) };
     const same = { ...FIRST, ruleset: elsewhere };
     const later = { ...same, number: { term: 7n, subterm: 0 } };
-    const givenUp = { ...later, givenUp: [{ id: "n2", incarnation: "i-n2" }] };
+    const forceRemoved = { ...later, givenUp: [{ id: "n2", incarnation: "i-n2" }] };
     await bootstrapCluster(leader.session, BOOTSTRAP);
-    for (const foreign of [[same], [same, later], [FIRST, decided, later], [givenUp]]) {
+    for (const foreign of [[same], [same, later], [FIRST, decided, later], [forceRemoved]]) {
       await leader.write("drop schema quorate cascade");
       for (const row of foreign) await writeRuleset(leader.session, row);
       await writeRuleset(leader.session, FIRST, effective);
@@ -219,8 +219,8 @@ describe("rulesets in the WAL", () => {
   });
 
   it("list force-removed nodes in a separate table that earlier releases do not read", async () => {
-    const givenUp = ["n2", "n3"].map((id) => ({ id, incarnation: `i-${id}` }));
-    const without: RulesetRow = { ...FIRST, number: { term: 3n, subterm: 0 }, givenUp };
+    const forceRemoved = ["n2", "n3"].map((id) => ({ id, incarnation: `i-${id}` }));
+    const without: RulesetRow = { ...FIRST, number: { term: 3n, subterm: 0 }, givenUp: forceRemoved };
     await bootstrapCluster(leader.session, BOOTSTRAP);
     await writeRuleset(leader.session, without);
     await writeRuleset(leader.session, SECOND);

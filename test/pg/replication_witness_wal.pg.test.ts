@@ -172,14 +172,14 @@ describe("the WAL of a witness", () => {
     const history = await readFile(join(leader.dataDir, "pg_wal", "00000002.history"), "utf8");
     const begins = parseLsn(history.trim().split("\t")[1] ?? "");
     const from = begins - (begins % BigInt(SEGMENT));
-    let rules: StoredRulesets = { text: "", at: String(begins), begun: [{ xid: 4_000_000, text: "[]" }] };
+    let storedRulesets: StoredRulesets = { text: "", at: String(begins), begun: [{ xid: 4_000_000, text: "[]" }] };
     const onRecord = (record: WalEvent) => {
-      rules = applyWalRecord(rules, record);
+      storedRulesets = applyWalRecord(storedRulesets, record);
     };
     new WalWalk({ from, segmentBytes: SEGMENT, checked: true, onEvent: onRecord }).push(
       await bytesOf(from, await flushed()),
     );
-    expect(rules.begun).toEqual([]);
+    expect(storedRulesets.begun).toEqual([]);
   });
 
   it("does not receive stale rulesets when another witness starts during a ruleset change", async () => {

@@ -17,7 +17,7 @@ async function startTestAgent(
     const all = of.map((node) => ({
       ...node,
       host: HOST,
-      data_dir: pgbouncer.place.directory,
+      data_dir: pgbouncer.address.directory,
       postgres: { port: 5432 },
     }));
     return { cluster: "shop", nodes: all } as unknown as ClusterConfig;
@@ -26,8 +26,8 @@ async function startTestAgent(
     config: configOf(nodes),
     name: "app1",
     tls: () => null,
-    console: pgbouncer.place,
-    file: join(pgbouncer.place.directory, "quorate.ini"),
+    console: pgbouncer.address,
+    file: join(pgbouncer.address.directory, "quorate.ini"),
     reads,
     holdMs,
     log: { info: () => undefined, warn: () => undefined },
@@ -49,7 +49,7 @@ test("routes to a leader that was added to the configuration at run time", async
     ]),
   );
   await expect.poll(() => agent.statusText).toContain("n2");
-  const text = () => readFile(join(pgbouncer.place.directory, "quorate.ini"), "utf8");
+  const text = () => readFile(join(pgbouncer.address.directory, "quorate.ini"), "utf8");
   await expect.poll(text).toContain("port=5002");
 });
 
@@ -91,7 +91,7 @@ test("confirms a follower's drain after rerouting reads, waiting only for that f
   const [leader, follower] = [await fakeSidecar(), await fakeSidecar()];
   const nodes = [leader, follower].map(({ port }, i) => ({ id: `n${i + 1}`, port }));
   const { pgbouncer } = await startTestAgent(nodes, 60_000, [{ name: "shop_ro", database: "shop" }]);
-  const text = () => readFile(join(pgbouncer.place.directory, "quorate.ini"), "utf8").catch(() => "");
+  const text = () => readFile(join(pgbouncer.address.directory, "quorate.ini"), "utf8").catch(() => "");
   leader.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
   follower.desk.publish({ state: "reads", term: 2n, askedMs: null, port: 5432 });
   await expect.poll(text).toContain("port=5432");

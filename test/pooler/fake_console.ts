@@ -22,7 +22,7 @@ export class FakeConsole {
   beforeQuery: (query: string) => Promise<void> | void = () => undefined;
   private readonly sockets = new Set<Socket>();
 
-  private constructor(readonly place: ConsoleAddress) {}
+  private constructor(readonly address: ConsoleAddress) {}
 
   static async start(): Promise<FakeConsole> {
     const dir = await mkdtemp(join(tmpdir(), "quorate-console-"));
@@ -76,14 +76,14 @@ export class FakeConsole {
     if (query === "PAUSE" || query === "RESUME") this.paused = query === "PAUSE";
     if (query === "PAUSE" && this.servers.some(({ link }) => link !== "")) return;
     if (query === "RELOAD")
-      this.databases = parseLines(await readFile(join(this.place.directory, "quorate.ini"), "utf8")).map((line) => ({
+      this.databases = parseLines(await readFile(join(this.address.directory, "quorate.ini"), "utf8")).map((line) => ({
         name: line.name === "*" ? "shop" : line.name,
         database: optionOf(line, "dbname") ?? "shop",
         paused: 0,
         ...addressOf(line),
       }));
     const rows = new Map<string, readonly Row[]>([
-      ["SHOW CONFIG", [{ key: "conffile", value: join(this.place.directory, "pgbouncer.ini") }]],
+      ["SHOW CONFIG", [{ key: "conffile", value: join(this.address.directory, "pgbouncer.ini") }]],
       ["SHOW SERVERS", this.servers],
       ["SHOW CLIENTS", this.clients],
       ["SHOW DATABASES", this.databases],

@@ -18,11 +18,16 @@ import { tempDir } from "../temp_dir.js";
 
 /** The source and target clusters of a migration. The source has the higher term, which must not affect routing. */
 const NODES = { old: { host: "10.0.0.1", side: 0 }, fresh: { host: "10.0.0.2", side: 1 } };
-type Side = keyof typeof NODES;
+type ClusterName = keyof typeof NODES;
 const TERMS = { old: 9n, fresh: 2n };
 const HOLD_MS = 60_000;
 
-const serves = (clusterName: Side): Route => ({ state: "serves", term: TERMS[clusterName], askedMs: null, port: 5432 });
+const serves = (clusterName: ClusterName): Route => ({
+  state: "serves",
+  term: TERMS[clusterName],
+  askedMs: null,
+  port: 5432,
+});
 const migrationState = (state: MigrationStatus["state"], turn: number): MigrationStatus => ({
   state,
   turn,
@@ -30,7 +35,11 @@ const migrationState = (state: MigrationStatus["state"], turn: number): Migratio
   near: false,
 });
 
-function routeEvent(clusterName: Side, notes: MigrationStatus | null, askedMs: number | null = null): RoutingEvent {
+function routeEvent(
+  clusterName: ClusterName,
+  notes: MigrationStatus | null,
+  askedMs: number | null = null,
+): RoutingEvent {
   return { kind: "route", node: clusterName, route: routeDuringMigration(serves(clusterName), notes, askedMs) };
 }
 
@@ -98,21 +107,21 @@ describe("client routing during a migration between clusters", () => {
 
   it("routes only to a cluster last reported as open, and eventually to the one that is open", () => {
     const step = fc.record({
-      clusterName: fc.constantFrom<Side>("old", "fresh"),
+      clusterName: fc.constantFrom<ClusterName>("old", "fresh"),
       name: fc.constantFrom<StepName>("block", "unblock", "leave", "enter"),
       /** The cluster whose next queued report is delivered. */
-      delivered: fc.constantFrom<Side | null>("old", "fresh", null),
+      delivered: fc.constantFrom<ClusterName | null>("old", "fresh", null),
     });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const accessStates: Record<Side, Access> = {
+        const accessStates: Record<ClusterName, Access> = {
           old: { state: "open", turn: 0, attempt: null },
           fresh: { state: "follows", turn: 0, attempt: null },
         };
-        const sent: Record<Side, Access[]> = { old: [accessStates.old], fresh: [accessStates.fresh] };
-        const last: Partial<Record<Side, Access>> = {};
+        const sent: Record<ClusterName, Access[]> = { old: [accessStates.old], fresh: [accessStates.fresh] };
+        const last: Partial<Record<ClusterName, Access>> = {};
         let [routing, nowMs] = [initialRoutingState(NODES), 0];
-        const deliver = (clusterName: Side) => {
+        const deliver = (clusterName: ClusterName) => {
           const access = sent[clusterName].shift();
           if (access === undefined) return;
           last[clusterName] = access;
@@ -124,7 +133,7 @@ describe("client routing during a migration between clusters", () => {
             HOLD_MS,
           );
           const { leader, pausedSinceMs } = routing;
-          if (leader !== null && pausedSinceMs === null) expect(last[leader.node as Side]?.state).toBe("open");
+          if (leader !== null && pausedSinceMs === null) expect(last[leader.node as ClusterName]?.state).toBe("open");
         };
         for (const { clusterName, name, delivered } of steps) {
           const other = accessStates[clusterName === "old" ? "fresh" : "old"];
@@ -207,13 +216,16 @@ describe("client routing during a migration from a standalone server", () => {
   });
 
   it("routes back only after the target reports that the source is open", () => {
-    const shut = [
+    const blockedEvents = [
       ...moved,
       routeEvent("fresh", { ...migrationState("open", 1), wish: "b" }, 88),
       routeEvent("fresh", migrationState("shut", 1)),
     ];
-    expect(stateAfterRoutes(false, ...shut)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
-    const left = [...shut, routeEvent("fresh", { ...migrationState("follows", 2), wish: "b" }, 88)];
+    expect(stateAfterRoutes(false, ...blockedEvents)).toMatchObject({
+      leader: { node: "fresh" },
+      pausedSinceMs: 4_000,
+    });
+    const left = [...blockedEvents, routeEvent("fresh", { ...migrationState("follows", 2), wish: "b" }, 88)];
     expect(stateAfterRoutes(false, ...left)).toMatchObject({ leader: { node: "fresh" }, pausedSinceMs: 4_000 });
     expect(stateAfterRoutes(false, ...left, routeEvent("fresh", migrationState("follows", 2)))).toMatchObject({
       leader: at,

@@ -11,8 +11,8 @@ const N2 = { leader: { host: "10.0.0.2", port: 5432 }, readers: [] };
 async function startController(file = "quorate.ini") {
   const pgbouncer = await FakeConsole.start();
   const options = {
-    console: pgbouncer.place,
-    file: join(pgbouncer.place.directory, file),
+    console: pgbouncer.address,
+    file: join(pgbouncer.address.directory, file),
     reads: [{ name: "shop_ro", database: "shop" }],
     holdMs: 60_000,
     log: { info: () => undefined, warn: () => undefined },

@@ -14,7 +14,7 @@ test("notifies systemd of readiness only after PgBouncer has loaded the leader's
   ]);
   vi.stubEnv("NOTIFY_SOCKET", socket.path);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { directory: dir } = pgbouncer.place;
+  const { directory: dir } = pgbouncer.address;
   let reloadedBeforeReady = false;
   pgbouncer.beforeQuery = async (query) => {
     if (query !== "RELOAD") return;
@@ -28,7 +28,7 @@ test("notifies systemd of readiness only after PgBouncer has loaded the leader's
     } as unknown as ClusterConfig,
     name: "app1",
     tls: () => null,
-    console: pgbouncer.place,
+    console: pgbouncer.address,
     file: join(dir, "quorate.ini"),
     reads: [],
     holdMs: 60_000,

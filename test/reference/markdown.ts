@@ -34,7 +34,7 @@ export function codeBlock(text: string, language = "text"): string {
 
 /** Escapes a help text, which is not Markdown apart from its code spans. */
 export function escapeMarkdown(text: string): string {
-  return text.replace(/`[^`]*`|[<*]/g, (found) => (found.length === 1 ? `\\${found}` : found));
+  return text.replace(/`[^`]*`|[<*]/g, (match) => (match.length === 1 ? `\\${match}` : match));
 }
 
 export function capitalized(text: string): string {

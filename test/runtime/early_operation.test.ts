@@ -6,13 +6,13 @@ import { earlyOperation } from "../../src/runtime/loop.js";
 
 const DURABLE = initialDurable("shop", "n1", "n1-a");
 const REVOKE: PostgresAction = { kind: "revoke", syncStandbyNames: null, followers: [] };
-const promotion = (founding: boolean): PostgresAction => ({
+const promotion = (bootstrapping: boolean): PostgresAction => ({
   kind: "promote",
   term: 3n,
   position: { timeline: 2n, lsn: 8n },
   syncStandbyNames: 'ANY 1 ("n2@3")',
   followers: [],
-  founding,
+  bootstrapping,
 });
 const effects = (...actions: PostgresAction[]): Effect[] =>
   actions.map((action, op) => ({ kind: "postgres", op, action }));

@@ -14,12 +14,12 @@ const blocked = (code: string, missing: readonly string[] = []): Blocked => ({
 });
 
 function rulesOf(policies: readonly Policy[], size: number): EffectiveRulesets {
-  const cohort = Array.from({ length: size }, (_, i) => member(`n${i + 1}`));
+  const members = Array.from({ length: size }, (_, i) => member(`n${i + 1}`));
   const records = policies.map((policy, subterm) => ({
     number: { term: 2n, subterm },
     state: "proposed" as const,
     writtenBy: "n1",
-    ruleset: { policy, cohort },
+    ruleset: { policy, cohort: members },
   }));
   const rules = effectiveRulesetsOf(records);
   if (rules === undefined) throw new Error("expected an effective ruleset");
@@ -60,8 +60,8 @@ describe("the nodes needed to unblock the cluster", () => {
   });
 
   test("are all missing nodes before bootstrap, and none if the cause is not a missing node", () => {
-    const founding = { blocked: blocked("founding_incomplete", ["n2", "n3"]), rulesets: undefined, leader: null };
-    expect(nodeSetsToUnblock({ ...founding, available: new Set() })).toEqual([["n2", "n3"]]);
+    const bootstrapping = { blocked: blocked("founding_incomplete", ["n2", "n3"]), rulesets: undefined, leader: null };
+    expect(nodeSetsToUnblock({ ...bootstrapping, available: new Set() })).toEqual([["n2", "n3"]]);
     const other = { blocked: blocked("mixed_clusters"), leader: null, available: new Set<string>() };
     expect(nodeSetsToUnblock({ ...other, rulesets: undefined })).toEqual([]);
     expect(nodeSetsToUnblock({ ...other, rulesets: three })).toEqual([]);

@@ -22,9 +22,9 @@ test("a witness is not offered as a standby", () => {
   const config = { nodes } as unknown as ClusterConfig;
   expect(hbaLines(config, nodes[0]).join()).not.toContain("10.0.0.3");
   const steps = nextSteps({
-    request: { config, node: nodes[0], as: { kind: "primary", heard: [] }, dryRun: false, warn: () => undefined },
+    request: { config, node: nodes[0], as: { kind: "primary", peers: [] }, dryRun: false, warn: () => undefined },
     start: { binaries: { binDir: "/bin" }, dataDir: "/d", user: { name: "postgres" } },
-    files: { config: { folder: "/d", debian: null }, kept: [], revived: [], refused: null },
+    files: { config: { dir: "/d", debian: null }, kept: [], revived: [], refused: null },
     ended: { roles: ["standby"], refused: [] },
   } as unknown as Parameters<typeof nextSteps>[0]);
   expect(steps.filter((step) => step.includes("--standby"))).toEqual([expect.stringMatching(/^(?!.*\bn3\b).*\bn2\b/)]);

@@ -24,13 +24,13 @@ async function withData(): Promise<string> {
 
 test("detects a copied state directory until the only-copy file is created", async () => {
   const first = await withData();
-  const { durable, place } = await open(first);
-  expect([durable.place, typeof place]).toEqual([place, "string"]);
+  const { durable, place: location } = await open(first);
+  expect([durable.place, typeof location]).toEqual([location, "string"]);
   const copy = `${first}-copy`;
   await cp(first, copy, { recursive: true, preserveTimestamps: true });
   const copied = await open(copy);
-  expect(copied.durable.place).toBe(place);
-  expect(copied.place).not.toBe(place);
+  expect(copied.durable.place).toBe(location);
+  expect(copied.place).not.toBe(location);
   await writeFile(join(copy, "only-copy"), "");
   expect((await open(copy)).durable.place).toBe(copied.place);
   expect(await readdir(copy)).toEqual(["quorate.state"]);

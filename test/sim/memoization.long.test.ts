@@ -30,7 +30,7 @@ function memoizedPairs(state: State): Record<string, readonly [unknown, unknown]
   };
   if (suspicion !== null) {
     const answers = predictReplies(state, suspicion);
-    const rule = { mayBeCandidate: anyNode, prefer: byRank(state), givingUp: null };
+    const rule = { mayBeCandidate: anyNode, prefer: byRank(state), forceRemoval: null };
     pairs.decision = [decideCached(state.config, answers, rule), decide(answers, initial, byRank(state))];
   }
   if (leading === null) return pairs;

@@ -10,10 +10,10 @@ const host = { ...ts.sys, onUnRecoverableConfigFileDiagnostic: () => undefined }
 const config = ts.getParsedCommandLineOfConfigFile(`${root}tsconfig.json`, {}, host);
 if (config === undefined) throw new Error("could not read tsconfig.json");
 const files = config.fileNames.filter((name) => name.startsWith(`${root}src/`));
-const found = findDynamicKeyReads(ts.createProgram(files, config.options), root);
-if (found.length === 0) process.stdout.write(`no unchecked dynamic key lookups in ${files.length} files\n`);
+const violations = findDynamicKeyReads(ts.createProgram(files, config.options), root);
+if (violations.length === 0) process.stdout.write(`no unchecked dynamic key lookups in ${files.length} files\n`);
 else {
   const hint = "An external key may be `constructor`. Use lookUp(record, name) from src/core/lookup.ts.";
-  process.stderr.write(`${found.join("\n")}\n${hint}\n`);
+  process.stderr.write(`${violations.join("\n")}\n${hint}\n`);
   process.exitCode = 1;
 }

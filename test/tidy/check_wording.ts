@@ -3,12 +3,12 @@ import { sourcesBelow } from "./sources.js";
 import { wordingAssertions } from "./wording.js";
 
 const prefixes = process.argv.length > 2 ? process.argv.slice(2) : ["test/"];
-const found = wordingAssertions(sourcesBelow("src"), sourcesBelow("test")).filter(({ path }) =>
+const violations = wordingAssertions(sourcesBelow("src"), sourcesBelow("test")).filter(({ path }) =>
   prefixes.some((prefix) => path.startsWith(prefix)),
 );
-for (const { path, line, phrase } of found)
+for (const { path, line, phrase } of violations)
   process.stderr.write(`${path}:${line}: matches the message text "${phrase}"\n`);
-if (found.length > 0) {
+if (violations.length > 0) {
   process.stderr.write(
     'Assert a code or a field instead. If the message is the subject of the test, tag it "wording".\n',
   );

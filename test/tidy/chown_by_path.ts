@@ -10,16 +10,16 @@ const FILE_HANDLE_ARGUMENT_COUNT = 2;
 export function findChownByPath(sources: readonly Source[]): readonly string[] {
   return sources.flatMap(({ path, text }) => {
     const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-    const found: string[] = [];
+    const violations: string[] = [];
     const visit = (node: ts.Node): void => {
       if (isByPath(node))
-        found.push(
+        violations.push(
           `${path}:${file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1}: ${node.getText(file)}`,
         );
       ts.forEachChild(node, visit);
     };
     visit(file);
-    return found;
+    return violations;
   });
 }
 

@@ -47,11 +47,11 @@ export function brokenCitations(sources: readonly Source[]): readonly string[] {
       if (!anchors.has(page)) anchors.set(page, anchorsOf(readFileSync(join(ROOT, page), "utf8")));
       if (anchors.get(page)?.has(anchor) !== true) report(index, `${page} has no heading or anchor #${anchor}`);
     };
-    for (const found of text.matchAll(CITATION)) {
-      const [page = "", anchor] = found[0].split("#");
+    for (const match of text.matchAll(CITATION)) {
+      const [page = "", anchor] = match[0].split("#");
       // Markdown links are relative to their page, and are checked below.
-      if (path.endsWith(".md") && text[found.index - 1] !== "`") continue;
-      check(found.index, page, anchor);
+      if (path.endsWith(".md") && text[match.index - 1] !== "`") continue;
+      check(match.index, page, anchor);
     }
     if (path.endsWith(".md"))
       for (const { index, 1: target = "", 2: anchor } of text.matchAll(LINK))

@@ -18,7 +18,7 @@ interface Reference {
 
 /** Returns the files that a page mentions in code spans, and the definitions that follow each. */
 function referencesIn(page: string): readonly Reference[] {
-  const found: Reference[] = [];
+  const references: Reference[] = [];
   for (const line of page.replaceAll(/^```[\s\S]*?^```/gm, "").split("\n")) {
     let file: string | null = null;
     let end = 0;
@@ -27,12 +27,12 @@ function referencesIn(page: string): readonly Reference[] {
       end = index + span.length;
       if (FILE.test(code)) {
         file = existsSync(`${ROOT}${code}`) ? code : `src/${code}`;
-        found.push({ file, name: null });
-      } else if (file !== null && adjacent && NAME.test(code)) found.push({ file, name: code });
+        references.push({ file, name: null });
+      } else if (file !== null && adjacent && NAME.test(code)) references.push({ file, name: code });
       else file = null;
     }
   }
-  return found;
+  return references;
 }
 
 /** Whether the file defines a function, type, constant or method of this name. An import does not count. */

@@ -10,7 +10,7 @@ const PROTOTYPE_FREE_DIR = "src/feed/";
  */
 export function findDynamicKeyReads(program: ts.Program, root: string): readonly string[] {
   const checker = program.getTypeChecker();
-  const found: string[] = [];
+  const violations: string[] = [];
   const isString = (node: ts.Node) => {
     const type = checker.getTypeAtLocation(node);
     return (type.isUnion() ? type.types : [type]).some(
@@ -35,14 +35,14 @@ export function findDynamicKeyReads(program: ts.Program, root: string): readonly
       const usesIn =
         ts.isBinaryExpression(node) && node.operatorToken.kind === ts.SyntaxKind.InKeyword && isString(node.left);
       if (reads || usesIn)
-        found.push(
+        violations.push(
           `${path}:${file.getLineAndCharacterOfPosition(node.getStart(file)).line + 1}: ${node.getText(file)}`,
         );
       ts.forEachChild(node, visit);
     };
     visit(file);
   }
-  return found;
+  return violations;
 }
 
 function isWritten(node: ts.Node): boolean {

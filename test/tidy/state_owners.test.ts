@@ -89,10 +89,10 @@ test("each state field is written only by its owner and the listed exceptions", 
   for (const [module, fields] of Object.entries(OWNERS))
     for (const field of fields.split(/\s+/))
       listed[field] = [module, ...(ALSO_WRITTEN_BY[field]?.split(" ") ?? [])].sort();
-  const found = Object.fromEntries(
+  const actual = Object.fromEntries(
     [...stateWrites(sourcesBelow("src/core"))].map(([k, modules]) => [k, [...modules].sort()]),
   );
-  expect(found).toEqual(listed);
+  expect(actual).toEqual(listed);
 });
 
 test("detects a write by another module", () => {

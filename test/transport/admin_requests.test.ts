@@ -33,8 +33,8 @@ describe("administrative requests", () => {
   roundTrips("pause request", codecs.setPauseRequest, fc.boolean());
   roundTrips("pause response", codecs.setPauseResponse, fc.record({ pause: any.pause }));
 
-  roundTrips("cancel request", codecs.cancelOrderRequest, fc.record({ cause: fc.option(any.text(80)) }));
-  roundTrips("cancel response", codecs.cancelOrderResponse, any.cancelled);
+  roundTrips("cancel request", codecs.cancelRequest, fc.record({ cause: fc.option(any.text(80)) }));
+  roundTrips("cancel response", codecs.cancelResponse, any.cancelled);
 
   it("rejects malformed bytes with a reason", () => {
     const all = Object.values(codecs) as AnyCodec[];

@@ -87,9 +87,9 @@ export const ruleset: fc.Arbitrary<Ruleset> = fc.record({
 });
 
 const number = fc.record({ term: anyTerm, subterm: fc.integer({ min: 0, max: 2 ** 31 }) });
-const givenUp = fc.array(fc.record({ id, incarnation: token }), { minLength: 1, maxLength: 3 });
+const forceRemoved = fc.array(fc.record({ id, incarnation: token }), { minLength: 1, maxLength: 3 });
 const record: fc.Arbitrary<RulesetRecord> = fc.oneof(
-  fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id, givenUp }),
+  fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id, givenUp: forceRemoved }),
   fc.record({ number, state: fc.constant("proposed" as const), ruleset, writtenBy: id }),
   fc.record({ number, state: fc.constantFrom("decided", "void"), ruleset: fc.constant(null), writtenBy: id }),
 );
@@ -192,7 +192,7 @@ const promoteFields = {
 };
 export const promote: fc.Arbitrary<PromoteRequest> = fc.oneof(
   fc.record(promoteFields),
-  fc.record({ ...promoteFields, givenUp, chosen: text(80), partialRecord: fc.constant(true) }),
+  fc.record({ ...promoteFields, givenUp: forceRemoved, chosen: text(80), partialRecord: fc.constant(true) }),
 );
 export const promoted: fc.Arbitrary<PromoteResult> = fc.oneof(fc.constant({ ok: true as const }), refused);
 
@@ -381,8 +381,8 @@ const settings = fc.record({
   held: fc.array(fc.record({ name: text(40), wanted: text(40), runs: text(40), why: text(80) }), { maxLength: 3 }),
 });
 
-const room = fc.record({ freeBytes: fc.nat(2 ** 30), lacking: fc.boolean() });
-export const troubles = fc.array(fc.record({ code: text(20), text: text(80), next: text(80) }), {
+const diskSpace = fc.record({ freeBytes: fc.nat(2 ** 30), lacking: fc.boolean() });
+export const problems = fc.array(fc.record({ code: text(20), text: text(80), next: text(80) }), {
   minLength: 1,
   maxLength: 3,
 });
@@ -439,7 +439,7 @@ const withoutSettings: fc.Arbitrary<NodeStatus> = fc.record({
   enforced: orNull(fc.record({ names: text(80), exact: fc.boolean() })),
   facts,
 });
-const unadopted: fc.Arbitrary<UnmanagedPostgres> = fc.record({
+const unmanaged: fc.Arbitrary<UnmanagedPostgres> = fc.record({
   systemIdentifier: system,
   running: fc.boolean(),
   primary: fc.boolean(),
@@ -467,10 +467,10 @@ const unadopted: fc.Arbitrary<UnmanagedPostgres> = fc.record({
 
 export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings,
-  fc.tuple(withoutSettings, unadopted).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
+  fc.tuple(withoutSettings, unmanaged).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
   fc.tuple(withoutSettings, settings).map(([status, waiting]) => ({ ...status, settings: waiting })),
-  fc.tuple(withoutSettings, troubles).map(([status, problems]) => ({ ...status, troubles: problems })),
-  fc.tuple(withoutSettings, room).map(([status, left]) => ({ ...status, room: left })),
+  fc.tuple(withoutSettings, problems).map(([status, problems]) => ({ ...status, troubles: problems })),
+  fc.tuple(withoutSettings, diskSpace).map(([status, left]) => ({ ...status, room: left })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   withoutSettings.map((status) => ({ ...status, receiverBusy: true })),

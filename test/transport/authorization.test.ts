@@ -34,8 +34,8 @@ async function register(
   const admitted = new Promise<boolean>((resolve) => {
     settle = resolve;
   });
-  const [heard, lost] = [() => settle(true), () => settle(false)];
-  const client = new RouteClient({ ...endpoint, tls: () => tls, pooler, onRoute: heard, lost });
+  const [onRoute, lost] = [() => settle(true), () => settle(false)];
+  const client = new RouteClient({ ...endpoint, tls: () => tls, pooler, onRoute, lost });
   onTestFinished(() => client.close());
   return { client, admitted: await admitted };
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { type FollowRequest, NEVER_PAUSED, type NodeStatus } from "../../src/core/messages/nodes.js";
 import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
 import type { Envelope } from "../../src/transport/envelope.js";
-import * as orders from "../../src/transport/wire/admin_requests.js";
+import * as admin from "../../src/transport/wire/admin_requests.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
 import type { MalformedCode } from "../../src/transport/wire/malformed.js";
@@ -98,9 +98,9 @@ describe("round trips", () => {
   const port = fc.integer({ min: 1, max: 65_535 });
   const host = fc.constantFrom("10.0.0.4", "::1", "fe80::1%eth0", "db-4.example");
   roundTrips("Watch", codecs.watchRequest, any.watching(fc.record({ host, port })));
-  roundTrips("ChangeCohort", orders.changeCohortRequest, any.membershipRequest);
-  roundTrips("ChangeRules", orders.changeRulesRequest, any.rulesetRequest);
-  roundTrips("ChangeCohort response", orders.changeCohortResponse, any.changeResult);
+  roundTrips("ChangeCohort", admin.changeMembershipRequest, any.membershipRequest);
+  roundTrips("ChangeRules", admin.changeRulesetRequest, any.rulesetRequest);
+  roundTrips("ChangeCohort response", admin.changeResponse, any.changeResult);
   const others = fc.array(fc.record({ id: any.id, host, port }), { maxLength: 9 });
   roundTrips("status", codecs.watchUpdate, fc.record({ status: any.nodeStatus, others }));
   roundTrips("Status response", codecs.statusResponse, fc.string({ unit: "grapheme" }));
@@ -115,7 +115,7 @@ describe("round trips", () => {
 });
 
 describe("malformed messages are rejected with a reason", () => {
-  const everyCodec = Object.entries({ ...codecs, ...orders, ...poolers }).filter(
+  const everyCodec = Object.entries({ ...codecs, ...admin, ...poolers }).filter(
     ([, item]) => typeof item === "object" && "encode" in item,
   ) as [string, AnyCodec][];
 
@@ -200,8 +200,8 @@ describe("malformed messages are rejected with a reason", () => {
     ["no members", [], refusal("invalid", "ruleset", "cohort")],
     ["a duplicate member", [MEMBER, MEMBER], refusal("invalid", "ruleset", /n1.*n1/)],
     ["members out of order", [{ ...MEMBER, id: "n2" }, MEMBER], refusal("invalid", "ruleset", "n2")],
-  ])("a ruleset with %s", (_, cohort, expected) => {
-    const ruleset: Ruleset = { ...RULESET, cohort };
+  ])("a ruleset with %s", (_, members, expected) => {
+    const ruleset: Ruleset = { ...RULESET, cohort: members };
     const request = {
       term: 2n,
       attempt: ATTEMPT,
@@ -288,7 +288,7 @@ describe("malformed messages are rejected with a reason", () => {
   it("the sender truncates informational fields, but oversize election data is rejected", () => {
     const blocker = { code: "c".repeat(WIRE_LIMITS.nameChars + 9), reason: "r", nextStep: "n" };
     const many = Array.from({ length: WIRE_LIMITS.problems + 1 }, () => blocker);
-    const unadopted = {
+    const unmanaged = {
       systemIdentifier: "1",
       running: true,
       primary: true,
@@ -298,14 +298,17 @@ describe("malformed messages are rejected with a reason", () => {
       compared: [],
       objections: many,
     };
-    const status = { ...sampleStatus("n1"), unadopted };
+    const status = { ...sampleStatus("n1"), unadopted: unmanaged };
     const decoded = codecs.watchUpdate.decode(codecs.watchUpdate.encode(ENVELOPE, updateOf(status)));
     expect(decoded.ok && decoded.value.body.status.unadopted?.objections).toEqual(
       many.slice(1).map((item) => ({ ...item, code: "c".repeat(WIRE_LIMITS.nameChars) })),
     );
-    const givenUp = Array.from({ length: WIRE_LIMITS.forceRemoved + 1 }, (_, i) => ({ id: `n${i}`, incarnation: "a" }));
+    const forceRemoved = Array.from({ length: WIRE_LIMITS.forceRemoved + 1 }, (_, i) => ({
+      id: `n${i}`,
+      incarnation: "a",
+    }));
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset: RULESET, writtenBy: "n1" };
-    const withElectionData = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp }] };
+    const withElectionData = { ...sampleStatus("n1"), rulesets: [{ ...record, givenUp: forceRemoved }] };
     expect(refusalOf(codecs.watchUpdate, updateOf(withElectionData))).toEqual(
       refusal("too_large", "status.rulesets[0].given_up", "1025"),
     );

@@ -63,13 +63,13 @@ describe("a node that announces its address", () => {
 });
 
 describe("a node whose address is forwarded by another node", () => {
-  const cohort = ["n1", "n4", "n5"].map((id) => ({ id, incarnation: `inc-${id}`, labels: {}, eligible: true }));
+  const members = ["n1", "n4", "n5"].map((id) => ({ id, incarnation: `inc-${id}`, labels: {}, eligible: true }));
   const rulesetWith = (...ids: string[]) => ({
     rulesets: [
       {
         number: { term: 2n, subterm: 1 },
         state: "proposed" as const,
-        ruleset: { policy: "majority" as const, cohort: cohort.filter(({ id }) => ids.includes(id)) },
+        ruleset: { policy: "majority" as const, cohort: members.filter(({ id }) => ids.includes(id)) },
         writtenBy: "n1",
       },
     ],

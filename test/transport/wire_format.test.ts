@@ -12,7 +12,7 @@ import {
   WATCH,
 } from "../../src/transport/calls.js";
 import type { Envelope } from "../../src/transport/envelope.js";
-import * as orders from "../../src/transport/wire/admin_requests.js";
+import * as admin from "../../src/transport/wire/admin_requests.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import * as nodes from "../../src/transport/wire/nodes.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
@@ -59,31 +59,31 @@ const KINDS: Readonly<Record<string, Kind<unknown>>> = {
   ConfigurationResponse: kind(nodes.configurationResponse, any.text(50)),
   ReportRequest: kind(nodes.reportRequest, fc.constant(null)),
   ReportResponse: kind(nodes.reportResponse, any.text(50)),
-  HandoverRequest: kind(orders.handoverRequest, any.handover),
-  GiveUpRequest: kind(orders.forceRemoveRequest, any.giveUp),
-  AdoptRequest: kind(orders.adoptRequest, adopt),
-  HandoverResponse: kind(orders.adoptResponse, any.adopted),
-  RestartRequest: kind(orders.restartRequest, any.restart),
-  RestartResponse: kind(orders.restartResponse, any.restarted),
-  ReloadRequest: kind(orders.reloadRequest, fc.record({ force: fc.boolean(), cause: any.text(50) })),
-  ReloadResponse: kind(orders.reloadResponse, any.reloaded),
-  ChangeCohortRequest: kind(orders.changeCohortRequest, any.membershipRequest),
-  ChangeRulesRequest: kind(orders.changeRulesRequest, any.rulesetRequest),
-  ChangeCohortResponse: kind(orders.changeCohortResponse, any.changeResult),
-  SetPauseRequest: kind(orders.setPauseRequest, fc.boolean()),
-  SetPauseResponse: kind(orders.setPauseResponse, fc.record({ pause: any.pause })),
+  HandoverRequest: kind(admin.handoverRequest, any.handover),
+  GiveUpRequest: kind(admin.forceRemoveRequest, any.giveUp),
+  AdoptRequest: kind(admin.adoptRequest, adopt),
+  HandoverResponse: kind(admin.adoptResponse, any.adopted),
+  RestartRequest: kind(admin.restartRequest, any.restart),
+  RestartResponse: kind(admin.restartResponse, any.restarted),
+  ReloadRequest: kind(admin.reloadRequest, fc.record({ force: fc.boolean(), cause: any.text(50) })),
+  ReloadResponse: kind(admin.reloadResponse, any.reloaded),
+  ChangeCohortRequest: kind(admin.changeMembershipRequest, any.membershipRequest),
+  ChangeRulesRequest: kind(admin.changeRulesetRequest, any.rulesetRequest),
+  ChangeCohortResponse: kind(admin.changeResponse, any.changeResult),
+  SetPauseRequest: kind(admin.setPauseRequest, fc.boolean()),
+  SetPauseResponse: kind(admin.setPauseResponse, fc.record({ pause: any.pause })),
   RouteRequest: kind(poolers.routeRequest, fc.record(any.pooler)),
   RouteNews: kind(poolers.routeUpdate, any.route),
   HeldRequest: kind(
     poolers.heldRequest,
     fc.record(
-      { ...any.pooler, answer: any.poolerResponse, problems: any.troubles },
+      { ...any.pooler, answer: any.poolerResponse, problems: any.problems },
       { requiredKeys: ["id", "name", "answer"] },
     ),
   ),
   HeldResponse: kind(poolers.heldResponse, fc.constant(null)),
-  CancelOrderRequest: kind(orders.cancelOrderRequest, fc.record({ cause: fc.option(any.text(50), { nil: null }) })),
-  CancelOrderResponse: kind(orders.cancelOrderResponse, any.cancelled),
+  CancelOrderRequest: kind(admin.cancelRequest, fc.record({ cause: fc.option(any.text(50), { nil: null }) })),
+  CancelOrderResponse: kind(admin.cancelResponse, any.cancelled),
 };
 
 const codecOf = (name: string): Codec<unknown> => {

@@ -56,9 +56,9 @@ async function receiverOf(port: number): Promise<Receiver> {
     lowestCopy: () => null,
     streamingCopies: () => [],
     keepBytes: 0,
-    holdRoom: () => Promise.resolve(),
+    reserveDiskSpace: () => Promise.resolve(),
     report: () => undefined,
-    troubles: () => undefined,
+    reportProblems: () => undefined,
     warn: () => undefined,
   };
   return new Receiver(options, log, "n1", 2n);

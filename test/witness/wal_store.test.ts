@@ -43,8 +43,8 @@ async function runRetention(log: WalStore, grows: boolean, overrides: Partial<Re
     keepBytes: SEGMENT,
     dir: log.dir,
     report: () => undefined,
-    holdRoom: () => Promise.resolve(),
-    troubles: () => undefined,
+    reserveDiskSpace: () => Promise.resolve(),
+    reportProblems: () => undefined,
     warn: (text, cause) => expect.unreachable(`${text}: ${String(cause)}`),
     ...overrides,
   }).enforce(log, grows);
@@ -186,8 +186,8 @@ describe("WAL store of a witness", () => {
         keepBytes: 2 ** 32,
         dir: log.dir,
         report: () => undefined,
-        holdRoom: async () => void held.push(freeSegments),
-        troubles: () => undefined,
+        reserveDiskSpace: async () => void held.push(freeSegments),
+        reportProblems: () => undefined,
         warn: (text, cause) => expect.unreachable(`${text}: ${String(cause)}`),
       }).enforce(log, grows);
     await check(9, true);

@@ -45,12 +45,12 @@ it("keeps running but does not vote if a newer version wrote the stored rulesets
     lowestCopy: () => null,
     streamingCopies: () => [],
     keepBytes: 2 ** 32,
-    holdRoom: () => Promise.resolve(),
+    reserveDiskSpace: () => Promise.resolve(),
     report: (report) => {
       if (report.kind !== "disk_space_observed") reports.push(report);
       events.emit(report.kind);
     },
-    troubles: () => undefined,
+    reportProblems: () => undefined,
     warn: (text) => warnings.push(text),
   });
   await witness.inspect();

@@ -73,8 +73,8 @@ export async function readCatalog(binDir: string): Promise<Catalog> {
 
 /** Lists the libraries that have a `_PG_init` function. */
 async function librariesIn(dir: string): Promise<readonly string[]> {
-  const found: string[] = [];
+  const libraryNames: string[] = [];
   for (const file of (await readdir(dir)).filter((name) => name.endsWith(".so")).sort())
-    if ((await readFile(join(dir, file))).includes("_PG_init")) found.push(file.slice(0, -".so".length));
-  return found;
+    if ((await readFile(join(dir, file))).includes("_PG_init")) libraryNames.push(file.slice(0, -".so".length));
+  return libraryNames;
 }

@@ -45,12 +45,13 @@ const SEEDS_TO_SEARCH = 20_000;
 
 /** For each text, returns the first generated part whose description contains it. @throws if no seed generates one. */
 export function partsMatching(texts: readonly string[], catalog: Catalog): readonly Part[] {
-  const found = new Map<string, Part>();
-  for (let seed = 0; seed < SEEDS_TO_SEARCH && found.size < texts.length; seed++)
+  const partsByText = new Map<string, Part>();
+  for (let seed = 0; seed < SEEDS_TO_SEARCH && partsByText.size < texts.length; seed++)
     for (const part of generateWorld(seed, catalog))
-      for (const text of texts) if (part.description.includes(text) && !found.has(text)) found.set(text, part);
+      for (const text of texts)
+        if (part.description.includes(text) && !partsByText.has(text)) partsByText.set(text, part);
   return texts.map((text) => {
-    const part = found.get(text);
+    const part = partsByText.get(text);
     if (part === undefined) throw new Error(`no world has a part that matches "${text}"`);
     return part;
   });

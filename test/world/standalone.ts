@@ -12,7 +12,7 @@ import type { Statement } from "./part.js";
 
 const run = promisify(execFile);
 const CONNECT_MS = 20_000;
-const PROGRAM_MS = 90_000;
+const COMMAND_TIMEOUT_MS = 90_000;
 /** Small settings to save memory. Dynamic shared memory is backed by files. */
 const SMALL = { shared_buffers: "16MB", dynamic_shared_memory_type: "mmap", wal_keep_size: "64MB" };
 const HBA = ["local all all trust", `host all all ${HOST}/32 trust`, "local replication all trust"];
@@ -113,7 +113,7 @@ export class StandalonePostgres {
   }
 
   async #program(name: string, args: readonly string[]): Promise<void> {
-    const options = { ...spawnIdentity(testUser), cwd: dirname(this.location.dataDir), timeout: PROGRAM_MS };
+    const options = { ...spawnIdentity(testUser), cwd: dirname(this.location.dataDir), timeout: COMMAND_TIMEOUT_MS };
     // Waits for the program itself, not for a postmaster that keeps its output open.
     await run(join(this.location.binDir, name), args, options);
   }

@@ -77,6 +77,6 @@ async function findRejections(standalone: StandalonePostgres, world: World): Pro
   return refused;
 }
 
-function illegal(found: readonly Rejection[]): Validation {
-  return { rejections: found, behavior: new Map() };
+function illegal(rejections: readonly Rejection[]): Validation {
+  return { rejections, behavior: new Map() };
 }

@@ -36,12 +36,14 @@ export class BaselineFailovers {
   /** Reports excessive downtime during the failover, or during the scenario, which may cost at most one failover. */
   limitViolations({ fault, status, scenarioMs, failoverMs }: ScenarioResult): readonly string[] {
     const scenarioLimit = Math.max(...LEADER_FAULTS.map((other) => this.#limitOf(other)));
-    const found: string[] = [];
+    const violations: string[] = [];
     if (scenarioMs !== null && scenarioMs > scenarioLimit)
-      found.push(`write downtime during the scenario was ${scenarioMs} ms; the limit is ${scenarioLimit} ms`);
+      violations.push(`write downtime during the scenario was ${scenarioMs} ms; the limit is ${scenarioLimit} ms`);
     if (failoverMs !== null && failoverMs > this.#limitOf(fault))
-      found.push(`the failover took ${failoverMs} ms (status before: ${status}); the baseline is ${this.of(fault)} ms`);
-    return found;
+      violations.push(
+        `the failover took ${failoverMs} ms (status before: ${status}); the baseline is ${this.of(fault)} ms`,
+      );
+    return violations;
   }
 
   #limitOf(fault: LeaderFault): number {

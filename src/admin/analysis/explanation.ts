@@ -50,7 +50,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
   const { blocked, leader, established, term } = status;
   const writable = leader !== null && established && blocked === null;
   const paused = status.paused ? ["automatic failover is paused: a failed leader will not be replaced"] : [];
-  const orders = responses.flatMap((response) => response.status?.orders ?? []);
+  const requests = responses.flatMap((response) => response.status?.orders ?? []);
   const copies = describeDataCopies(status);
   const disagreements = leaderDisagreements(status, responses);
   return {
@@ -64,7 +64,7 @@ export function explainCluster({ cluster, answers: responses, startHint }: Expla
       ...(blocked === null ? paused : [blocked.reason]),
       ...nodeProblemLines(status),
       ...disagreements,
-      ...adminRequestLines({ ...status, orders }),
+      ...adminRequestLines({ ...status, orders: requests }),
       ...settingLines(status),
       ...problemLines(status, "problem"),
       ...poolerLines(status, "problem"),

@@ -20,11 +20,11 @@ export function statusWithWarnings(
   platform = process.platform,
 ): StatusJson {
   const status = mostCurrentStatus(responses) ?? unreachableStatus(config, responses);
-  const orders = responses.flatMap((response) => response.status?.orders ?? []);
+  const requests = responses.flatMap((response) => response.status?.orders ?? []);
   return {
     ...status,
     nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) })),
-    orders,
+    orders: requests,
     warnings: [
       ...staleConfigWarnings(status),
       ...rulesetDriftWarnings(config, status),

@@ -24,7 +24,7 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
       ok: false,
       reason: "could not determine the members and durability policy: no responding node has a ruleset",
     };
-  const members = rulesets.flatMap(({ cohort }) => cohort);
+  const members = rulesets.flatMap(({ cohort: members }) => members);
   const ids = [...new Set(members.map(({ id }) => id))];
   const without = new Set<NodeId>();
   for (const entry of lost) {
@@ -32,9 +32,9 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
     if (matching.length === 0) return { ok: false, reason: describeNoMatch(members, entry) };
     for (const { id } of matching) without.add(id);
   }
-  const away = ids.filter((id) => !without.has(id) && !isAvailable(status, id));
-  const remaining = new Set(ids.filter((id) => !without.has(id) && !away.includes(id)));
-  const common = { without: [...without].sort(), away };
+  const unavailable = ids.filter((id) => !without.has(id) && !isAvailable(status, id));
+  const remaining = new Set(ids.filter((id) => !without.has(id) && !unavailable.includes(id)));
+  const common = { without: [...without].sort(), away: unavailable };
   const { leader } = status;
   if (leader !== null && remaining.has(leader) && satisfiedAll(rulesets, leader, remaining)) {
     const others = new Set([...remaining].filter((id) => id !== leader));
@@ -67,12 +67,15 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
 
 type Forecast = Pick<WhatIfJson, "without" | "away" | "writes" | "leader" | "electable">;
 
-function response(forecast: Forecast, says: string): WhatIf {
-  const away =
+function response(forecast: Forecast, summary: string): WhatIf {
+  const unavailable =
     forecast.away.length === 0
       ? ""
       : ` (${forecast.away.join(" and ")} ${forecast.away.length === 1 ? "is" : "are"} already unavailable)`;
-  return { ok: true, answer: { ...forecast, says: `without ${forecast.without.join(" and ")}${away}: ${says}` } };
+  return {
+    ok: true,
+    answer: { ...forecast, says: `without ${forecast.without.join(" and ")}${unavailable}: ${summary}` },
+  };
 }
 
 /** The nodes that could be elected, best candidate first. Assumes that every available node has all WAL. */
@@ -125,7 +128,7 @@ type RulesetJson = Pick<NonNullable<StatusJson["ruleset"]>, "policy" | "cohort" 
 function parseRuleset(json: RulesetJson, nodes: StatusJson["nodes"]): Ruleset | null {
   const read = readPolicy(json.policy);
   if (!read.ok) return null;
-  const cohort = json.cohort.map((id): Member => {
+  const members = json.cohort.map((id): Member => {
     const member = json.members?.find((entry) => entry.id === id);
     const node = nodes.find((entry) => entry.id === id);
     const { labels, lead, priority } = member ?? {
@@ -136,7 +139,7 @@ function parseRuleset(json: RulesetJson, nodes: StatusJson["nodes"]): Ruleset | 
     const isWitness = node !== undefined && !hasPostgres(node);
     return { id, incarnation: "", labels, eligible: lead, priority, ...(isWitness ? { witness: true } : {}) };
   });
-  return { policy: read.policy, cohort };
+  return { policy: read.policy, cohort: members };
 }
 
 /** Formats sets of nodes: `n1 or n2`, `any 2 of n1, n2, n3`, `n1 and n2, or n3`. */

@@ -22,7 +22,7 @@ export interface ForceRemovalPlan {
   readonly gone: readonly NodeId[];
   /** The remaining member with the most recent WAL. */
   readonly asked: NodeId;
-  readonly rules: Ruleset;
+  readonly ruleset: Ruleset;
   readonly json: PlanJson;
 }
 
@@ -59,16 +59,16 @@ export function planForceRemoval(
     );
   const left = responses.filter(({ id }) => !nodes.includes(id));
   const newest = nodeWithNewestWal(left, (node) => node.member !== false || observers.includes(node.id));
-  const rules = newest === null ? null : rulesetsFromStatus(newest.status);
-  const [present] = rules ?? [];
-  if (newest === null || rules === null || present === undefined)
+  const rulesets = newest === null ? null : rulesetsFromStatus(newest.status);
+  const [present] = rulesets ?? [];
+  if (newest === null || rulesets === null || present === undefined)
     return refused(
       "no_cluster",
       "no responding node has a ruleset (members and durability policy)",
       [],
       "start a node that has the cluster's data",
     );
-  const members = [...new Set(rules.flatMap(({ cohort }) => cohort.map(({ id }) => id)))].sort();
+  const members = [...new Set(rulesets.flatMap(({ cohort }) => cohort.map(({ id }) => id)))].sort();
   const unresponsive = [...new Set([...members, ...configured])].filter(
     (id) => !nodes.includes(id) && responses.find((response) => response.id === id)?.status == null,
   );
@@ -98,11 +98,11 @@ export function planForceRemoval(
   const json = {
     remaining,
     policy: policyToJson(reduced.ruleset.policy),
-    lost_with: rules.flatMap((ruleset) => quorumsWithin(ruleset, gone)),
+    lost_with: rulesets.flatMap((ruleset) => quorumsWithin(ruleset, gone)),
     newest: { node: newest.id, timeline: newest.node.timeline, flush_lsn: newest.node.flush_lsn },
     last_heard: gone.map((id) => lastKnownPosition(statuses, id, newest.node)),
   };
-  return { ok: true, plan: { gone, asked, rules: reduced.ruleset, json } };
+  return { ok: true, plan: { gone, asked, ruleset: reduced.ruleset, json } };
 }
 
 const ONLY_LOST_HINT = "specify only members that are permanently lost";
@@ -176,12 +176,12 @@ function lastKnownPosition(
   };
 }
 
-export function formatForceRemovalPlan({ gone, rules, json }: ForceRemovalPlan): string {
+export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan): string {
   const { remaining, lost_with, newest, last_heard } = json;
   const left = remaining.length === 1 ? `${remaining[0]} continues alone` : `${joinNames(remaining)} continue`;
   return [
-    `${joinNames(gone)} will be removed permanently, and ${left} with the policy ${formatPolicyYaml(rules.policy)}: ` +
-      `${describeFaultTolerance(rules)}`,
+    `${joinNames(gone)} will be removed permanently, and ${left} with the policy ${formatPolicyYaml(ruleset.policy)}: ` +
+      `${describeFaultTolerance(ruleset)}`,
     lost_with.length === 0
       ? "no data loss: every acknowledged commit is on a remaining node"
       : "possible data loss: acknowledged commits that no remaining node has will be lost. A commit could be " +

@@ -20,7 +20,7 @@ interface PeerState {
 }
 
 type TargetRole =
-  | { readonly kind: "primary"; readonly heard: readonly PeerState[] }
+  | { readonly kind: "primary"; readonly peers: readonly PeerState[] }
   | { readonly kind: "standby"; readonly conninfo: string | null };
 
 interface LeaveRefusal {
@@ -100,7 +100,7 @@ export async function leaveNode(
 }
 
 function targetRole({ standby }: LeaveSettings, others: readonly StatusResponse[]): TargetRole {
-  if (standby === undefined) return { kind: "primary", heard: others.flatMap(peerState) };
+  if (standby === undefined) return { kind: "primary", peers: others.flatMap(peerState) };
   return { kind: "standby", conninfo: standby === true ? null : standby };
 }
 

@@ -20,7 +20,7 @@ import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus } from "../sidecar
 const RESPONSE_MARGIN_MS = 30_000;
 const POLL_INTERVAL_MS = 300;
 
-export interface Asked {
+export interface NodeRestartOptions {
   readonly context: AdminContext;
   readonly config: ClusterConfig;
   readonly options: { readonly force?: boolean; readonly pending?: boolean; readonly reason: string };
@@ -29,7 +29,7 @@ export interface Asked {
 }
 
 /** Returns null if interrupted by Ctrl-C. */
-export async function restartNode(restartOptions: Asked, node: NodeConfig): Promise<RestartJson | null> {
+export async function restartNode(restartOptions: NodeRestartOptions, node: NodeConfig): Promise<RestartJson | null> {
   const { context, config, options, deadlineMs, interrupts } = restartOptions;
   const tls = await requireClientTls(context, config, node.id);
   const responses = await fetchAllStatuses(config, tls);

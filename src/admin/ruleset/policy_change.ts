@@ -38,7 +38,7 @@ export async function setPolicy(
     cause,
     dryRun,
   };
-  const order = (what: string | null, sent: RulesetChangeRequest): RulesetChangeOptions => ({
+  const changeOptions = (what: string | null, sent: RulesetChangeRequest): RulesetChangeOptions => ({
     config,
     tls,
     description: what,
@@ -47,11 +47,15 @@ export async function setPolicy(
     joiningNode: join[0] ?? null,
     send: (to, signal) => sendAdminRequest(to, ADMIN_CALLS.changeRules, sent, signal),
   });
-  const planned = await requestRulesetChange(context, order(null, { ...request, dryRun: true, waitMs: 0 }), interrupts);
+  const planned = await requestRulesetChange(
+    context,
+    changeOptions(null, { ...request, dryRun: true, waitMs: 0 }),
+    interrupts,
+  );
   const changeResponse =
     dryRun || planned === null
       ? planned
-      : await requestRulesetChange(context, order(`apply ${argument}`, request), interrupts);
+      : await requestRulesetChange(context, changeOptions(`apply ${argument}`, request), interrupts);
   if (planned === null || changeResponse === null) return null;
   return { outcome: changeResponse.outcome, plan: planned.plan };
 }

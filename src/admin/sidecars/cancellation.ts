@@ -94,7 +94,7 @@ export async function cancelAdminRequests({ config, tls }: Cluster, only: string
       return { id: node.id, reply: await sendAdminRequest(to, ADMIN_CALLS.cancelOrder, { cause: null }) };
     }),
   );
-  const orders = replies.flatMap(({ id, reply }) =>
+  const requests = replies.flatMap(({ id, reply }) =>
     reply.ok
       ? reply.result.orders.map(({ order, takenBack, reason }) => ({
           node: id,
@@ -105,7 +105,7 @@ export async function cancelAdminRequests({ config, tls }: Cluster, only: string
       : [],
   );
   const failed = replies.flatMap(({ id, reply }) => (reply.ok ? [] : [{ node: id, reason: reply.reason }]));
-  return { schema: "quorate.cancel/1", ok: failed.length === 0, orders, failed };
+  return { schema: "quorate.cancel/1", ok: failed.length === 0, orders: requests, failed };
 }
 
 /** An older sidecar neither reports nor cancels requests. It is contacted anyway if it is changing the membership. */

@@ -28,7 +28,7 @@ possible.
 Exit codes: 0 success, 1 no node removed or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
 
-interface GiveUpOptions extends CommonOptions {
+interface ForceRemoveOptions extends CommonOptions {
   readonly policy?: string;
   readonly deadline: string;
   readonly reason: string;
@@ -36,7 +36,7 @@ interface GiveUpOptions extends CommonOptions {
   readonly yes?: boolean;
 }
 
-export function registerGiveUp(
+export function registerForceRemove(
   program: Command,
   context: CliContext,
   person: TextTerminal = { interrupts: process, prompter: terminalPrompter() },
@@ -62,7 +62,7 @@ export function registerGiveUp(
 async function run(
   context: CliContext,
   nodes: readonly string[],
-  options: GiveUpOptions,
+  options: ForceRemoveOptions,
   person: TextTerminal,
 ): Promise<void> {
   const deadlineMs = parseDuration(options.deadline);
@@ -95,7 +95,7 @@ function parsePolicyOption(text: string) {
   throw new CommandFailed(EXIT.usage, "invalid_policy", `invalid --policy ${text}: ${read.message}`);
 }
 
-function report(context: CliContext, { output }: GiveUpOptions, json: ForceRemovalJson): void {
+function report(context: CliContext, { output }: ForceRemoveOptions, json: ForceRemovalJson): void {
   const { ok, leader, term, refusal, reason, took_ms, dry_run, next_step } = json;
   context.exitWith(exitCodeOf(json));
   if (output === "json") writeJson(context.stdout, json);

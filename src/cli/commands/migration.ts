@@ -3,7 +3,13 @@ import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import { addCommonOptions, warnAboutPassword } from "../arguments/options.js";
 import type { RegisterCommand } from "../context.js";
 import { runCheck, runCutover, runFinish, runSourceLost, runStart, runStatus } from "../migration/actions.js";
-import { type Action, endpointsOf, type MoveOptions, type MoveParts, reportingWaits } from "../migration/invocation.js";
+import {
+  type Action,
+  endpointsOf,
+  type MigrationCommandOptions,
+  type MigrationParts,
+  reportingWaits,
+} from "../migration/invocation.js";
 import { runVerify } from "../migration/verify.js";
 
 const EXAMPLES = `
@@ -22,14 +28,14 @@ PGPASSWORD or ~/.pgpass. docs/operations/major-upgrade.md describes a major vers
 
 Exit codes: 0 done, 1 failed (verify: not passed), 3 no sidecar answered, 4 refused, with nothing left half done.`;
 
-export function registerMove(parts: MoveParts): RegisterCommand {
+export function registerMigration(parts: MigrationParts): RegisterCommand {
   return (program, context) => {
-    const move = program
+    const migrationCommand = program
       .command("move")
       .description("migrate all databases online to another cluster (major version upgrade)")
       .addHelpText("after", EXAMPLES);
     const add = (name: string, text: string, action: Action): Command => {
-      const command = move.command(name).description(text);
+      const command = migrationCommand.command(name).description(text);
       command.argument("[source]", "connection string of the source (default: the one given to move start)");
       return addCommonOptions(command, "node whose certificate to use").action(
         async (address: string | undefined, _: unknown, self: Command) => {
@@ -42,7 +48,7 @@ export function registerMove(parts: MoveParts): RegisterCommand {
               address,
               "set PGPASSWORD, or use ~/.pgpass (mode 600)",
             );
-          const invocation = { context, parts, options: self.opts<MoveOptions>(), address };
+          const invocation = { context, parts, options: self.opts<MigrationCommandOptions>(), address };
           await reportingWaits(`quorate move ${name}`, invocation, action).catch((error: unknown) =>
             fail(parts, error),
           );
@@ -87,7 +93,9 @@ export function registerMove(parts: MoveParts): RegisterCommand {
         .option("--deadline <duration>", "cancel the cutover if writes are blocked for longer than this", "5s")
         .option("--no-verify", "do not compare the rows first (default: compare up to 1 GB of tables)")
         .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
-    for (const command of move.commands.filter((each) => ["check", "start", "switch"].includes(each.name())))
+    for (const command of migrationCommand.commands.filter((each) =>
+      ["check", "start", "switch"].includes(each.name()),
+    ))
       command.option(
         "--accept <finding>",
         "proceed despite an overridable finding, given as CODE or CODE:OBJECT; repeatable",
@@ -98,7 +106,7 @@ export function registerMove(parts: MoveParts): RegisterCommand {
   };
 }
 
-function fail(parts: MoveParts, error: unknown): never {
+function fail(parts: MigrationParts, error: unknown): never {
   if (error instanceof parts.MigrationRefused)
     throw new CommandFailed(EXIT.refused, errorCodeOf(error, "refused"), `refused: ${error.message}`);
   // A TypeError is a bug. Other errors come from PostgreSQL, its client programs or the network.

@@ -192,7 +192,7 @@ async function loadCluster(context: CliContext, file: string, node: string | und
 }
 
 function parseSettings(options: PoolerOptions): PoolerSettings {
-  const { console: folder, port, file, hold, pinned = [] } = options;
+  const { console: socketDir, port, file, hold, pinned = [] } = options;
   const holdMs = parseDuration(hold);
   if (holdMs === undefined)
     throw new CommandFailed(
@@ -213,7 +213,7 @@ function parseSettings(options: PoolerOptions): PoolerSettings {
       "conflicting_arguments",
       "--databases and --file name the same file, which the agent would overwrite",
     );
-  const console = { directory: resolve(folder), port: Number(port) };
+  const console = { directory: resolve(socketDir), port: Number(port) };
   return { console, file: resolve(file), holdMs, databases, pinned, from: parseSourceAddress(options) };
 }
 

@@ -121,7 +121,7 @@ function resultJson({ cluster }: ClusterConfig, dir: string, { authority, member
     },
     certificates: members.map((member) => ({
       node: member.identity.kind === "node" ? member.identity.node : null,
-      folder: member.folder,
+      folder: member.directory,
       written: member.written,
       until: formatDate(member.notAfterMs),
     })),
@@ -131,7 +131,7 @@ function resultJson({ cluster }: ClusterConfig, dir: string, { authority, member
 function render(config: ClusterConfig, dir: string, { authority, members }: CertificateDirResult): string {
   const rows = members.map((member) => [
     nameOf(member),
-    relative(process.cwd(), member.folder) || ".",
+    relative(process.cwd(), member.directory) || ".",
     formatDate(member.notAfterMs),
     member.written ? "written" : "kept (use --renew to replace)",
   ]);

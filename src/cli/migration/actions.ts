@@ -25,7 +25,7 @@ import {
   type Endpoints,
   endpointsOf,
   type Invocation,
-  type MoveOptions,
+  type MigrationCommandOptions,
   sourceAt,
   targetOf,
 } from "./invocation.js";
@@ -54,7 +54,7 @@ const binDirsOf = ({ nodes }: ClusterConfig) => nodes.flatMap(({ postgres }) => 
 async function freeSpaceOf(
   context: CliContext,
   config: ClusterConfig,
-  options: MoveOptions,
+  options: MigrationCommandOptions,
 ): Promise<CheckRequest["freeSpace"]> {
   const status = mostCurrentStatus(
     await fetchAllStatuses(config, await requireClientTlsForNode(context, config, options.node)),

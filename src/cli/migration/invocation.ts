@@ -27,7 +27,7 @@ import type { CliContext } from "../context.js";
 import type { VerifyParts } from "./verify.js";
 
 /** The adapters that main.ts injects. */
-export interface MoveParts extends VerifyParts {
+export interface MigrationParts extends VerifyParts {
   readonly check: (request: CheckRequest) => Promise<CheckResult>;
   readonly start: (request: StartRequest) => Promise<StartResult>;
   readonly cutover: (request: CutoverRequest) => Promise<CutoverResult>;
@@ -54,7 +54,7 @@ interface Waits {
   stop(): void;
 }
 
-export interface MoveOptions extends CommonOptions {
+export interface MigrationCommandOptions extends CommonOptions {
   readonly accept?: readonly string[];
   readonly resync?: boolean;
   readonly verify?: boolean;
@@ -75,8 +75,8 @@ export interface Endpoints {
 
 export interface Invocation {
   readonly context: CliContext;
-  readonly parts: MoveParts;
-  readonly options: MoveOptions;
+  readonly parts: MigrationParts;
+  readonly options: MigrationCommandOptions;
   readonly address: string | undefined;
   readonly waits: Waits;
 }
@@ -112,7 +112,7 @@ export async function reportingWaits(
 
 export async function targetOf(
   context: CliContext,
-  options: MoveOptions,
+  options: MigrationCommandOptions,
 ): Promise<{ config: ClusterConfig; to: Endpoint }> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
   const uri = clientUri(await requireClusterUri(context, config, options.node), {

@@ -341,9 +341,9 @@ export function cancelClone(ctx: StepContext): void {
  * it as a standby.
  */
 function takeOverAdoptedData(ctx: StepContext): void {
-  const { unadopted } = ctx.postgres;
-  if (unadopted === null) return;
-  const { systemIdentifier } = unadopted;
+  const { unadopted: unmanaged } = ctx.postgres;
+  if (unmanaged === null) return;
+  const { systemIdentifier } = unmanaged;
   ctx.promise({ hadData: true, systemIdentifier, adopting: { systemIdentifier } });
   ctx.setPostgres({ data: "present", unadopted: null });
   ctx.logEvent(

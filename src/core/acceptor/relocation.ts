@@ -19,11 +19,11 @@ import { isRelocating, isRelocationConfirmed } from "../view/relocation.js";
 export function completeRelocation(ctx: StepContext): void {
   if (!isRelocating(ctx)) return;
   const { config, durable } = ctx;
-  const { moved, place } = durable;
+  const { moved, place: location } = durable;
   if (moved?.place !== config.place) {
     // A superseded instance relocates back only on a leader's `Follow`, which shows that the other instance is
     // unreachable.
-    if (place !== LOCATION_SUPERSEDED) startRelocation(ctx);
+    if (location !== LOCATION_SUPERSEDED) startRelocation(ctx);
     return;
   }
   // The rulesets in effect must be read from the WAL first. Data that is being adopted has none.

@@ -15,7 +15,7 @@ import { decideOnReplies } from "./election.js";
  * Whether the next reply of node `id` may be unreplayed. A forced removal reads the rulesets of every remaining member.
  */
 export function acceptsUnreplayed(ctx: StepContext, { replies }: Recruiting, id: NodeId): boolean {
-  return lookUp(replies, id) === undefined && ctx.volatile.leaderTransfer?.givingUp === undefined;
+  return lookUp(replies, id) === undefined && ctx.volatile.leaderTransfer?.forceRemoval === undefined;
 }
 
 export function anyNodeHasReplayLag(ctx: StepContext): boolean {

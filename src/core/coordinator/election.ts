@@ -52,7 +52,7 @@ export function electorate(ctx: StepContext, election: Recruiting): NodeId[] {
       if (isFresh(state, peer)) rulesetHistories.push(peer.status.rulesets);
   }
   const ids = new Set(ctx.config.initial.nodes.map((n) => n.id));
-  for (const id of ctx.volatile.leaderTransfer?.givingUp?.observers ?? []) ids.add(id);
+  for (const id of ctx.volatile.leaderTransfer?.forceRemoval?.observers ?? []) ids.add(id);
   for (const records of rulesetHistories)
     for (const record of records) for (const member of record.ruleset?.cohort ?? []) ids.add(member.id);
   return [...ids].sort();

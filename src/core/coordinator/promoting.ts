@@ -83,8 +83,11 @@ export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Pr
 /**
  * The candidate's time limit. It includes the leases in the request, which must expire before it can be established.
  */
-function promotionTimeoutMs({ config: { timings } }: StepContext, { founding, leases }: PromoteRequest): number {
-  return founding ? timings.bootstrapMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
+function promotionTimeoutMs(
+  { config: { timings } }: StepContext,
+  { founding: bootstrapping, leases }: PromoteRequest,
+): number {
+  return bootstrapping ? timings.bootstrapMs : establishWithinMs(timings, Math.max(0, ...leases.map(({ ms }) => ms)));
 }
 
 export function onPromoteResult(
@@ -171,7 +174,7 @@ function phasesOf(ctx: StepContext, election: Promoting): ElectionPhases {
 
 /** Explains the choice of candidate for the leadership history. For display only. */
 function describeChoice({ volatile }: StepContext, { replies }: Recruiting, proposal: Proposal): string {
-  const { candidate, position, catchUpFrom, founding, ruleset } = proposal;
+  const { candidate, position, catchUpFrom, founding: bootstrapping, ruleset } = proposal;
   const { leaderTransfer } = volatile;
   if (leaderTransfer?.stage === "electing" && leaderTransfer.to === candidate) return "an operator requested this node";
   const at = `${position.timeline}:${formatLsn(position.lsn)}`;
@@ -180,12 +183,12 @@ function describeChoice({ volatile }: StepContext, { replies }: Recruiting, prop
   const priority = (id: NodeId) => priorityOf(memberOf(ruleset, id) ?? {});
   const tiedNodes = proposal.recruited.filter((id) => {
     const log = lookUp(replies, id)?.position;
-    const isNewest = founding || (log !== undefined && comparePositions(log, position) === 0);
+    const isNewest = bootstrapping || (log !== undefined && comparePositions(log, position) === 0);
     return id !== candidate && isNewest && memberOf(ruleset, id)?.eligible === true;
   });
-  const log = founding ? "all nodes are empty" : `it has the newest WAL position (${at})`;
-  if (tiedNodes.length === 0) return founding ? log : `${log}, which no other eligible node has reached`;
-  const same = founding ? log : `${log}, tied with ${tiedNodes.join(" and ")}`;
+  const log = bootstrapping ? "all nodes are empty" : `it has the newest WAL position (${at})`;
+  if (tiedNodes.length === 0) return bootstrapping ? log : `${log}, which no other eligible node has reached`;
+  const same = bootstrapping ? log : `${log}, tied with ${tiedNodes.join(" and ")}`;
   if (tiedNodes.every((id) => lookUp(replies, id)?.replayLsn !== undefined))
     return `${same}, and it has replayed the most WAL`;
   const candidatePriority = priority(candidate);

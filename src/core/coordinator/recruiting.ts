@@ -182,11 +182,11 @@ function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
  * is recruited last, when no missing reply can prolong the downtime. If another node has more WAL, it is never stopped.
  */
 function mustKeepServing(ctx: StepContext, election: Recruiting, electorate: readonly NodeId[]): boolean {
-  const { unadopted } = ctx.postgres;
-  if (unadopted === null) return false;
+  const { unadopted: unmanaged } = ctx.postgres;
+  if (unmanaged === null) return false;
   return electorate.some((id) => {
     if (id === ctx.self) return false;
     const answer = lookUp(election.replies, id);
-    return answer === undefined || !answer.voter || comparePositions(answer.position, unadopted.position) > 0;
+    return answer === undefined || !answer.voter || comparePositions(answer.position, unmanaged.position) > 0;
   });
 }

@@ -17,8 +17,11 @@ import type { StepContext } from "../state/step_context.js";
  * Only an operator request gives new nodes access to data and passwords. They may clone while the request waits, and
  * even after it was refused, until the term ends.
  */
-export function invitedWith(leading: Leading | null, { cohort }: Pick<RequestedRuleset, "cohort">): readonly NodeId[] {
-  return [...new Set([...(leading?.invited ?? []), ...(cohort ?? []).map(({ id }) => id)])].sort();
+export function invitedWith(
+  leading: Leading | null,
+  { targetMembers: members }: Pick<RequestedRuleset, "targetMembers">,
+): readonly NodeId[] {
+  return [...new Set([...(leading?.invited ?? []), ...(members ?? []).map(({ id }) => id)])].sort();
 }
 
 /** The observers with recent contact. One that is down for longer loses its slot, because a slot retains WAL. */
@@ -53,7 +56,7 @@ function memberFollowers({ effectiveRulesets, ruleset }: Leading, leader: NodeId
 /** All nodes that the leader sends `Follow` to and serves, sorted. */
 export function followersToServe(ctx: StepContext, leading: Leading): readonly NodeId[] {
   const members = memberFollowers(leading, ctx.self);
-  const requested = leading.change?.request.cohort ?? [];
+  const requested = leading.change?.request.targetMembers ?? [];
   const observing = activeObservers(ctx, leading);
   if (requested.length === 0 && observing.length === 0) return members;
   const ids = new Set(members);

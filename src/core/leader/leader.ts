@@ -72,8 +72,8 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
   if (leading.stage === "writing") {
     updateLeading(ctx, { stage: "establishing", firstRecord: lsn });
     // From here on this node's data counts: if the node loses it, it cannot vote.
-    const { hadData, founding, systemIdentifier } = ctx.durable;
-    if (!hadData || founding !== TERM_NONE || systemIdentifier !== leading.systemIdentifier) {
+    const { hadData, founding: bootstrapping, systemIdentifier } = ctx.durable;
+    if (!hadData || bootstrapping !== TERM_NONE || systemIdentifier !== leading.systemIdentifier) {
       ctx.promise({ hadData: true, founding: TERM_NONE, systemIdentifier: leading.systemIdentifier });
     }
     if (ctx.durable.adopting != null) ctx.promise({ adopting: null });
@@ -255,7 +255,7 @@ function applySyncStandbyNames(ctx: StepContext): void {
 }
 
 function writeRecord(ctx: StepContext, leading: Leading): void {
-  const { founding, position, cause } = leading.request;
+  const { founding: bootstrapping, position, cause } = leading.request;
   const first = leading.stage === "writing";
   const record = nextRecord(ctx, leading);
   const before = effectiveRecordsOf(ctx.postgres.rulesets);
@@ -265,9 +265,9 @@ function writeRecord(ctx: StepContext, leading: Leading): void {
       term: leading.term,
       record,
       effectiveRecords: before,
-      founding: founding && first,
+      bootstrapping: bootstrapping && first,
       cause,
-      ...(founding && !isEmptyPosition(position) ? { adopted: true } : {}),
+      ...(bootstrapping && !isEmptyPosition(position) ? { adopted: true } : {}),
     },
     leading.term,
   );
@@ -296,9 +296,9 @@ function isVoidDue(leading: Leading): boolean {
 
 function proposalRecord(ctx: StepContext, leading: Leading): RulesetRecord {
   const { number, ruleset, request } = leading;
-  const { givenUp } = request;
+  const { givenUp: forceRemoved } = request;
   const record: RulesetRecord = { number, state: "proposed", ruleset, writtenBy: ctx.self };
-  return number.subterm > 0 || givenUp === undefined ? record : { ...record, givenUp };
+  return number.subterm > 0 || forceRemoved === undefined ? record : { ...record, givenUp: forceRemoved };
 }
 
 function mark(ctx: StepContext, leading: Leading): RulesetRecord {

@@ -22,8 +22,8 @@ export function replaceWiped(ctx: StepContext): void {
   )
     return;
   if (!hasPassed(ctx, leading.replaceAtMs) || ctx.volatile.leaderTransfer !== null) return;
-  const { cohort } = leading.ruleset;
-  const returned = cohort.filter((m) => isWipedAndCaughtUp(ctx, leading, m)).map((m) => m.id);
+  const { cohort: members } = leading.ruleset;
+  const returned = members.filter((m) => isWipedAndCaughtUp(ctx, leading, m)).map((m) => m.id);
   if (returned.length === 0) return;
   // Limits the retry rate if the change fails.
   updateLeading(ctx, { replaceAtMs: ctx.nowMs + 2 * ctx.config.timings.changeMs });
@@ -37,7 +37,7 @@ export function replaceWiped(ctx: StepContext): void {
   );
   startChange(ctx, null, {
     policy: null,
-    cohort: cohort.map(({ id }) => ({
+    targetMembers: members.map(({ id }) => ({
       id,
       readmit: returned.includes(id),
       labels: null,

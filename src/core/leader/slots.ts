@@ -57,7 +57,7 @@ function mayTakeName(ctx: StepContext, leading: Leading, id: NodeId, reported: I
   if (lookUp(leading.senders, id) !== undefined) return false;
   if (ctx.config.admitObservers) return true;
   const isNamed = leading.ruleset.cohort.some((m) => m.id === id && m.incarnation === reported);
-  return isNamed || leading.change?.request.cohort?.some((m) => m.id === id && m.readmit) === true;
+  return isNamed || leading.change?.request.targetMembers?.some((m) => m.id === id && m.readmit) === true;
 }
 
 /**

@@ -37,7 +37,7 @@ export type PostgresAction =
       /** The nodes that would connect during this node's promotion. Their slots are created in advance. */
       readonly followers: readonly NodeIdentity[];
       /** Restart from the last complete record if a `partialRecord` or `emptyTimelines` follow it. */
-      readonly afresh?: true;
+      readonly restartFirst?: true;
       /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
       readonly acceptsUnreplayed?: true;
     }
@@ -76,7 +76,7 @@ export type PostgresAction =
       /** The followers whose slots are created before any of them connects. All other slots are dropped. */
       readonly followers: readonly NodeIdentity[];
       /** This term bootstraps the cluster. */
-      readonly founding: boolean;
+      readonly bootstrapping: boolean;
     }
   /** Write a ruleset record. The bootstrap record creates the roles and the schema in the same transaction. */
   | {
@@ -89,7 +89,7 @@ export type PostgresAction =
        */
       readonly effectiveRecords: readonly RulesetRecord[];
       /** This term bootstraps the cluster. */
-      readonly founding: boolean;
+      readonly bootstrapping: boolean;
       /** Bootstrap from existing data: the superuser keeps its password. */
       readonly adopted?: true;
       readonly cause: string;
@@ -244,7 +244,7 @@ export type ServerReport =
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
   | { readonly kind: "reachability_observed"; readonly unreached: readonly NodeId[] }
   /** Unsolicited: a new inspection of an unmanaged server. */
-  | { readonly kind: "unmanaged_observed"; readonly unadopted: UnmanagedPostgres }
+  | { readonly kind: "unmanaged_observed"; readonly unmanaged: UnmanagedPostgres }
   /** Unsolicited, on every change: the results of the informational checks on the primary. */
   | { readonly kind: "findings"; readonly findings: Partial<Findings> }
   /** Unsolicited: the postmaster has exited, or the sidecar's session ended and a new one could not be opened. */

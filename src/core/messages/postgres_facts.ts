@@ -105,7 +105,7 @@ export interface StartupData {
   /** A rewind was started, and its completion was never recorded. */
   readonly rewindIncomplete?: boolean;
   /** The state file has no record of the existing data, or no sidecar has taken it over yet. */
-  readonly unadopted?: UnmanagedPostgres;
+  readonly unmanaged?: UnmanagedPostgres;
 }
 
 /** PostgreSQL did not start, and WAL that its recovery needs is missing or invalid. */

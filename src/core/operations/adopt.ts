@@ -143,10 +143,10 @@ function findBlockers(
   const { config, volatile } = state;
   const ids = config.initial.nodes.map(({ id }) => id);
   const nodesWithData = ids.flatMap((id) => {
-    const unadopted = unmanagedPostgresOf(state, id);
-    return unadopted === null ? [] : [{ id, unadopted }];
+    const unmanaged = unmanagedPostgresOf(state, id);
+    return unmanaged === null ? [] : [{ id, unadopted: unmanaged }];
   });
-  const primaries = nodesWithData.filter(({ unadopted }) => unadopted.primary).map(({ id }) => id);
+  const primaries = nodesWithData.filter(({ unadopted: unmanaged }) => unmanaged.primary).map(({ id }) => id);
   const local = volatile.postgres.unadopted;
   const exists = existingCluster(state);
   if (exists !== null) return [exists];
@@ -156,15 +156,15 @@ function findBlockers(
     ...unreachableNodes(state, ids),
     ...configurationMismatches(state, ids),
     ...(primaries.length > 1 ? [severalPrimaries(primaries)] : []),
-    ...others.flatMap(({ id, unadopted }) => compareWithPrimary(local, id, unadopted)),
+    ...others.flatMap(({ id, unadopted: unmanaged }) => compareWithPrimary(local, id, unmanaged)),
     ...(waitForClones
       ? []
       : tooFewStandbys(
           state,
           nodesWithData.map(({ id }) => id),
         )),
-    ...nodesWithData.flatMap(({ id, unadopted }) =>
-      unadopted.objections
+    ...nodesWithData.flatMap(({ id, unadopted: unmanaged }) =>
+      unmanaged.objections
         .filter(({ code }) => code !== UNLOGGED || !emptyUnlogged)
         .map(({ reason, nextStep }) => ({
           ...blocker("not_adoptable", [id], `${id}: ${reason}`, nextStep),
@@ -181,8 +181,8 @@ function existingCluster(state: State): Blocker | null {
   const holders = Object.entries(volatile.peers).flatMap(([id, { status }]) =>
     status !== null && status.rulesets.length > 0 ? [id] : [],
   );
-  const founded = config.initial.founded === true || durable.sawCluster === true;
-  if (known === null && holders.length === 0 && !founded) return null;
+  const isBootstrapped = config.initial.founded === true || durable.sawCluster === true;
+  if (known === null && holders.length === 0 && !isBootstrapped) return null;
   return blocker(
     "cluster_exists",
     holders,

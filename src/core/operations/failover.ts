@@ -43,7 +43,7 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
     cause: request.cause,
     sinceMs: ctx.nowMs,
     untilMs: ctx.nowMs + request.deadlineMs,
-    ...(removal === null ? {} : { givingUp: removal.givingUp }),
+    ...(removal === null ? {} : { forceRemoval: removal.forceRemoval }),
   };
   const refusal = leaderTransfer !== null ? transferInProgress(leaderTransfer) : checkFailover(ctx, requested);
   if (refusal !== null) return refuseLeaderTransfer(ctx, call, refusal);
@@ -51,9 +51,9 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
   ctx.logEvent(
     "warn",
     "failover_asked",
-    requested.givingUp === undefined
+    requested.forceRemoval === undefined
       ? `failover${requested.from === null ? "" : ` from ${requested.from}`} requested by an operator: ${request.cause}`
-      : `forced removal of ${formatRemovedNodes(requested.givingUp)} requested by an operator: ${request.cause}`,
+      : `forced removal of ${formatRemovedNodes(requested.forceRemoval)} requested by an operator: ${request.cause}`,
     {
       term: Number(requested.term),
       to: request.to,
@@ -90,7 +90,7 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
     return refusal("target_leads", `${to} is already the leader`, [to], "specify another node");
   const answers = predictReplies(ctx.state(), suspicionFor(requested));
   const rank = byRank(ctx.state());
-  if (requested.givingUp !== undefined) return checkForceRemoval(ctx, requested.givingUp, answers);
+  if (requested.forceRemoval !== undefined) return checkForceRemoval(ctx, requested.forceRemoval, answers);
   const decision = decide(answers, ctx.config.initial, rank, [], (id) => isRequestedLeader(requested, id));
   if (decision.ok && !decision.proposal.founding) return null;
   if (decision.ok)
@@ -125,13 +125,13 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
   );
 }
 
-function isRequestedLeader({ to, from, givingUp }: LeaderTransfer, id: NodeId): boolean {
-  if (givingUp !== undefined) return true;
+function isRequestedLeader({ to, from, forceRemoval }: LeaderTransfer, id: NodeId): boolean {
+  if (forceRemoval !== undefined) return true;
   return to === null ? id !== from : id === to;
 }
 
-function suspicionFor({ kind, call, term, from, cause, sinceMs, givingUp }: LeaderTransfer): Suspicion {
-  const what = givingUp === undefined ? kind : `forced removal of ${formatRemovedNodes(givingUp)}`;
+function suspicionFor({ kind, call, term, from, cause, sinceMs, forceRemoval }: LeaderTransfer): Suspicion {
+  const what = forceRemoval === undefined ? kind : `forced removal of ${formatRemovedNodes(forceRemoval)}`;
   const requested = call === null ? cause : operatorCause(what, cause);
   return { term, leader: from, firstHand: true, cause: requested, sinceMs };
 }
@@ -151,10 +151,10 @@ export function requestedElection(ctx: StepContext): Suspicion | null {
 /** Which nodes this coordinator may promote, how it breaks ties, and which members it force-removes. */
 export function candidateRule(ctx: StepContext): CandidateRule {
   const { leaderTransfer } = ctx.volatile;
-  const unrestricted = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), givingUp: null };
+  const unrestricted = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), forceRemoval: null };
   if (leaderTransfer?.stage !== "electing") return unrestricted;
-  const { kind, to, from, givingUp } = leaderTransfer;
-  if (givingUp !== undefined) return { ...unrestricted, givingUp };
+  const { kind, to, from, forceRemoval } = leaderTransfer;
+  if (forceRemoval !== undefined) return { ...unrestricted, forceRemoval };
   const { prefer } = unrestricted;
   const isPastDeadline = ctx.nowMs >= leaderTransfer.untilMs;
   const isTargetReachable = to === ctx.self || (to !== null && isFresh(ctx.state(), lookUp(ctx.volatile.peers, to)));
@@ -189,7 +189,7 @@ export function concludeLeaderTransfer(ctx: StepContext): void {
   // The term cannot resume: client access was closed, or is in an unknown state because closing it failed.
   if (isSwitchingOver(ctx)) stepDown(ctx, "handover_ended", `the switchover to ${leaderTransfer.to} has ended`);
   if (next !== null) {
-    if (leaderTransfer.givingUp !== undefined && !areForceRemoved(ctx, leaderTransfer.givingUp, next.leader)) {
+    if (leaderTransfer.forceRemoval !== undefined && !areForceRemoved(ctx, leaderTransfer.forceRemoval, next.leader)) {
       const reason = `no node was force-removed, because enough nodes were available to elect ${next.leader}`;
       return replyToLeaderTransfer(ctx, leaderTransfer.call, { kind: "failed", ...next, reason });
     }

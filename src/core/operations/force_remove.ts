@@ -15,7 +15,7 @@ import { isForceRemovedIn, knownMembers } from "../view/membership.js";
 import { isFresh, reportedIncarnation } from "../view/peers.js";
 
 type ForceRemovalCheck =
-  | { readonly ok: true; readonly givingUp: ForceRemoval }
+  | { readonly ok: true; readonly forceRemoval: ForceRemoval }
   | { readonly ok: false; readonly refusal: AdminRefusal };
 
 export function formatRemovedNodes({ members }: ForceRemoval): string {
@@ -79,7 +79,7 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
       [],
       `upgrade Quorate on ${outdated.join(" and ")}, then retry`,
     );
-  return { ok: true, givingUp: { members: gone, policy, observers: ctx.config.observers } };
+  return { ok: true, forceRemoval: { members: gone, policy, observers: ctx.config.observers } };
 }
 
 /** A follower that still receives WAL proves that its leader is running, even if this node cannot reach that leader. */
@@ -97,12 +97,12 @@ function streamingFrom(ctx: StepContext, gone: readonly NodeIdentity[]): { follo
 /** Refuses a forced removal if an ordinary election is possible, or if the election would fail despite the removal. */
 export function checkForceRemoval(
   ctx: StepContext,
-  givingUp: ForceRemoval,
+  forceRemoval: ForceRemoval,
   answers: readonly NodeReply[],
 ): AdminRefusal | null {
   const prefer = byRank(ctx.state());
   const ordinary = decide(answers, ctx.config.initial, prefer);
-  const names = formatRemovedNodes(givingUp);
+  const names = formatRemovedNodes(forceRemoval);
   if (ordinary.ok)
     return {
       code: "not_needed",
@@ -110,7 +110,11 @@ export function checkForceRemoval(
       missing: [],
       nextStep: `when there is a leader, use quorate remove to remove ${names} from the cluster`,
     };
-  const decision = decideForceRemoval(ordinary, answers, givingUp, { prefer, failed: [], mayBeCandidate: () => true });
+  const decision = decideForceRemoval(ordinary, answers, forceRemoval, {
+    prefer,
+    failed: [],
+    mayBeCandidate: () => true,
+  });
   if (decision.ok) return null;
   const { reason, missing, nextStep } = decision.blocked;
   return { code: "not_possible", reason, missing, nextStep };

@@ -116,12 +116,11 @@ function checkQuorumWithoutFollower(ctx: StepContext): AdminRefusal | null {
       `no established leader is reachable, and ${ctx.self} may be needed to elect one`,
       "wait until a leader is established, or use --force",
     );
-  const rulesInForce = effectiveRulesetsOf(leader.status.rulesets)?.effectiveRulesets ?? [];
-  if (!rulesInForce.some((ruleset) => memberOf(ruleset, ctx.self)?.incarnation === ctx.durable.incarnation))
-    return null;
-  const replicas = new Set([known.leader, ...otherStreamingVoters(state, rulesInForce, known.term)]);
-  if (rulesInForce.length > 0 && satisfiedAll(rulesInForce, known.leader, replicas)) return null;
-  return commitsWouldBlock(ctx, rulesInForce, replicas);
+  const rulesets = effectiveRulesetsOf(leader.status.rulesets)?.effectiveRulesets ?? [];
+  if (!rulesets.some((ruleset) => memberOf(ruleset, ctx.self)?.incarnation === ctx.durable.incarnation)) return null;
+  const replicas = new Set([known.leader, ...otherStreamingVoters(state, rulesets, known.term)]);
+  if (rulesets.length > 0 && satisfiedAll(rulesets, known.leader, replicas)) return null;
+  return commitsWouldBlock(ctx, rulesets, replicas);
 }
 
 /**
@@ -136,7 +135,7 @@ function checkSuccessorQuorum(ctx: StepContext, { effectiveRulesets, term }: Lea
 }
 
 function commitsWouldBlock(ctx: StepContext, rules: readonly Ruleset[], replicas: ReadonlySet<NodeId>): AdminRefusal {
-  const members = new Set(rules.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
+  const members = new Set(rules.flatMap(({ cohort: members }) => members.map(({ id }) => id)));
   const missing = [...members].filter((id) => id !== ctx.self && !replicas.has(id));
   const who =
     missing.length === 0
@@ -151,11 +150,11 @@ function commitsWouldBlock(ctx: StepContext, rules: readonly Ruleset[], replicas
 }
 
 /** The other followers that stream from the leader of this term and count toward the quorum. */
-function otherStreamingVoters(state: State, rulesInForce: readonly Ruleset[], term: bigint): NodeId[] {
+function otherStreamingVoters(state: State, rulesets: readonly Ruleset[], term: bigint): NodeId[] {
   return Object.entries(state.volatile.peers).flatMap(([id, peer]) => {
     if (!isFresh(state, peer) || !peer.status.voter || peer.lostPromise) return [];
     const { streaming, incarnation, term: follows, role } = peer.status;
-    const counts = rulesInForce.every((ruleset) => (memberOf(ruleset, id)?.incarnation ?? incarnation) === incarnation);
+    const counts = rulesets.every((ruleset) => (memberOf(ruleset, id)?.incarnation ?? incarnation) === incarnation);
     return role === "follower" && streaming && follows === term && counts ? [id] : [];
   });
 }

@@ -304,10 +304,10 @@ export function onSwitchoverPoll(ctx: StepContext, observation: Observation): vo
     ctx.postgres.clientAccess !== "closed"
   )
     return;
-  const looks = Math.min(leaderTransfer.polls + 1, POLLS_NEEDED);
+  const polls = Math.min(leaderTransfer.polls + 1, POLLS_NEEDED);
   const targetFlushLsn = lookUp(leading?.senders, leaderTransfer.to ?? "")?.flushLsn ?? -1n;
-  const drained = looks >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn;
-  ctx.set({ leaderTransfer: { ...leaderTransfer, polls: looks, stage: drained ? "electing" : "draining" } });
+  const drained = polls >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn;
+  ctx.set({ leaderTransfer: { ...leaderTransfer, polls, stage: drained ? "electing" : "draining" } });
   if (!drained) return;
   ctx.logEvent("info", "drained", `switchover target ${leaderTransfer.to} has received all WAL`, {
     term: Number(leaderTransfer.term),

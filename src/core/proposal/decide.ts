@@ -311,11 +311,11 @@ function decideBootstrap(
     );
   }
   const ruleset = buildInitialRuleset(initial, voters);
-  const { cohort } = ruleset;
-  const ids = cohort.map((m) => m.id);
+  const { cohort: members } = ruleset;
+  const ids = members.map((m) => m.id);
   const position = newestOf(voters);
   const newest = voters.filter((a) => comparePositions(a.position, position) === 0).map((a) => a.id);
-  const candidate = cohort
+  const candidate = members
     .filter((m) => newest.includes(m.id) && m.eligible && enforcementFor([ruleset], m.id).ok)
     .map((m) => m.id)
     .sort(prefer)[0];
@@ -386,7 +386,7 @@ export function buildInitialRuleset(
   initial: InitialRuleset,
   nodes: readonly Pick<NodeReply, "id" | "incarnation">[] = [],
 ): Ruleset {
-  const cohort = initial.nodes
+  const members = initial.nodes
     .map((n) => ({
       id: n.id,
       labels: n.labels,
@@ -396,5 +396,5 @@ export function buildInitialRuleset(
       incarnation: nodes.find((a) => a.id === n.id)?.incarnation ?? "",
     }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  return { policy: initial.policy, cohort };
+  return { policy: initial.policy, cohort: members };
 }

@@ -13,18 +13,18 @@ export interface CandidateRule {
   /** Orders candidates with equal positions, best first. */
   readonly prefer: (a: NodeId, b: NodeId) => number;
   /** The members to force-remove if no leader can be elected otherwise; null if none. */
-  readonly givingUp: ForceRemoval | null;
+  readonly forceRemoval: ForceRemoval | null;
 }
 
 /** A decision together with all its inputs. */
 interface CachedDecision {
   readonly answers: readonly NodeReply[];
   /** The nodes that replied, in order of preference. */
-  readonly order: readonly NodeId[];
+  readonly preference: readonly NodeId[];
   /** The subset that an operator request permits as leader. */
   readonly candidates: readonly NodeId[];
   readonly failed: readonly FailedCatchUp[];
-  readonly givingUp: ForceRemoval | null;
+  readonly forceRemoval: ForceRemoval | null;
   readonly decision: Decision;
 }
 
@@ -38,16 +38,16 @@ const decisionCache = new WeakMap<NodeConfig, CachedDecision>();
 export function decideCached(
   config: NodeConfig,
   answers: readonly NodeReply[],
-  { mayBeCandidate, prefer, givingUp }: CandidateRule,
+  { mayBeCandidate, prefer, forceRemoval }: CandidateRule,
   failed: readonly FailedCatchUp[] = [],
 ): Decision {
-  const order = answers.map((a) => a.id).sort(prefer);
-  const candidates = mayBeCandidate === anyNode ? order : order.filter(mayBeCandidate);
+  const preference = answers.map((a) => a.id).sort(prefer);
+  const candidates = mayBeCandidate === anyNode ? preference : preference.filter(mayBeCandidate);
   const last = decisionCache.get(config);
   if (
     last !== undefined &&
-    last.givingUp === givingUp &&
-    sameItems(last.order, order) &&
+    last.forceRemoval === forceRemoval &&
+    sameItems(last.preference, preference) &&
     sameItems(last.candidates, candidates) &&
     sameItems(last.failed, failed) &&
     last.answers.every((a, i) => sameReply(a, answers[i]))
@@ -55,8 +55,10 @@ export function decideCached(
     return last.decision;
   const ordinary = decide(answers, config.initial, prefer, failed, mayBeCandidate);
   const decision =
-    givingUp === null ? ordinary : decideForceRemoval(ordinary, answers, givingUp, { prefer, failed, mayBeCandidate });
-  decisionCache.set(config, { answers, order, candidates, failed, givingUp, decision });
+    forceRemoval === null
+      ? ordinary
+      : decideForceRemoval(ordinary, answers, forceRemoval, { prefer, failed, mayBeCandidate });
+  decisionCache.set(config, { answers, preference, candidates, failed, forceRemoval, decision });
   return decision;
 }
 

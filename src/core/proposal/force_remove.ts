@@ -90,7 +90,9 @@ function newestOf(answers: readonly NodeReply[]): Position {
 
 /** The members of all rulesets in effect that are not being force-removed. */
 function remainingOf(rules: EffectiveRulesets, removed: readonly NodeIdentity[]): Member[] {
-  return rules.effectiveRulesets.flatMap(({ cohort }) => cohort).filter((member) => !isAmong(removed, member));
+  return rules.effectiveRulesets
+    .flatMap(({ cohort: members }) => members)
+    .filter((member) => !isAmong(removed, member));
 }
 
 export function isAmong(nodes: readonly NodeIdentity[], { id, incarnation }: NodeIdentity): boolean {
@@ -113,13 +115,13 @@ export function buildRemainingRuleset(
   const remaining = newest.cohort.filter((member) => !isAmong(removed, member));
   const isWitness = ({ witness }: Member) => witness === true;
   if (remaining.length > 0 && remaining.every(isWitness)) return { ok: false, fault: noDataLeft(remaining) };
-  const cohort = remaining.some(({ eligible }) => eligible)
+  const members = remaining.some(({ eligible }) => eligible)
     ? remaining
     : remaining.map((member) => ({ ...member, eligible: !isWitness(member) }));
-  const requested = { policy: policy ?? newest.policy, cohort };
+  const requested = { policy: policy ?? newest.policy, cohort: members };
   const fault = validateRemainingRuleset(requested);
   if (fault === null) return { ok: true, ruleset: requested };
-  const ruleset: Ruleset = { policy: "majority", cohort };
+  const ruleset: Ruleset = { policy: "majority", cohort: members };
   return policy === null && validateRemainingRuleset(ruleset) === null ? { ok: true, ruleset } : { ok: false, fault };
 }
 

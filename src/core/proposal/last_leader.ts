@@ -31,7 +31,7 @@ export interface LastLeaderFacts {
   readonly position: Position;
   /** The ruleset records in this node's WAL. */
   readonly records: readonly RulesetRecord[];
-  readonly heard: readonly ReachableNode[];
+  readonly peers: readonly ReachableNode[];
 }
 
 export interface LeaveRefusal {
@@ -46,14 +46,14 @@ const ELECT_NEW_LEADER_HINT =
   "leader";
 
 export function checkLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
-  const { self, position, heard, promise, promotionStarted } = facts;
+  const { self, position, peers: reachable, promise, promotionStarted } = facts;
   const makeRefusal = (code: string, reason: string, next_step: string, missing: readonly NodeId[] = []) => ({
     code,
     reason,
     next_step,
     missing,
   });
-  const unpaused = heard.filter(({ paused }) => !paused).map(({ id }) => id);
+  const unpaused = reachable.filter(({ paused }) => !paused).map(({ id }) => id);
   if (unpaused.length > 0)
     return makeRefusal(
       "not_paused",
@@ -61,7 +61,7 @@ export function checkLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
       "run quorate pause, then retry",
       unpaused,
     );
-  const ahead = heard.find((node) => node.position !== null && comparePositions(node.position, position) > 0);
+  const ahead = reachable.find((node) => node.position !== null && comparePositions(node.position, position) > 0);
   if (ahead?.position != null)
     return makeRefusal(
       "has_more",
@@ -70,7 +70,7 @@ export function checkLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
       `run the command on the host of ${ahead.id}, and make ${self} its standby (--standby)`,
       [ahead.id],
     );
-  const later = heard.find((node) => node.promise > position.timeline);
+  const later = reachable.find((node) => node.promise > position.timeline);
   if (later !== undefined || promise !== position.timeline || promotionStarted !== promise)
     return makeRefusal(
       "not_last_leader",
@@ -87,9 +87,9 @@ export function checkLastLeader(facts: LastLeaderFacts): LeaveRefusal | null {
       `the data of ${self} contains no ruleset`,
       "restore the schema quorate on this node, or start its sidecar",
     );
-  const known = new Set([self, ...heard.filter(({ member }) => member).map(({ id }) => id)]);
+  const known = new Set([self, ...reachable.filter(({ member }) => member).map(({ id }) => id)]);
   if (rules.effectiveRulesets.every((ruleset) => revokes(ruleset, known))) return null;
-  const members = new Set(rules.effectiveRulesets.flatMap(({ cohort }) => cohort.map(({ id }) => id)));
+  const members = new Set(rules.effectiveRulesets.flatMap(({ cohort: members }) => members.map(({ id }) => id)));
   const unreachable = [...members].filter((id) => !known.has(id)).sort();
   return makeRefusal(
     "silent",

@@ -27,20 +27,20 @@ import { TERM_NONE } from "../wal/position.js";
 export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
   const { volatile, durable, config } = state;
   const answers: NodeReply[] = [];
-  const { unadopted } = volatile.postgres;
+  const { unadopted: unmanaged } = volatile.postgres;
   if (
     volatile.postgres.data === "absent" ||
     volatile.postgres.position.timeline !== TERM_NONE ||
     durable.founding > TERM_NONE ||
-    (unadopted !== null && isAdopting(state, unadopted.systemIdentifier))
+    (unmanaged !== null && isAdopting(state, unmanaged.systemIdentifier))
   ) {
     answers.push({
       id: config.self,
       incarnation: durable.incarnation,
-      position: unadopted?.position ?? volatile.postgres.position,
+      position: unmanaged?.position ?? volatile.postgres.position,
       rulesets: volatile.postgres.rulesets,
       voter: hasVote(state),
-      systemIdentifier: unadopted?.systemIdentifier ?? durable.systemIdentifier,
+      systemIdentifier: unmanaged?.systemIdentifier ?? durable.systemIdentifier,
       initial: bootstrapText(state),
       unknownNode: false,
     });

@@ -122,12 +122,12 @@ export function indispensableNodes(ruleset: Ruleset): NodeId[] {
   return ids.filter((id) => !canElect(ruleset, others(ids, [id])));
 }
 
-function failureDomains(cohort: readonly Member[]) {
-  const keys = [...new Set(cohort.flatMap(({ labels }) => Object.keys(labels)))].sort();
+function failureDomains(members: readonly Member[]) {
+  const keys = [...new Set(members.flatMap(({ labels }) => Object.keys(labels)))].sort();
   return keys.flatMap((key) => {
-    const values = [...new Set(cohort.flatMap(({ labels }) => lookUp(labels, key) ?? []))].sort();
+    const values = [...new Set(members.flatMap(({ labels }) => lookUp(labels, key) ?? []))].sort();
     const domains = values.map((value) => ({
-      lost: cohort.filter(({ labels }) => lookUp(labels, key) === value).map(({ id }) => id),
+      lost: members.filter(({ labels }) => lookUp(labels, key) === value).map(({ id }) => id),
       label: { key, value },
     }));
     // A label that is equal on all nodes, or different on each, adds no scenario.
@@ -135,8 +135,8 @@ function failureDomains(cohort: readonly Member[]) {
   });
 }
 
-function leadersOf({ cohort, policy }: Ruleset, ids: readonly NodeId[]): Member[] {
-  return cohort.filter(({ id, eligible }) => eligible && allowsLeader(policy, id) && ids.includes(id));
+function leadersOf({ cohort: members, policy }: Ruleset, ids: readonly NodeId[]): Member[] {
+  return members.filter(({ id, eligible }) => eligible && allowsLeader(policy, id) && ids.includes(id));
 }
 
 function canElect(ruleset: Ruleset, remaining: ReadonlySet<NodeId>): boolean {

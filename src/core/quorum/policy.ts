@@ -24,32 +24,32 @@ export function satisfiedAll(rulesets: readonly Ruleset[], leader: NodeId, holde
   return rulesets.every((ruleset) => satisfied(ruleset, leader, holders));
 }
 
-function hasQuorum({ policy, cohort }: Ruleset, leader: Member, holders: ReadonlySet<NodeId>): boolean {
+function hasQuorum({ policy, cohort: members }: Ruleset, leader: Member, holders: ReadonlySet<NodeId>): boolean {
   const rule = ruleFor(policy, leader.id);
-  return rule !== null && evaluateRule(rule, { cohort, leader, holders });
+  return rule !== null && evaluateRule(rule, { members, leader, holders });
 }
 
 interface QuorumContext {
-  readonly cohort: readonly Member[];
+  readonly members: readonly Member[];
   readonly leader: Member;
   /** Never matches a wiped member, because `withLiveIncarnations` has renamed it. */
   readonly holders: ReadonlySet<NodeId>;
 }
 
 function evaluateRule(rule: Rule, copies: QuorumContext): boolean {
-  const { cohort, leader, holders } = copies;
-  if (rule === "majority") return 2 * count(copies, () => true) > cohort.length;
-  if (rule === "all") return cohort.every(({ id }) => holders.has(id));
+  const { members, leader, holders } = copies;
+  if (rule === "majority") return 2 * count(copies, () => true) > members.length;
+  if (rule === "all") return members.every(({ id }) => holders.has(id));
   if ("all" in rule) return rule.all.every((part) => evaluateRule(part, copies));
   if ("any" in rule) return rule.any.some((part) => evaluateRule(part, copies));
   if ("weight" in rule) {
     let weight = 0;
-    for (const { id } of cohort) if (holders.has(id)) weight += lookUp(rule.weight, id) ?? 0;
+    for (const { id } of members) if (holders.has(id)) weight += lookUp(rule.weight, id) ?? 0;
     return weight >= rule.at_least;
   }
   if ("spread" in rule) {
     const values = new Set<string>();
-    for (const { id, labels } of cohort) {
+    for (const { id, labels } of members) {
       const value = lookUp(labels, rule.spread);
       if (value !== undefined && holders.has(id)) values.add(value);
     }
@@ -59,9 +59,9 @@ function evaluateRule(rule: Rule, copies: QuorumContext): boolean {
   return count(copies, (member) => of === undefined || selects(of, member, leader)) >= rule.at_least;
 }
 
-function count({ cohort, holders }: QuorumContext, counts: (member: Member) => boolean): number {
+function count({ members, holders }: QuorumContext, counts: (member: Member) => boolean): number {
   let copies = 0;
-  for (const member of cohort) if (holders.has(member.id) && counts(member)) copies++;
+  for (const member of members) if (holders.has(member.id) && counts(member)) copies++;
   return copies;
 }
 

@@ -14,15 +14,15 @@ export interface PolicyDiagnostic {
 }
 
 export interface LeaderContext {
-  readonly cohort: readonly Member[];
+  readonly members: readonly Member[];
   readonly leader: Member;
 }
 
 /** Describes the part of the rule that even all nodes together cannot satisfy. */
 export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: Path): PolicyDiagnostic {
-  const { cohort, leader } = context;
+  const { members, leader } = context;
   if (typeof rule === "string") return { path, reason: "there are no nodes", nextStep: "add nodes" };
-  const part = findPart(context, rule, cohort, false);
+  const part = findPart(context, rule, members, false);
   if (part !== null) return describeUnsatisfiable(context, part.rule, [...path, ...part.path]);
   if (!("at_least" in rule)) return { path, reason: "the rule cannot be satisfied", nextStep: "require fewer copies" };
   const { at_least: least } = rule;
@@ -30,7 +30,7 @@ export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: 
   // Never suggest 1, which the leader alone would satisfy.
   const lowerHint = (most: number) => (most < 2 ? "" : `lower the number to ${most} or less, or `);
   if ("weight" in rule) {
-    const total = cohort.reduce((sum, { id }) => sum + (lookUp(rule.weight, id) ?? 0), 0);
+    const total = members.reduce((sum, { id }) => sum + (lookUp(rule.weight, id) ?? 0), 0);
     return {
       ...at,
       reason: `the policy requires a weight of ${least}, but the total weight of all nodes is ${total}`,
@@ -38,8 +38,8 @@ export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: 
     };
   }
   if ("spread" in rule) {
-    const [label, values] = [rule.spread, valuesOf(cohort, rule.spread)];
-    const unlabelled = describeMissingLabel(cohort, label);
+    const [label, values] = [rule.spread, valuesOf(members, rule.spread)];
+    const unlabelled = describeMissingLabel(members, label);
     const detail = unlabelled?.reason ?? `the nodes are in only ${values.length} (${values.join(", ")})`;
     const nextStep = unlabelled?.nextStep ?? `${lowerHint(values.length)}assign nodes to another ${label}`;
     return { ...at, reason: `the policy requires copies in ${least} ${label}s, but ${detail}`, nextStep };
@@ -47,13 +47,13 @@ export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: 
   if (rule.of === undefined)
     return {
       ...at,
-      reason: `the policy requires copies on ${least} of ${cohort.length} nodes`,
-      nextStep: `${lowerHint(cohort.length)}add nodes`,
+      reason: `the policy requires copies on ${least} of ${members.length} nodes`,
+      nextStep: `${lowerHint(members.length)}add nodes`,
     };
   const { of } = rule;
-  const selected = cohort.filter((member) => selects(of, member, leader));
+  const selected = members.filter((member) => selects(of, member, leader));
   const label = labelOf(of);
-  const unlabelled = label === null ? null : describeMissingLabel(cohort, label);
+  const unlabelled = label === null ? null : describeMissingLabel(members, label);
   return {
     ...at,
     reason:
@@ -67,7 +67,7 @@ export function describeUnsatisfiable(context: LeaderContext, rule: Rule, path: 
 
 /** Describes the part of the rule that the leader alone satisfies. */
 export function describeLeaderOnlyQuorum(context: LeaderContext, rule: Rule, path: Path): PolicyDiagnostic {
-  const { cohort, leader } = context;
+  const { members, leader } = context;
   if (typeof rule === "string")
     return { path, reason: `${leader.id} is the only node, so its failure would lose commits`, nextStep: "add nodes" };
   const part = findPart(context, rule, [leader], true);
@@ -87,7 +87,7 @@ export function describeLeaderOnlyQuorum(context: LeaderContext, rule: Rule, pat
     };
   if (!("spread" in rule) && rule.of !== undefined) {
     const { of } = rule;
-    const selected = cohort.filter((member) => selects(of, member, leader));
+    const selected = members.filter((member) => selects(of, member, leader));
     return {
       ...at,
       reason: `as leader, ${leader.id} alone satisfies the policy, so its failure would lose commits`,
@@ -105,14 +105,14 @@ export function describeLeaderOnlyQuorum(context: LeaderContext, rule: Rule, pat
 
 /** The first part of an `all` or `any` rule whose result for these holders equals `satisfies`. */
 function findPart(
-  { cohort, leader }: LeaderContext,
+  { members, leader }: LeaderContext,
   rule: Exclude<Rule, string>,
   holders: readonly Member[],
   satisfies: boolean,
 ) {
   const [key, parts] = "all" in rule ? ["all", rule.all] : "any" in rule ? ["any", rule.any] : [null, []];
   const held = new Set(holders.map(({ id }) => id));
-  const i = parts.findIndex((policy) => satisfied({ policy, cohort }, leader.id, held) === satisfies);
+  const i = parts.findIndex((policy) => satisfied({ policy, cohort: members }, leader.id, held) === satisfies);
   const part = parts[i];
   return part === undefined || key === null ? null : { rule: part, path: [key, i] };
 }
@@ -129,21 +129,21 @@ export function failureDomainLabels(rule: Rule): readonly string[] {
 }
 
 /** Reports the nodes that lack a label required by the policy; null if all have it. */
-export function describeMissingLabel(cohort: readonly Member[], label: string): Omit<PolicyDiagnostic, "path"> | null {
-  const lacking = cohort.filter(({ labels }) => lookUp(labels, label) === undefined).map(({ id }) => id);
+export function describeMissingLabel(members: readonly Member[], label: string): Omit<PolicyDiagnostic, "path"> | null {
+  const lacking = members.filter(({ labels }) => lookUp(labels, label) === undefined).map(({ id }) => id);
   if (lacking.length === 0) return null;
   const subject =
-    lacking.length === cohort.length
+    lacking.length === members.length
       ? "no node has"
       : `${lacking.join(", ")} ${lacking.length === 1 ? "has" : "have"} no`;
   return {
-    reason: `${subject}${lacking.length === cohort.length ? " the" : ""} label ${label}`,
+    reason: `${subject}${lacking.length === members.length ? " the" : ""} label ${label}`,
     nextStep: `set the label on every node, as in \`labels: { ${label}: a }\``,
   };
 }
 
-function valuesOf(cohort: readonly Member[], label: string): string[] {
-  const values = cohort.map(({ labels }) => lookUp(labels, label)).filter((value) => value !== undefined);
+function valuesOf(members: readonly Member[], label: string): string[] {
+  const values = members.map(({ labels }) => lookUp(labels, label)).filter((value) => value !== undefined);
   return [...new Set(values)].sort();
 }
 

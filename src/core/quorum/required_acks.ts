@@ -80,7 +80,7 @@ function boundsForAnyLeader(
 }
 
 function rulesetBounds(
-  { policy, cohort }: Ruleset,
+  { policy, cohort: members }: Ruleset,
   leader: Member,
   remaining: readonly NodeId[],
   acked: readonly NodeId[],
@@ -88,11 +88,11 @@ function rulesetBounds(
   const rule = ruleFor(policy, leader.id);
   return rule === null
     ? unsatisfiable(remaining)
-    : ruleBounds(rule, { cohort, leader, remaining, acked: [leader.id, ...acked] });
+    : ruleBounds(rule, { members, leader, remaining, acked: [leader.id, ...acked] });
 }
 
 interface AckContext {
-  readonly cohort: readonly Member[];
+  readonly members: readonly Member[];
   readonly leader: Member;
   readonly remaining: readonly NodeId[];
   /** Includes the leader. */
@@ -100,9 +100,9 @@ interface AckContext {
 }
 
 function ruleBounds(rule: Rule, context: AckContext): AckBounds {
-  const { cohort, leader } = context;
-  if (rule === "majority") return weightBounds(Math.floor(cohort.length / 2) + 1, context, () => 1);
-  if (rule === "all") return weightBounds(cohort.length, context, () => 1);
+  const { members, leader } = context;
+  if (rule === "majority") return weightBounds(Math.floor(members.length / 2) + 1, context, () => 1);
+  if (rule === "all") return weightBounds(members.length, context, () => 1);
   if ("all" in rule) return allOf(rule.all.map((part) => ruleBounds(part, context)));
   if ("any" in rule) return anyOf(rule.any.map((part) => ruleBounds(part, context)));
   if ("weight" in rule) return weightBounds(rule.at_least, context, ({ id }) => lookUp(rule.weight, id) ?? 0);
@@ -113,10 +113,10 @@ function ruleBounds(rule: Rule, context: AckContext): AckBounds {
 
 function weightBounds(
   least: number,
-  { cohort, acked, remaining }: AckContext,
+  { members, acked, remaining }: AckContext,
   weigh: (member: Member) => number,
 ): AckBounds {
-  const weights = new Map(cohort.map((member) => [member.id, weigh(member)]));
+  const weights = new Map(members.map((member) => [member.id, weigh(member)]));
   const weight = (id: NodeId) => weights.get(id) ?? 0;
   const missing = least - acked.reduce((sum, id) => sum + weight(id), 0);
   const ascending = remaining.map(weight).sort((a, b) => a - b);
@@ -135,10 +135,10 @@ function prefixLengthForSum(sum: number, numbers: readonly number[]): number {
 
 function spreadBounds(
   least: number,
-  { cohort, acked, remaining }: AckContext,
+  { members, acked, remaining }: AckContext,
   labelValueOf: (member: Member) => string | undefined,
 ): AckBounds {
-  const labelValues = new Map(cohort.map((member) => [member.id, labelValueOf(member)]));
+  const labelValues = new Map(members.map((member) => [member.id, labelValueOf(member)]));
   const reached = new Set(acked.map((id) => labelValues.get(id)));
   reached.delete(undefined);
   const missing = least - reached.size;

@@ -38,9 +38,9 @@ export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
     const rule = ruleFor(policy, id) ?? "all";
     const path = typeof policy === "object" && "leaders" in policy ? ["leaders", id] : [];
     if (!satisfied(ruleset, id, all))
-      return { code: "invalid_ruleset", ...describeUnsatisfiable({ cohort, leader }, rule, path) };
+      return { code: "invalid_ruleset", ...describeUnsatisfiable({ members: cohort, leader }, rule, path) };
     if (satisfied(ruleset, id, new Set([id])))
-      return { code: "not_enforceable", ...describeLeaderOnlyQuorum({ cohort, leader }, rule, path) };
+      return { code: "not_enforceable", ...describeLeaderOnlyQuorum({ members: cohort, leader }, rule, path) };
   }
   return null;
 }

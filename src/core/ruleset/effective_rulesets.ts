@@ -70,13 +70,18 @@ function readRecords(records: readonly RulesetRecord[]): EffectiveRulesets | und
         // A leader that received no result for a write repeats the same record.
         const known = [...(decided === undefined ? [] : [decided]), ...pending];
         if (known.some((k) => compareNumbers(k.number, record.number) === 0)) break;
-        const { number, ruleset, writtenBy, givenUp } = record;
-        const proposal = { number, ruleset, writtenBy, ...(givenUp === undefined ? {} : { givenUp }) };
-        if (givenUp !== undefined) forceRemovedBy = proposal;
+        const { number, ruleset, writtenBy, givenUp: forceRemoved } = record;
+        const proposal = {
+          number,
+          ruleset,
+          writtenBy,
+          ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }),
+        };
+        if (forceRemoved !== undefined) forceRemovedBy = proposal;
         // A leader rewrites deleted records, possibly after newer ones. In that case the following marker determines
         // what is decided.
         const isNewest = decided === undefined || compareNumbers(number, decided.number) > 0;
-        if (givenUp !== undefined && isNewest) {
+        if (forceRemoved !== undefined && isNewest) {
           decided = proposal;
           pending = [];
         } else if (decided === undefined) decided = proposal;
@@ -147,8 +152,14 @@ function computeCompact(records: readonly RulesetRecord[]): readonly RulesetReco
 }
 
 function asProposed(proposal: RulesetProposal): RulesetRecord {
-  const { number, ruleset, writtenBy, givenUp } = proposal;
-  return { number, state: "proposed", ruleset, writtenBy, ...(givenUp === undefined ? {} : { givenUp }) };
+  const { number, ruleset, writtenBy, givenUp: forceRemoved } = proposal;
+  return {
+    number,
+    state: "proposed",
+    ruleset,
+    writtenBy,
+    ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }),
+  };
 }
 
 function asDecided({ number, writtenBy }: RulesetRecord): RulesetRecord {

@@ -54,14 +54,15 @@ function isSuperseded(id: NodeId): boolean {
 /** All members except the leader and superseded incarnations, sorted. */
 export function followersOf(rulesets: readonly Ruleset[], leader: NodeId): NodeId[] {
   const ids = new Set<NodeId>();
-  for (const { cohort } of rulesets) for (const { id } of cohort) if (id !== leader && !isSuperseded(id)) ids.add(id);
+  for (const { cohort: members } of rulesets)
+    for (const { id } of members) if (id !== leader && !isSuperseded(id)) ids.add(id);
   return [...ids].sort();
 }
 
 /** Like `followersOf`, with incarnations. Each of these followers gets a replication slot. */
 export function followerIdentities(rulesets: readonly Ruleset[], leader: NodeId): NodeIdentity[] {
   const incarnations = new Map(
-    rulesets.flatMap(({ cohort }) => cohort).map(({ id, incarnation }) => [id, incarnation]),
+    rulesets.flatMap(({ cohort: members }) => members).map(({ id, incarnation }) => [id, incarnation]),
   );
   return followersOf(rulesets, leader).map((id) => ({ id, incarnation: incarnations.get(id) ?? "" }));
 }

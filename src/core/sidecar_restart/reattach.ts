@@ -28,7 +28,7 @@ import { type ReattachBlocker, reattachBlocker } from "./detach.js";
 /**
  * Handles the first event after a start that found PostgreSQL running. The node publishes no status before this check.
  */
-export function onRunningServerFound(ctx: StepContext, server: RunningPostgres): void {
+export function onRunningServer(ctx: StepContext, server: RunningPostgres): void {
   const { as, postmasterPid } = server;
   const blocker =
     findReattachBlocker(ctx, server) ??
@@ -64,9 +64,9 @@ export function onRunningServerFound(ctx: StepContext, server: RunningPostgres):
 /** The checks that apply to both leaders and followers. Returns the reason not to reattach, or null. */
 function findReattachBlocker(ctx: StepContext, server: RunningPostgres): ReattachBlocker | null {
   const { durable, config } = ctx;
-  const { promise, hadData, founding, joining, nonVoter, systemIdentifier } = durable;
+  const { promise, hadData, founding: bootstrapping, joining, nonVoter, systemIdentifier } = durable;
   if (config.witness === true) return reattachBlocker("witness", "a witness does not run PostgreSQL");
-  if (!hadData || founding !== TERM_NONE || joining !== TERM_NONE)
+  if (!hadData || bootstrapping !== TERM_NONE || joining !== TERM_NONE)
     return reattachBlocker("data_incomplete", "initdb or the first clone did not finish");
   if (nonVoter) return reattachBlocker("non_voter", "this node cannot vote until it has caught up");
   if (isRelocating(ctx)) return reattachBlocker("copied", "data_dir was copied from another location");

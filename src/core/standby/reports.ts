@@ -58,7 +58,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return;
     case "unmanaged_observed":
       // The last inspection may be reported after the recruitment that took over the server.
-      if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unadopted: report.unadopted });
+      if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unadopted: report.unmanaged });
       return;
     case "findings":
       ctx.setPostgres({ findings: { ...ctx.postgres.findings, ...report.findings } });

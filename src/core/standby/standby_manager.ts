@@ -96,10 +96,10 @@ function restartFromLastRecord(ctx: StepContext, reason: string): void {
 
 function stopReplication(ctx: StepContext): void {
   const { hadData, adopting, promise } = ctx.durable;
-  const afresh = ctx.postgres.restartFirst ? ({ afresh: true } as const) : {};
+  const restartOption = ctx.postgres.restartFirst ? ({ restartFirst: true } as const) : {};
   // Before the first ruleset, only a complete replay shows whether the data counts at all.
   const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
-  ctx.operate({ kind: "revoke", ...promotionSettings(ctx), ...afresh, ...early }, promise.term);
+  ctx.operate({ kind: "revoke", ...promotionSettings(ctx), ...restartOption, ...early }, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 

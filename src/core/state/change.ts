@@ -9,7 +9,7 @@ export interface RequestedRuleset {
   /** Null keeps the current policy. */
   readonly policy: Policy | null;
   /** All members of the new ruleset. Null keeps the current members. */
-  readonly cohort: readonly RequestedMember[] | null;
+  readonly targetMembers: readonly RequestedMember[] | null;
   /** How long to wait for the new quorum to connect and catch up, in ms. With 0 the change is refused instead. */
   readonly waitMs: number;
   /** The reason, recorded in the history. */

@@ -28,7 +28,7 @@ export interface LeaderTransfer {
   readonly waitsFor: string;
   /** The number of polls of the primary since client access was closed. */
   readonly polls: number;
-  readonly givingUp?: ForceRemoval;
+  readonly forceRemoval?: ForceRemoval;
   /** The time at which the poolers were asked to pause their clients; absent if no pause is requested. */
   readonly pauseRequestedMs?: number;
   /**

@@ -128,7 +128,7 @@ export const NOT_STREAMING = Object.freeze({ finalPosition: null, receiver: null
 export const STOPPED = Object.freeze({ process: "stopped", ...NOT_STREAMING, clientAccess: "closed" });
 
 function initialDataState(data: StartupData): LocalPostgres["data"] {
-  if (data.unadopted !== undefined) return "unmanaged";
+  if (data.unmanaged !== undefined) return "unmanaged";
   return data.rewindIncomplete === true ? "rewind_incomplete" : data.present ? "present" : "absent";
 }
 
@@ -137,7 +137,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
   return {
     data: initialDataState(data),
     walDamage: null,
-    unadopted: data.unadopted ?? null,
+    unadopted: data.unmanaged ?? null,
     process: "stopped",
     primaryGone: false,
     restartFirst: false,

@@ -28,7 +28,7 @@ export interface RulesetOutput {
 export function rulesetFromStatus({ ruleset, nodes }: RulesetOutput, without?: string): Ruleset | null {
   const parsed = ruleset === null ? null : readPolicy(ruleset.policy);
   if (ruleset === null || parsed === null || !parsed.ok) return null;
-  const cohort = ruleset.cohort
+  const members = ruleset.cohort
     .filter((id) => id !== without)
     .map((id) => {
       const member = ruleset.members?.find((m) => m.id === id);
@@ -36,7 +36,7 @@ export function rulesetFromStatus({ ruleset, nodes }: RulesetOutput, without?: s
       const labels = member?.labels ?? node?.labels ?? {};
       return { id, incarnation: "", labels, eligible: member?.lead ?? node?.eligible ?? true };
     });
-  return { policy: parsed.policy, cohort };
+  return { policy: parsed.policy, cohort: members };
 }
 
 export function describeFaultTolerance(rules: Ruleset): string {

@@ -28,7 +28,7 @@ import { configDriftProblems } from "./config_drift.js";
 export function summarizeChange({ change, ruleset }: Leading): ChangeSummary | null {
   if (change === null) return null;
   const { stage, request } = change;
-  const requested = request.cohort ?? ruleset.cohort;
+  const requested = request.targetMembers ?? ruleset.cohort;
   return {
     stage,
     number: change.stage === "waiting" ? null : change.number,
@@ -111,12 +111,12 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     facts: reuseIfUnchanged(before?.facts, factsOf(state)),
   };
   const settings = pendingSettingsOf(postgres);
-  const troubles = collectProblems(state);
+  const problems = collectProblems(state);
   if (leading === null && volatile.stepDownReason !== null) status.leftWhy = volatile.stepDownReason;
   if (durable.moved !== undefined) status.moved = durable.moved;
   if (settings !== undefined) status.settings = settings;
   if (postgres.unadopted !== null) status.unadopted = postgres.unadopted;
-  if (troubles.length > 0) status.troubles = troubles;
+  if (problems.length > 0) status.troubles = problems;
   if (config.witness === true) status.witness = { from: postgres.walFrom };
   if (postgres.room !== null) status.room = postgres.room;
   if (postgres.unreached.length > 0) status.unreached = postgres.unreached;
@@ -171,8 +171,8 @@ function configuredFacts(config: State["config"]): Configured {
 
 function collectProblems(state: State): readonly Problem[] {
   const own = [...healthProblems(state), ...configDriftProblems(state)];
-  const { troubles } = state.volatile.postgres;
-  return own.length === 0 ? troubles : [...own, ...troubles];
+  const { troubles: problems } = state.volatile.postgres;
+  return own.length === 0 ? problems : [...own, ...problems];
 }
 
 export const DATA_DIRECTORY_LOST =
@@ -184,9 +184,9 @@ function whyNot(state: State): string | null {
     return `this node was force-removed and no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
-  const { data, unadopted, walDamage } = state.volatile.postgres;
+  const { data, unadopted: unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
-  if (unadopted !== null) return describeUnmanaged(unadopted, isBootstrapDisabled(state));
+  if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));
   if (hasLostData(state)) return DATA_DIRECTORY_LOST;
   if (isRelocating(state)) return describeRelocation(state);
   if (state.durable.nonVoter)

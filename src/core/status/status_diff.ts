@@ -77,7 +77,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   knowsGivenUp: NOT_COMPARED,
   knowsWitnesses: NOT_COMPARED,
   witness: { shown: (witness) => witness?.from },
-  unadopted: { acted: (unadopted) => unadopted && unmanagedKey(unadopted), paced: (seen) => seen?.position.lsn },
+  unadopted: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },
   troubles: { shown: textOf(({ text }) => text) },
   room: { acted: (room) => room?.lacking, shown: (room) => room?.freeBytes },
   unreached: { acted: (unreached) => unreached?.join("+") },

@@ -18,10 +18,10 @@ import { replyToChangeOnStepDown } from "./change_reply.js";
  */
 export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
   assert(ctx.durable.promotionStarted === request.term, "a promotion started before it was persisted");
-  const rulesInForce = [...request.rulesInForce];
+  const effectiveRulesets = [...request.rulesInForce];
   // The recruited nodes are known to be reachable, whereas the old leader may be down.
   const counted = request.founding ? null : request.recruited.filter((id) => id !== ctx.self);
-  const compiled = enforcementFor(rulesInForce, ctx.self, undefined, counted);
+  const compiled = enforcementFor(effectiveRulesets, ctx.self, undefined, counted);
   if (!compiled.ok) {
     // The coordinator checked this before sending `Promote`, so only a coordinator of another version can cause it.
     ctx.logEvent("error", "not_enforceable", `could not become leader of term ${request.term}: ${compiled.reason}`, {
@@ -30,7 +30,7 @@ export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
     return;
   }
   const names = formatSyncStandbyNames(compiled.rule, request.term);
-  const leading = { ...initialLeaderState(ctx, request, rulesInForce, names), counted };
+  const leading = { ...initialLeaderState(ctx, request, effectiveRulesets, names), counted };
   ctx.set({ following: null, leading });
   ctx.operate(
     {
@@ -39,7 +39,7 @@ export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
       position: request.position,
       syncStandbyNames: names,
       followers: leading.served,
-      founding: request.founding,
+      bootstrapping: request.founding,
     },
     request.term,
   );
@@ -54,10 +54,10 @@ export function becomeLeader(ctx: StepContext, request: PromoteRequest): void {
 export function initialLeaderState(
   ctx: StepContext,
   request: PromoteRequest,
-  rulesInForce: readonly Ruleset[],
+  effectiveRulesets: readonly Ruleset[],
   names: string,
 ): Leading {
-  const rulesets = [...rulesInForce, request.ruleset];
+  const rulesets = [...effectiveRulesets, request.ruleset];
   const members = rulesets.flatMap((ruleset) => ruleset.cohort);
   const liveIncarnations = Object.fromEntries(members.map((m) => [m.id, m.incarnation]));
   const served = followerIdentities(rulesets, ctx.self);
@@ -67,7 +67,7 @@ export function initialLeaderState(
     stage: "promoting",
     history: null,
     systemIdentifier: null,
-    effectiveRulesets: rulesInForce,
+    effectiveRulesets,
     syncStandbyNames: names,
     counted: null,
     ruleset: request.ruleset,
@@ -120,6 +120,10 @@ export function stepDown(ctx: StepContext, code: string, reason: string): void {
  * in with roles that the first record creates. A candidate with a partial record would forward it, and followers would
  * then report WAL that its timeline does not contain.
  */
-export function earlyConnectPosition({ founding, partialRecord, position }: PromoteRequest): Position | null {
-  return founding || partialRecord === true ? null : position;
+export function earlyConnectPosition({
+  founding: bootstrapping,
+  partialRecord,
+  position,
+}: PromoteRequest): Position | null {
+  return bootstrapping || partialRecord === true ? null : position;
 }

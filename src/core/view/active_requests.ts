@@ -6,7 +6,7 @@ import type { State } from "../state/state.js";
 export interface ActiveAdminRequest {
   readonly kind: "change" | "switchover" | "failover" | "restart";
   /** Description of the request and its reason. */
-  readonly order: string;
+  readonly description: string;
   readonly cause: string;
   /** Empty if the request is not waiting, or the reason is not yet known. */
   readonly waitsFor: string;
@@ -18,7 +18,7 @@ export interface ActiveAdminRequest {
 
 /** Excludes operations that the node initiated itself. */
 export function activeAdminRequests(state: State): readonly ActiveAdminRequest[] {
-  return [activeChange(state), activeRestart(state), activeTransfer(state)].filter((order) => order !== null);
+  return [activeChange(state), activeRestart(state), activeTransfer(state)].filter((request) => request !== null);
 }
 
 function activeChange({ volatile }: State): ActiveAdminRequest | null {
@@ -28,7 +28,7 @@ function activeChange({ volatile }: State): ActiveAdminRequest | null {
   const waits = change.stage === "waiting";
   return {
     kind: "change",
-    order: cause,
+    description: cause,
     cause,
     waitsFor: waits ? change.waitReason : "",
     untilMs: waits ? change.untilMs : null,
@@ -48,7 +48,7 @@ function activeTransfer({ config, volatile: { leaderTransfer, restart } }: State
   const waits = stage === "waiting";
   return {
     kind,
-    order: `${kind}${to === null ? "" : ` to ${to}`}: ${cause}`,
+    description: `${kind}${to === null ? "" : ` to ${to}`}: ${cause}`,
     cause,
     waitsFor,
     untilMs: waits ? untilMs : null,
@@ -63,16 +63,16 @@ function activeTransfer({ config, volatile: { leaderTransfer, restart } }: State
 function activeRestart({ config, volatile: { leaderTransfer, restart } }: State): ActiveAdminRequest | null {
   if (restart === null) return null;
   const { stage, cause, untilMs } = restart;
-  const order = { kind: "restart", order: `restart of ${config.self}: ${cause}`, cause } as const;
+  const description = { kind: "restart", description: `restart of ${config.self}: ${cause}`, cause } as const;
   if (stage === "returning" || (stage === "handing_over" && leaderTransfer?.stage !== "waiting"))
-    return { ...order, waitsFor: "", untilMs: null, tooLate: "PostgreSQL is already being restarted" };
+    return { ...description, waitsFor: "", untilMs: null, tooLate: "PostgreSQL is already being restarted" };
   const waitsFor =
     stage === "handing_over"
       ? (leaderTransfer?.waitsFor ?? "")
       : stage === "flushing"
         ? "a checkpoint, which shortens the shutdown"
         : (restart.rerouteRequest?.waitsFor ?? "another PostgreSQL operation");
-  return { ...order, waitsFor, untilMs: leaderTransfer?.untilMs ?? untilMs, tooLate: null };
+  return { ...description, waitsFor, untilMs: leaderTransfer?.untilMs ?? untilMs, tooLate: null };
 }
 
 /** The reason and hint for a request that conflicts with a running ruleset change. */

@@ -34,9 +34,9 @@ export function takeoverBlocker(
   coordinator: NodeId,
   adopts: string | undefined,
 ): string | null {
-  const { unadopted } = volatile.postgres;
-  if (unadopted === null) return null;
-  const { systemIdentifier, primary, objections } = unadopted;
+  const { unadopted: unmanaged } = volatile.postgres;
+  if (unmanaged === null) return null;
+  const { systemIdentifier, primary, objections } = unmanaged;
   if (adopts !== systemIdentifier)
     return adopts === undefined
       ? `${config.self} has an unmanaged PostgreSQL server that has not been adopted`

@@ -68,8 +68,8 @@ function reportedTerms(ctx: StepContext): ReturnType<typeof computeReportedTerms
 }
 
 /** The first leader's term must be higher than every timeline in the adopted data. */
-function highestUnmanagedTimeline(unadopted: UnmanagedPostgres | null | undefined): Term {
-  return unadopted?.highestTimeline ?? TERM_NONE;
+function highestUnmanagedTimeline(unmanaged: UnmanagedPostgres | null | undefined): Term {
+  return unmanaged?.highestTimeline ?? TERM_NONE;
 }
 
 function ledTerm({ role, term }: NodeStatus): Term {

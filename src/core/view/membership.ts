@@ -208,7 +208,7 @@ export function newestTrustedRulesets(state: State): EffectiveRulesets | undefin
 /** All members of the rulesets in effect in this node's WAL, and of newer trusted rulesets. */
 export function knownMembers(state: State): readonly NodeIdentity[] {
   const members = trustedMembership(state).rules.flatMap(({ effectiveRulesets }) =>
-    effectiveRulesets.flatMap(({ cohort }) => cohort),
+    effectiveRulesets.flatMap(({ cohort: members }) => members),
   );
   const byIdentity = new Map(members.map(({ id, incarnation }) => [`${id} ${incarnation}`, { id, incarnation }]));
   return [...byIdentity.values()];
@@ -226,8 +226,8 @@ export function mayCoordinate(
 
 /** Whether these rulesets list this incarnation as force-removed. */
 export function isForceRemovedIn(rules: EffectiveRulesets | undefined, { id, incarnation }: NodeIdentity): boolean {
-  const givenUp = rules?.forceRemovedBy?.givenUp ?? [];
-  return givenUp.some((node) => node.id === id && node.incarnation === incarnation);
+  const forceRemoved = rules?.forceRemovedBy?.givenUp ?? [];
+  return forceRemoved.some((node) => node.id === id && node.incarnation === incarnation);
 }
 
 /** Whether this node's WAL lists this incarnation as force-removed. */

@@ -46,7 +46,8 @@ function confirmingMembers(state: State): ReadonlySet<NodeId> {
 
 function otherMembers(state: State): readonly NodeId[] {
   const { self, initial } = state.config;
-  const named = newestTrustedRulesets(state)?.effectiveRulesets.flatMap(({ cohort }) => cohort) ?? initial.nodes;
+  const named =
+    newestTrustedRulesets(state)?.effectiveRulesets.flatMap(({ cohort: members }) => members) ?? initial.nodes;
   return [...new Set(named.map(({ id }) => id))].filter((id) => id !== self).sort();
 }
 
@@ -86,8 +87,8 @@ function sameRelocation(a: Relocation | undefined, b: Relocation | undefined): b
 }
 
 /** Extracts only the relocation fields of a record. */
-export function relocationOf({ number, place, term, sidecarStart }: Relocation): Relocation {
-  return { number, place, term, sidecarStart };
+export function relocationOf({ number, place: location, term, sidecarStart }: Relocation): Relocation {
+  return { number, place: location, term, sidecarStart };
 }
 
 /**

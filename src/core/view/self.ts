@@ -15,8 +15,8 @@ export function hasLostData(state: Pick<State, "durable" | "volatile">): boolean
 
 /** Whether this node's reply counts in a recruitment. */
 export function hasVote(state: State): boolean {
-  const { nonVoter, givenUp } = state.durable;
-  return !nonVoter && givenUp !== true && !isRelocating(state) && !hasLostData(state) && !hasLostRulesets(state);
+  const { nonVoter, givenUp: forceRemoved } = state.durable;
+  return !nonVoter && forceRemoved !== true && !isRelocating(state) && !hasLostData(state) && !hasLostRulesets(state);
 }
 
 /**

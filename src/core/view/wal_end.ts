@@ -10,8 +10,8 @@ import type { Term } from "../wal/position.js";
 /** With one of these problems a running server is not stopped, because it would not start again. */
 const CANNOT_START: ReadonlySet<string> = new Set(["would_not_start", "postgres_not_installed"]);
 
-function finalPositionIfRestartable({ finalPosition, troubles }: LocalPostgres): FinalPosition | null {
-  return troubles.some(({ code }) => CANNOT_START.has(code)) ? null : finalPosition;
+function finalPositionIfRestartable({ finalPosition, troubles: problems }: LocalPostgres): FinalPosition | null {
+  return problems.some(({ code }) => CANNOT_START.has(code)) ? null : finalPosition;
 }
 
 /** Why PostgreSQL must restart before streaming from a history with these timelines; null if it need not. */

@@ -11,8 +11,8 @@ import { isFresh } from "./peers.js";
 export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
   const rules = effectiveRulesetsOf(volatile.postgres.rulesets);
   let lowest: Lsn | null = null;
-  for (const { cohort } of rules?.all ?? [])
-    for (const { id, incarnation, witness } of cohort) {
+  for (const { cohort: members } of rules?.all ?? [])
+    for (const { id, incarnation, witness } of members) {
       if (witness === true || id === config.self) continue;
       const status = lookUp(volatile.peers, id)?.status ?? null;
       if (status === null || status.incarnation !== incarnation) return null;
@@ -25,7 +25,7 @@ export function lowestDataNodeLsn({ config, volatile }: State): Lsn | null {
 /** The flush LSNs of the reachable, streaming data nodes. A witness never removes WAL that one of them lacks. */
 export function streamingDataNodeLsns(state: State): readonly Lsn[] {
   const { postgres, peers } = state.volatile;
-  const members = effectiveRulesetsOf(postgres.rulesets)?.all.flatMap(({ cohort }) => cohort) ?? [];
+  const members = effectiveRulesetsOf(postgres.rulesets)?.all.flatMap(({ cohort: members }) => members) ?? [];
   return members.flatMap(({ id, incarnation, witness }) => {
     const peer = lookUp(peers, id);
     if (witness === true || !isFresh(state, peer)) return [];

@@ -76,8 +76,8 @@ export async function copyLargeObjects(
   const position = await positionOf(from);
   const candidates = since === null ? await oidsOf(from, ALL) : await changedSince(from, since, position);
   await synchronize(from, to, candidates, report);
-  const [expected, found] = await Promise.all([firstValue(from, COUNT), firstValue(to, COUNT)]);
-  if (since === null || expected !== found) {
+  const [expected, actual] = await Promise.all([firstValue(from, COUNT), firstValue(to, COUNT)]);
+  if (since === null || expected !== actual) {
     const [originals, copies] = await Promise.all([oidsOf(from, ALL), oidsOf(to, ALL)]);
     await synchronize(from, to, [...without(copies, originals), ...without(originals, copies)], report);
   }

@@ -35,10 +35,10 @@ export function tablesUnwritableByOwner(client: Client): Promise<readonly Row[]>
 }
 
 async function withUnwritableTables(endpoint: Endpoint, databases: readonly string[]): Promise<readonly string[]> {
-  const found: string[] = [];
+  const affected: string[] = [];
   for (const name of databases)
-    if ((await withSession(endpoint, name, tablesUnwritableByOwner)).length > 0) found.push(name);
-  return found;
+    if ((await withSession(endpoint, name, tablesUnwritableByOwner)).length > 0) affected.push(name);
+  return affected;
 }
 
 /** A migration that began without this record applied all rows as a superuser. It continues to do so only where it must. */

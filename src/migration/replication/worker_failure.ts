@@ -170,23 +170,28 @@ function describe(state: State, table: string | null, entry: LogEntry | null, lo
 /** @returns the failure at this moment, which the next retry may end; and the process that had it. */
 async function diagnose(client: Client, database: MigratedDatabase, state: State) {
   const { location, entries } = await readServerLog(client);
-  const found = (table: string | null, entry: LogEntry | null) => ({
+  const diagnosis = (table: string | null, entry: LogEntry | null) => ({
     failure: describe(state, table, entry, location),
     pid: entry?.pid,
   });
   if (state.enabled === "false") {
     const next = `on the cluster that does not serve, in that database, ${WRITABLE}: alter subscription ${slotOf(database)} enable`;
-    return { failure: { ...found(null, null).failure, cause: "disabled", next } satisfies WorkerFailure, pid: null };
+    return {
+      failure: { ...diagnosis(null, null).failure, cause: "disabled", next } satisfies WorkerFailure,
+      pid: null,
+    };
   }
   const attempts = attemptsIn(entries, slotOf(database), state.origin);
   const [apply, copy] = [applyError(attempts, state), failedCopy(attempts, state)];
-  if (apply !== null) return found(null, apply);
-  if (copy !== null) return found(copy.table, copy.error);
+  if (apply !== null) return diagnosis(null, apply);
+  if (copy !== null) return diagnosis(copy.table, copy.error);
   if (attempts.some(({ pid, error }) => (pid ?? error) !== null)) return null;
   // The log is unreadable or in another language. The counters remain.
-  if (state.pid === null && Number(state.apply_errors) > 0) return found(null, null);
+  if (state.pid === null && Number(state.apply_errors) > 0) return diagnosis(null, null);
   const [table] = state.pending;
-  return table !== undefined && Number(state.sync_errors) > 0 && state.running.length <= 1 ? found(table, null) : null;
+  return table !== undefined && Number(state.sync_errors) > 0 && state.running.length <= 1
+    ? diagnosis(table, null)
+    : null;
 }
 
 /** Up to PostgreSQL 17 a failed login is not counted. */
@@ -253,10 +258,10 @@ export class WorkerWatch {
     this.progress = progress;
     if (waitsForCopies ? (await firstValue(client, COPYING)) !== null : state.pid !== null) this.workedMs = nowMs;
 
-    const found = isHealthy(state) ? null : await diagnose(client, database, state);
-    const failure = copies || found?.failure.worker === "apply" ? (found?.failure ?? null) : null;
+    const diagnosis = isHealthy(state) ? null : await diagnose(client, database, state);
+    const failure = copies || diagnosis?.failure.worker === "apply" ? (diagnosis?.failure ?? null) : null;
     if (failure?.cause === "disabled") return failure;
-    if (failure !== null && found?.pid != null) this.since.pids.add(found.pid);
+    if (failure !== null && diagnosis?.pid != null) this.since.pids.add(diagnosis.pid);
     const attempts = Math.max(this.since.pids.size, errors - this.since.errors);
     if (failure !== null && attempts >= PERSISTENT_ATTEMPTS && nowMs - this.since.ms > PERSISTENT_MS) return failure;
     if (nowMs - this.workedMs < NO_WORKER_MS) return null;

@@ -6,10 +6,10 @@ import { delimiter, join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { MigrationRefused } from "../error.js";
-import { PROGRAM_OPTIONS } from "../session_settings.js";
+import { CLIENT_BINARY_OPTIONS } from "../session_settings.js";
 
 const DISTRIBUTION = "/usr/lib/postgresql";
-const PROGRAMS = ["pg_dump", "pg_dumpall"] as const;
+const CLIENT_BINARIES = ["pg_dump", "pg_dumpall"] as const;
 
 export interface Login {
   readonly uri: string;
@@ -39,7 +39,7 @@ export async function findPrograms(binDirs: readonly string[], oldest: number, n
     ...binDirs,
     ...versions.map((version) => join(DISTRIBUTION, version, "bin")),
     ...(process.env.PATH ?? "").split(delimiter).filter(Boolean),
-  ].filter((directory) => PROGRAMS.every((name) => existsSync(join(directory, name))));
+  ].filter((directory) => CLIENT_BINARIES.every((name) => existsSync(join(directory, name))));
   let best: { directory: string; version: number } | null = null;
   for (const directory of directories) {
     const run = promisify(execFile)(join(directory, "pg_dump"), ["--version"]);
@@ -59,13 +59,13 @@ export async function findPrograms(binDirs: readonly string[], oldest: number, n
 
 interface DumpRequest {
   readonly directory: string;
-  readonly program: (typeof PROGRAMS)[number];
+  readonly binary: (typeof CLIENT_BINARIES)[number];
   readonly args: readonly string[];
   readonly from: Login;
 }
 
 /** @returns the program's output. @throws MigrationRefused unless it exits with 0. */
-export async function dump({ directory, program, args, from }: DumpRequest): Promise<Buffer> {
+export async function dump({ directory, binary, args, from }: DumpRequest): Promise<Buffer> {
   const all = [
     ...args,
     "--encoding=UTF8",
@@ -74,7 +74,7 @@ export async function dump({ directory, program, args, from }: DumpRequest): Pro
     "--dbname",
     withoutPassword(from.uri),
   ];
-  const child = spawn(join(directory, program), all, { stdio: ["ignore", "pipe", "pipe"], env: environment(from) });
+  const child = spawn(join(directory, binary), all, { stdio: ["ignore", "pipe", "pipe"], env: environment(from) });
   const [output, errors, [code, signal]] = await Promise.all([
     buffer(child.stdout),
     text(child.stderr),
@@ -82,7 +82,7 @@ export async function dump({ directory, program, args, from }: DumpRequest): Pro
   ]);
   if (code === 0) return output;
   throw new MigrationRefused(
-    `${program} failed: ${/: error: (.*)/.exec(errors)?.[1] ?? signal ?? `exit code ${code}`}`,
+    `${binary} failed: ${/: error: (.*)/.exec(errors)?.[1] ?? signal ?? `exit code ${code}`}`,
     "correct the cause and repeat the command",
     "dump_failed",
   );
@@ -96,7 +96,7 @@ function environment({ password }: Login): NodeJS.ProcessEnv {
     HOME,
     LANG,
     PGAPPNAME: "quorate_move",
-    PGOPTIONS: PROGRAM_OPTIONS,
+    PGOPTIONS: CLIENT_BINARY_OPTIONS,
     LC_MESSAGES: "C",
     PGCLIENTENCODING: "UTF8",
   };

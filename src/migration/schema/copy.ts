@@ -56,7 +56,7 @@ export async function dumpSchema(
   more: readonly string[] = [],
 ): Promise<Dump> {
   const from = { ...login, uri: uriWithDatabase(login.uri, database) };
-  const archive = readArchive(await dump({ directory, program: "pg_dump", args: [...SCHEMA_ONLY, ...more], from }));
+  const archive = readArchive(await dump({ directory, binary: "pg_dump", args: [...SCHEMA_ONLY, ...more], from }));
   const own: readonly string[] = [...Object.values(EVENT_TRIGGERS), WRITE_TRIGGER];
   const isOwn = ({ type, name }: ArchiveEntry) =>
     type === "TRIGGER"

@@ -127,8 +127,8 @@ const INVERSES: readonly (readonly [RegExp, string])[] = (
 
 /** Null: none is known. */
 export function inverseOf(statement: string): string | null {
-  const found = INVERSES.find(([form]) => matchSql(statement, form) !== null);
-  return found === undefined ? null : rewrite(statement, ...found);
+  const inverse = INVERSES.find(([form]) => matchSql(statement, form) !== null);
+  return inverse === undefined ? null : rewrite(statement, ...inverse);
 }
 
 /** Null: the entry creates an object, which has to be dropped. */

@@ -24,7 +24,7 @@ const ROLE_DEFINITION = new RegExp(`^(?:CREATE|ALTER) ROLE (${NAME})( SET )?`);
  * @param state a session in the target's state database. @returns whether the source provided the passwords too.
  */
 export async function copyRoles(copy: SchemaCopy, state: Client): Promise<boolean> {
-  const request = { directory: copy.binDir, program: "pg_dumpall", from: copy.from } as const;
+  const request = { directory: copy.binDir, binary: "pg_dumpall", from: copy.from } as const;
   const args = ["--roles-only"];
   const [script, withPasswords] = await dump({ ...request, args }).then(
     (output) => [output, true] as const,

@@ -9,7 +9,7 @@ export interface NotifyOptions {
   readonly pid: number;
   readonly warn: (text: string) => void;
   /** Defaults to `systemd-notify` in PATH. */
-  readonly program?: string;
+  readonly binary?: string;
 }
 
 /**
@@ -41,15 +41,15 @@ export class ServiceManager {
   /** `STATUS=` is shown by `systemctl status`. Resolves after delivery or failure; never rejects. */
   send(assignments: Readonly<Record<string, string>>): Promise<void> {
     if (!this.isEnabled) return Promise.resolve();
-    const { env, program = "systemd-notify" } = this.options;
+    const { env, binary = "systemd-notify" } = this.options;
     const args = Object.entries(assignments).map(([name, value]) => `${name}=${value.replaceAll(/\s+/g, " ")}`);
     return new Promise((resolve) => {
       execFile(
-        program,
+        binary,
         args,
         { env: { PATH: env.PATH, NOTIFY_SOCKET: env.NOTIFY_SOCKET }, timeout: SEND_DEADLINE_MS },
         (error) => {
-          if (error !== null) this.warnOnce(program, error);
+          if (error !== null) this.warnOnce(binary, error);
           resolve();
         },
       );
@@ -57,11 +57,11 @@ export class ServiceManager {
   }
 
   /** Warns once. If the watchdog is enabled, systemd kills a sidecar whose notifications do not arrive. */
-  private warnOnce(program: string, error: Error): void {
+  private warnOnce(binary: string, error: Error): void {
     if (this.warned) return;
     this.warned = true;
     this.options.warn(
-      `could not notify systemd: ${program} failed: ${error.message}. Hint: if it is not available, use ` +
+      `could not notify systemd: ${binary} failed: ${error.message}. Hint: if it is not available, use ` +
         "Type=simple in the unit.",
     );
   }

@@ -142,8 +142,8 @@ export class AdoptedPostgres implements PostgresPort {
   private async inspectAndReport(inspect: () => Promise<UnmanagedPostgres>): Promise<void> {
     if (this.stopped || !this.isUnmanaged) return;
     try {
-      const unadopted = await inspect();
-      if (this.isUnmanaged) this.options.report({ kind: "unmanaged_observed", unadopted });
+      const unmanaged = await inspect();
+      if (this.isUnmanaged) this.options.report({ kind: "unmanaged_observed", unmanaged });
     } catch (error) {
       this.options.warn(`could not inspect the unmanaged PostgreSQL server: ${errorMessage(error)}`, error);
     }

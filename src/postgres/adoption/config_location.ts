@@ -9,7 +9,7 @@ import { readConfigParts, settingValue } from "../validation/parts.js";
 
 export interface ConfigLocation {
   /** The directory that contains `postgresql.conf`. */
-  readonly folder: string;
+  readonly dir: string;
   /** The version and cluster name for Debian's tools, such as `15 main`. Null if they do not manage this server. */
   readonly debian: string | null;
 }
@@ -27,17 +27,16 @@ export async function findConfigLocation(dataDir: string, root: string = debianR
     for (const name of await listDirectory(join(root, version))) {
       const dir = join(root, version, name);
       const setting = await dataDirectoryOf(dir);
-      if (setting !== null && (await realPath(setting)) === realDataDir)
-        return { folder: dir, debian: `${version} ${name}` };
+      if (setting !== null && (await realPath(setting)) === realDataDir) return { dir, debian: `${version} ${name}` };
     }
-  return { folder: dataDir, debian: null };
+  return { dir: dataDir, debian: null };
 }
 
 /** Derives the location from the `config_file` of the last start. */
 export function configLocationOf(configFile: string): ConfigLocation {
   const dir = dirname(configFile);
   const isDebian = dirname(dirname(dir)) === debianRoot();
-  return { folder: dir, debian: isDebian ? `${basename(dirname(dir))} ${basename(dir)}` : null };
+  return { dir, debian: isDebian ? `${basename(dirname(dir))} ${basename(dir)}` : null };
 }
 
 /** The last assignment takes precedence. */

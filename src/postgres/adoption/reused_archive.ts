@@ -34,7 +34,7 @@ export async function findReusedArchive(
 
 /** Backup tools write `restore_command` into postgresql.auto.conf. */
 async function readRestoreCommands(dataDir: string): Promise<readonly string[]> {
-  const { folder: dir } = await findConfigLocation(dataDir);
+  const { dir } = await findConfigLocation(dataDir);
   const configured = (await readConfigParts(dir)).filter(({ name }) => name === "restore_command").map(settingValue);
   const altered = (await readAutoConf(dataDir)).restore_command;
   const fromCommandLine = (await readLastCommandLine(dataDir)).get("restore_command");

@@ -64,16 +64,16 @@ const SPECIFIC_VERSION_SOURCES = ["distribution", "path", "npm"] as const;
 export async function findBinaries(options: FindBinariesOptions = {}): Promise<Binaries> {
   const major = options.major ?? null;
   if (options.configured) {
-    const found = await examine({ binDir: options.configured, source: "configured", user: options.user, major });
-    if ("binaries" in found) return found.binaries;
-    throw new InvalidBinDir(found.problem);
+    const examined = await examine({ binDir: options.configured, source: "configured", user: options.user, major });
+    if ("binaries" in examined) return examined.binaries;
+    throw new InvalidBinDir(examined.problem);
   }
   const problems: string[] = [];
   for (const source of options.sources ?? (major === null ? ANY_VERSION_SOURCES : SPECIFIC_VERSION_SOURCES)) {
     for (const binDir of await candidates(source, options, problems)) {
-      const found = await examine({ binDir, source, user: options.user, major });
-      if ("binaries" in found) return found.binaries;
-      problems.push(found.problem);
+      const examined = await examine({ binDir, source, user: options.user, major });
+      if ("binaries" in examined) return examined.binaries;
+      problems.push(examined.problem);
     }
   }
   const detail = problems.length === 0 ? "" : ` Checked: ${problems.join("; ")}.`;
@@ -106,13 +106,13 @@ async function candidates(source: BinariesSource, options: FindBinariesOptions, 
 }
 
 async function onPath(): Promise<string[]> {
-  const found: string[] = [];
+  const examined: string[] = [];
   for (const directory of (process.env.PATH ?? "").split(delimiter)) {
     const binary = await realpath(join(directory, "postgres")).catch(() => null);
     // Resolve the link, because the installation's other binaries are next to its target.
-    if (directory !== "" && binary !== null) found.push(join(binary, ".."));
+    if (directory !== "" && binary !== null) examined.push(join(binary, ".."));
   }
-  return [...new Set(found)];
+  return [...new Set(examined)];
 }
 
 async function distributionDirs(): Promise<string[]> {

@@ -13,7 +13,7 @@ export interface ConfigSource {
   readonly binaries: Binaries;
   readonly user: OsUser;
   /** The directory that contains `postgresql.conf`. */
-  readonly folder: string;
+  readonly dir: string;
 }
 
 /**
@@ -21,10 +21,10 @@ export interface ConfigSource {
  * https://www.postgresql.org/docs/current/app-postgres.html
  * @throws PostgreSQL's error message if it rejects the configuration.
  */
-export async function readSetting({ binaries, user, folder }: ConfigSource, name: string): Promise<string> {
+export async function readSetting({ binaries, user, dir }: ConfigSource, name: string): Promise<string> {
   const options = { ...spawnIdentity(user), cwd: "/", env: childEnvironment(process.env), timeout: TIMEOUT_MS };
   try {
-    const { stdout } = await run(join(binaries.binDir, "postgres"), ["-D", folder, "-C", name], options);
+    const { stdout } = await run(join(binaries.binDir, "postgres"), ["-D", dir, "-C", name], options);
     return stdout.replace(/\n$/, "");
   } catch (cause) {
     const stderr = (cause as { stderr?: string }).stderr?.trim() ?? "";

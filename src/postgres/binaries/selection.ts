@@ -59,13 +59,13 @@ export async function selectBinariesFor(
   } catch (error) {
     // A new node has no data that determines the version, so the configured binaries must not be substituted.
     if (major === null) throw error;
-    const found = searchOptions.configured
+    const fallback = searchOptions.configured
       ? await findBinaries({ ...searchOptions, configured: null, major }).catch(() => null)
       : null;
-    if (found === null) return fallBackToRunning(options, major, error);
-    const next = `set postgres.bin_dir to ${found.binDir} or remove it, then restart the sidecar`;
-    const text = `${error instanceof InvalidBinDir ? error.detail : errorMessage(error)}; using ${found.binDir} instead`;
-    return { binaries: found, problem: { code: "wrong_bin_dir", text, next } };
+    if (fallback === null) return fallBackToRunning(options, major, error);
+    const next = `set postgres.bin_dir to ${fallback.binDir} or remove it, then restart the sidecar`;
+    const text = `${error instanceof InvalidBinDir ? error.detail : errorMessage(error)}; using ${fallback.binDir} instead`;
+    return { binaries: fallback, problem: { code: "wrong_bin_dir", text, next } };
   }
 }
 

@@ -81,7 +81,7 @@ export class BackupQuery implements Submittable {
   #settle!: { readonly done: (ends: BackupRange) => void; readonly fail: (error: unknown) => void };
   #connection: Connection | null = null;
   #archive: TarReader | null = null;
-  #places: readonly CloneLocation[] | null = null;
+  #locations: readonly CloneLocation[] | null = null;
   #manifestFd: number | null = null;
   #receivedBytes = 0;
   #failed = false;
@@ -140,7 +140,7 @@ export class BackupQuery implements Submittable {
     const message = parseBackupMessage(bytes);
     switch (message.kind) {
       case "archive":
-        this.#places ??= this.#options.onTablespaces(this.#announced());
+        this.#locations ??= this.#options.onTablespaces(this.#announced());
         this.#endArchive();
         this.#archive = new TarReader(this.#writerFor(message.name));
         return;
@@ -160,7 +160,7 @@ export class BackupQuery implements Submittable {
 
   #writerFor(archive: string): CloneWriter {
     const { written } = this;
-    const rootOf = (link: string) => this.#places?.find((location) => location.link === link)?.root ?? null;
+    const rootOf = (link: string) => this.#locations?.find((location) => location.link === link)?.root ?? null;
     const oid = tablespaceOf(archive);
     if (oid === null) return new CloneWriter({ root: this.#options.dir, walRoot: rootOf(WAL_LINK), written });
     const root = rootOf(tablespaceLink(oid));

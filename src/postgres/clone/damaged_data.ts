@@ -55,12 +55,12 @@ function removeCommand(kept: readonly string[]): string {
 export async function describeDamage(dataDir: string, detail: string): Promise<WalDamage> {
   const { systemIdentifier } = await readControlData(dataDir);
   const kept = await listDamagedDirs(dataDir);
-  const obstacle =
+  const blocker =
     kept.length === 0
       ? null
       : "the damaged data from an earlier reclone still exists. Hint: check this node's storage, then move that " +
         `data elsewhere or run \`${removeCommand(kept)}\`. The node is then recloned automatically`;
-  return { detail, systemIdentifier: String(systemIdentifier), blocker: obstacle };
+  return { detail, systemIdentifier: String(systemIdentifier), blocker };
 }
 
 interface Reporting {

@@ -37,11 +37,11 @@ function isContent(link: string, name: string): boolean {
 /** Returns the external directories in which a complete clone has staged contents. */
 export async function listStagedDirs(cloneDir: string, tablespacesDir: string): Promise<ExternalDir[]> {
   const name = stagedName(tablespacesDir);
-  const found: ExternalDir[] = [];
+  const matching: ExternalDir[] = [];
   for (const part of await listExternalDirs(cloneDir)) {
-    if ((await listDirectory(part.path)).includes(name)) found.push(part);
+    if ((await listDirectory(part.path)).includes(name)) matching.push(part);
   }
-  return found;
+  return matching;
 }
 
 /** Removes everything that a clone has written outside its own directory. */

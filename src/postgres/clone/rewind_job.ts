@@ -81,7 +81,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
   if (sourceState.has_tablespaces)
     throw new Error("could not rewind: a tablespace was created on the source after this node diverged");
   // Make pg_rewind and the walreceiver use the address that just worked.
-  const source = { ...options.source, address: sourceState.place };
+  const source = { ...options.source, address: sourceState.address };
   await guardKeptWal(start.dataDir, async () => {
     await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.address.host} under term ${term}`);
     await runPgRewind({ ...options, source });
@@ -129,7 +129,7 @@ const SOURCE_CHECKPOINT = `
 async function checkSource(
   { address, credentials, replicationUser, name }: Source,
   term: Term,
-): Promise<SourceCheckpointRow & { readonly place: ServerAddress }> {
+): Promise<SourceCheckpointRow & { readonly address: ServerAddress }> {
   const { client, address: reached } = await connectRemote(
     address,
     (target) =>
@@ -152,7 +152,7 @@ async function checkSource(
         `could not rewind: the source is not the leader of term ${term}, or has not completed a checkpoint in that ` +
           "term",
       );
-    return { ...row, place: reached };
+    return { ...row, address: reached };
   } finally {
     await client.end();
   }

@@ -112,13 +112,13 @@ export async function realHistoriesAbove(dataDir: string, held: Term): Promise<r
     .filter((timeline) => timeline !== undefined)
     .filter((timeline) => timeline > held)
     .sort((a, b) => (a < b ? -1 : 1));
-  const found: Term[] = [];
+  const timelines: Term[] = [];
   for (const timeline of above) {
     const { kind } = await readHistory(dataDir, timeline);
     // A damaged file also counts, since it may belong to a real timeline.
-    if (kind === "history" || kind === "refused") found.push(timeline);
+    if (kind === "history" || kind === "refused") timelines.push(timeline);
   }
-  return found;
+  return timelines;
 }
 
 export interface TimelineFile {

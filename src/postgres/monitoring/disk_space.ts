@@ -27,7 +27,7 @@ export interface Disk {
 }
 
 export interface DiskSpaceStatus {
-  readonly room: DiskSpace;
+  readonly space: DiskSpace;
   readonly fullest: Disk;
   /** PostgreSQL may be unable to create its next segment. */
   readonly exhausted: boolean;
@@ -50,7 +50,7 @@ export function evaluateDiskSpace(
   const recoveryBytes = needed * RECOVERY_FACTOR;
   const lacking = fullest.freeBytes < (wasLow ? recoveryBytes : needed);
   return {
-    room: { freeBytes: quantizeBytes(fullest.freeBytes), lacking },
+    space: { freeBytes: quantizeBytes(fullest.freeBytes), lacking },
     fullest,
     exhausted: fullest.freeBytes < segmentBytes,
     ample: fullest.freeBytes >= needed * RESERVE_FACTOR,
@@ -84,7 +84,7 @@ function isNoSpaceError(error: unknown): boolean {
  */
 export function describeNoSpace(error: unknown, diskSpace: DiskSpaceStatus | null): string | null {
   const isNoSpace = isNoSpaceError(error);
-  if (diskSpace !== null && (diskSpace.exhausted || (isNoSpace && diskSpace.room.lacking))) {
+  if (diskSpace !== null && (diskSpace.exhausted || (isNoSpace && diskSpace.space.lacking))) {
     const { path, freeBytes } = diskSpace.fullest;
     // Without an explicit out-of-space error, the original error may be the real cause.
     const detail = isNoSpace ? "" : ` (original error: ${errorMessage(error)})`;

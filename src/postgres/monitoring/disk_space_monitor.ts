@@ -72,7 +72,7 @@ export class DiskSpaceMonitor {
     try {
       const { options, status } = this;
       const segmentBytes = (options.walSegmentSizeMb ?? SEGMENT_MB) * 2 ** 20;
-      this.status = evaluateDiskSpace(await this.disks(), segmentBytes, status?.room.lacking === true);
+      this.status = evaluateDiskSpace(await this.disks(), segmentBytes, status?.space.lacking === true);
     } catch {
       // An unreadable disk is reported by `disk_monitor.ts`. Its free space is unknown.
       this.status = null;
@@ -112,8 +112,8 @@ export class DiskSpaceMonitor {
     const { options, status } = this;
     options.reportProblems("room", status?.problem ? [status.problem] : []);
     if (status === null) return;
-    const text = JSON.stringify(status.room);
-    if (text !== this.lastReported) options.report({ kind: "disk_space_observed", diskSpace: status.room });
+    const text = JSON.stringify(status.space);
+    if (text !== this.lastReported) options.report({ kind: "disk_space_observed", diskSpace: status.space });
     this.lastReported = text;
   }
 

@@ -21,8 +21,8 @@ import {
 } from "../sql/migration_state.js";
 
 interface MigrationMonitorOptions {
-  readonly onMigration?: (notes: MigrationStatus | null) => string | null;
-  readonly reportProblems: (source: string, troubles: readonly Problem[]) => void;
+  readonly onMigration?: (status: MigrationStatus | null) => string | null;
+  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
   readonly shutdownSignal: AbortSignal;
 }
@@ -63,7 +63,7 @@ export class MigrationMonitor {
       });
   }
 
-  private async watch(instance: Instance, publish: (notes: MigrationStatus | null) => string | null): Promise<void> {
+  private async watch(instance: Instance, publish: (status: MigrationStatus | null) => string | null): Promise<void> {
     const { shutdownSignal: signal } = this.options;
     const ignore = (reason: string | null) => {
       this.lastReport = NOT_REPORTED;
@@ -102,26 +102,26 @@ export class MigrationMonitor {
   }
 
   /** @returns whether a cutover is imminent. */
-  private async read(session: Session, publish: (notes: MigrationStatus | null) => string | null): Promise<boolean> {
+  private async read(session: Session, publish: (status: MigrationStatus | null) => string | null): Promise<boolean> {
     const [row] = await session.query<MigrationStateRow>(MIGRATION_STATE);
     if (row === undefined) return false;
-    const { state, turn, attempt: wish, said, near } = row;
-    const notes = { state, turn, wish, near };
-    const response = publish(notes);
+    const { state, turn, attempt, said, near } = row;
+    const status = { state, turn, wish: attempt, near };
+    const response = publish(status);
     if (response !== null && response !== said && this.role === "leader")
-      await session.query(REPORT_CLIENT_STATE, [response, wish]);
-    if (!near) await this.reportStatus(session, notes);
+      await session.query(REPORT_CLIENT_STATE, [response, attempt]);
+    if (!near) await this.reportStatus(session, status);
     return near;
   }
 
-  private async reportStatus(session: Session, notes: MigrationStatus): Promise<void> {
-    const key = `${this.role} ${notes.state} ${notes.turn}`;
+  private async reportStatus(session: Session, status: MigrationStatus): Promise<void> {
+    const key = `${this.role} ${status.state} ${status.turn}`;
     const nowMs = performance.now();
     if (key === this.lastReport.key && nowMs - this.lastReport.atMs < REPORT_INTERVAL_MS) return;
     this.lastReport = { key, atMs: nowMs };
     if (this.role === "follower") return this.options.reportProblems("move", []);
     const [headroom] = await session.query<{ seconds: number | null }>(MIGRATION_WAL_HEADROOM);
-    this.options.reportProblems("move", migrationProblems(notes, headroom?.seconds ?? null));
+    this.options.reportProblems("move", migrationProblems(status, headroom?.seconds ?? null));
   }
 }
 

@@ -30,7 +30,7 @@ export class ClientAccessManager {
     });
     this.hba = new AcceptedHba({
       path: join(resolve(options.start.stateDir), "postgres", "accepted_hba.json"),
-      reportProblems: (troubles) => options.reportProblems("hba", troubles),
+      reportProblems: (problems) => options.reportProblems("hba", problems),
       warn: options.warn,
     });
   }

@@ -31,7 +31,7 @@ import { FLUSH_LSN, type FlushLsnRow, IN_RECOVERY, type InRecoveryRow } from "..
 import { RULESET_LOCK } from "../sql/ruleset_schema.js";
 
 /** A server started by an earlier sidecar of this node. It is left untouched until the core has decided on it. */
-export interface FoundInstance {
+export interface RunningInstance {
   readonly instance: Instance;
   readonly facts: RunningPostgres;
 }
@@ -47,24 +47,24 @@ const RESTART_RECORD_TIMEOUT_MS = 300;
  * Returns the server running in the data directory if it is this node's and could be inspected. Returns null if none is
  * running or it must be fenced.
  */
-export async function findRunning(options: FindOptions): Promise<FoundInstance | null> {
-  const found = await findWithTimeout(options);
-  if (typeof found !== "string") return found;
-  options.warn(`could not reattach to the running PostgreSQL server, so it will be restarted: ${found}`, found);
+export async function findRunning(options: FindOptions): Promise<RunningInstance | null> {
+  const result = await findWithTimeout(options);
+  if (typeof result !== "string") return result;
+  options.warn(`could not reattach to the running PostgreSQL server, so it will be restarted: ${result}`, result);
   return null;
 }
 
-async function findWithTimeout(options: FindOptions): Promise<FoundInstance | string | null> {
+async function findWithTimeout(options: FindOptions): Promise<RunningInstance | string | null> {
   const postmaster = await findAdoptablePostmaster(options.start);
   if (postmaster === null || typeof postmaster === "string") return postmaster;
   const { start } = options;
   let timedOut = false;
   const inspection = Instance.attach({ start, superuser: start.hba.superuser, warn: options.warn }, postmaster).then(
     async (instance) => {
-      const found = await inspectInstance(instance, options).catch((error: unknown) => errorMessage(error));
+      const result = await inspectInstance(instance, options).catch((error: unknown) => errorMessage(error));
       // After the deadline the server is being fenced, so close the sessions.
-      if (timedOut || typeof found === "string") await instance.detach();
-      return found;
+      if (timedOut || typeof result === "string") await instance.detach();
+      return result;
     },
   );
   return withTimeout(inspection.catch(errorMessage), DEADLINE_MS, () => {
@@ -73,14 +73,14 @@ async function findWithTimeout(options: FindOptions): Promise<FoundInstance | st
   });
 }
 
-async function inspectInstance(instance: Instance, options: FindOptions): Promise<FoundInstance | string> {
+async function inspectInstance(instance: Instance, options: FindOptions): Promise<RunningInstance | string> {
   const { session, running } = instance;
-  const door = await instance.connector.probe();
-  if (door.kind === "unknown")
-    return `could not determine whether the server accepts client connections: ${door.reason}`;
+  const access = await instance.connector.probe();
+  if (access.kind === "unknown")
+    return `could not determine whether the server accepts client connections: ${access.reason}`;
   const identity = await createPostgresControl(instance).identify();
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
-  if (!in_recovery && door.kind === "open" && !(await hasConfiguredArchiveCommand(instance, options)))
+  if (!in_recovery && access.kind === "open" && !(await hasConfiguredArchiveCommand(instance, options)))
     return "the server is not archiving yet, or uses a different archive_command";
   const left = await readRestartRecord(options, in_recovery);
   const observed = in_recovery
@@ -91,7 +91,7 @@ async function inspectInstance(instance: Instance, options: FindOptions): Promis
   const history = await historyOf(options.start.dataDir, timeline);
   if (typeof history === "string") return history;
   const systemIdentifier = await instance.systemIdentifier();
-  const common = { postmasterPid: running.pid, systemIdentifier, clientAccess: door.kind, history, rulesets };
+  const common = { postmasterPid: running.pid, systemIdentifier, clientAccess: access.kind, history, rulesets };
   return { instance, facts: { ...common, ...rest } };
 }
 

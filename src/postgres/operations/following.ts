@@ -53,7 +53,7 @@ export class Following {
   constructor(
     private readonly options: LocalPostgresOptions,
     private readonly lifecycle: ServerLifecycle,
-    private readonly door: ClientAccessManager,
+    private readonly clientAccess: ClientAccessManager,
     private readonly syncNames: SyncStandbyNames,
     private readonly sources: Sources,
     private readonly backlog: ReplayBacklog,
@@ -150,7 +150,7 @@ export class Following {
   async revoke(revocation: Revocation = PLAIN_REVOCATION): Promise<RevokedFacts> {
     const { lifecycle, backlog } = this;
     const { dataDir } = this.options.start;
-    const afresh = revocation.afresh === true;
+    const restartFirst = revocation.restartFirst === true;
     const stopped = await this.stopReplicationOnInstance(revocation);
     const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped);
     if (stopped.replayLsn !== undefined) {
@@ -158,9 +158,9 @@ export class Following {
       return facts;
     }
     backlog.distrustsFiles = false;
-    if (!(isUnread || (afresh && hasMoreWal)) || !(await lifecycle.couldStart())) return facts;
+    if (!(isUnread || (restartFirst && hasMoreWal)) || !(await lifecycle.couldStart())) return facts;
     await lifecycle.fence();
-    if (afresh) await truncatePartialRecord({ dataDir, position: stopped.position });
+    if (restartFirst) await truncatePartialRecord({ dataDir, position: stopped.position });
     const { syncStandbyNames, followers } = revocation;
     return (await this.factsOf(await this.stopReplicationOnInstance({ syncStandbyNames, followers }))).facts;
   }
@@ -174,7 +174,7 @@ export class Following {
       retryOnRecoveryConflict(() => observeStandby(instance.observer)),
     ]);
     const systemIdentifier = await instance.systemIdentifier();
-    const door = this.door.state;
+    const clientAccess = this.clientAccess.state;
     const more = receiveLsn !== null && receiveLsn > position.lsn ? ({ receivedMore: true } as const) : {};
     const facts: RevokedFacts = {
       ...end,
@@ -182,7 +182,7 @@ export class Following {
       ...more,
       rulesets,
       systemIdentifier,
-      clientAccess: door,
+      clientAccess,
       rejoinOptions,
     };
     return { facts, hasMoreWal: Object.keys(beyond).length > 0, isUnread };

@@ -83,7 +83,7 @@ export class Leading {
   ): Promise<{ history: History; systemIdentifier: string }> {
     const { lifecycle, following } = this;
     let position = action.position;
-    if (action.founding && isEmptyPosition(position)) position = await this.initCluster();
+    if (action.bootstrapping && isEmptyPosition(position)) position = await this.initCluster();
     let outcome = await this.tryPromote(action, position, permitted);
     if (outcome.kind === "refused" && outcome.code === "history_above") {
       // A safe start removes the history files of timelines that this node never reached:
@@ -178,7 +178,7 @@ export class Leading {
 
   async writeRecord(action: ActionOf<"write_record">): Promise<Lsn> {
     const { start, credentials } = this.options;
-    const credentialsToCreate = action.founding ? await credentials.ensure(action.adopted) : null;
+    const credentialsToCreate = action.bootstrapping ? await credentials.ensure(action.adopted) : null;
     const { session } = this.lifecycle.requireInstance();
     this.isBootstrapping = credentialsToCreate !== null;
     const lsn = await writeRecord(session, action, start.hba, credentialsToCreate).catch(async (cause: unknown) => {

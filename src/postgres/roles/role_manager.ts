@@ -57,7 +57,7 @@ export interface RoleManagerOptions {
   readonly passwords: Passwords;
   readonly warn: (text: string, cause: unknown) => void;
   readonly logLine: (text: string) => void;
-  readonly reportProblems: (source: string, troubles: readonly Problem[]) => void;
+  readonly reportProblems: (source: string, problems: readonly Problem[]) => void;
   /** Aborted when the sidecar shuts down. */
   readonly shutdownSignal: AbortSignal;
 }

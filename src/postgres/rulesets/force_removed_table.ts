@@ -47,9 +47,9 @@ export async function withForceRemoved<Row extends RulesetRecord>(
   );
   return rows.map((row) => {
     const { term, subterm } = row.number;
-    const givenUp = removals
+    const forceRemoved = removals
       .filter((removal) => BigInt(removal.term) === term && removal.subterm === subterm)
       .map(({ node, incarnation }) => ({ id: node, incarnation }));
-    return row.state === "proposed" && givenUp.length > 0 ? { ...row, givenUp } : row;
+    return row.state === "proposed" && forceRemoved.length > 0 ? { ...row, givenUp: forceRemoved } : row;
   });
 }

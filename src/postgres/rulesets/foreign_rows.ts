@@ -19,8 +19,8 @@ function isSame(a: RulesetRecord, b: RulesetRecord | undefined): boolean {
   return a.ruleset === null || b.ruleset === null ? a.ruleset === b.ruleset : sameRuleset(a.ruleset, b.ruleset);
 }
 
-function formatForceRemoved({ givenUp = [] }: RulesetRecord): string {
-  return givenUp
+function formatForceRemoved({ givenUp: forceRemoved = [] }: RulesetRecord): string {
+  return forceRemoved
     .map(({ id, incarnation }) => `${id} ${incarnation}`)
     .sort()
     .join();

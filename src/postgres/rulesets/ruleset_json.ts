@@ -31,8 +31,8 @@ const MEMBER = z
 const RULESET = z.object({ policy: POLICY, cohort: z.array(MEMBER).min(1) }).strict();
 
 /** @throws if `parseRuleset` would reject the result, so that a leader never writes an unreadable ruleset. */
-export function formatRuleset({ policy, cohort }: Ruleset): string {
-  const record = { policy: policyRecord(policy), cohort };
+export function formatRuleset({ policy, cohort: members }: Ruleset): string {
+  const record = { policy: policyRecord(policy), cohort: members };
   RULESET.parse(record);
   return JSON.stringify(record);
 }
@@ -47,8 +47,8 @@ function policyRecord(policy: Policy): z.input<typeof POLICY> {
 export function parseRuleset(text: string): { readonly ruleset: Ruleset } | { readonly fault: string } {
   const parsed = RULESET.safeParse(JSON.parse(text));
   if (!parsed.success) return { fault: z.prettifyError(parsed.error) };
-  const { policy, cohort } = parsed.data;
-  return { ruleset: { policy: parsePolicyRecord(policy), cohort } };
+  const { policy, cohort: members } = parsed.data;
+  return { ruleset: { policy: parsePolicyRecord(policy), cohort: members } };
 }
 
 function parsePolicyRecord(record: z.output<typeof POLICY>): Policy {

@@ -51,13 +51,13 @@ const RECORDS = z.array(
 );
 
 export function formatRulesetMessage(records: readonly RulesetRecord[]): string {
-  const rows: z.input<typeof RECORDS> = records.map(({ number, state, ruleset, writtenBy, givenUp }) => ({
+  const rows: z.input<typeof RECORDS> = records.map(({ number, state, ruleset, writtenBy, givenUp: forceRemoved }) => ({
     term: String(number.term),
     subterm: number.subterm,
     state,
     ruleset: ruleset === null ? null : formatRuleset(ruleset),
     written_by: writtenBy,
-    ...(givenUp === undefined ? {} : { given_up: [...givenUp] }),
+    ...(forceRemoved === undefined ? {} : { given_up: [...forceRemoved] }),
   }));
   return JSON.stringify(rows);
 }
@@ -65,12 +65,12 @@ export function formatRulesetMessage(records: readonly RulesetRecord[]): string 
 /** @throws if the message is invalid or has fields that this version does not support. */
 export function parseRulesetMessage(text: string): readonly RulesetRecord[] {
   return RECORDS.parse(JSON.parse(text)).map((row) => {
-    const { term, subterm, state, written_by: writtenBy, given_up: givenUp } = row;
+    const { term, subterm, state, written_by: writtenBy, given_up: forceRemoved } = row;
     const shared = { number: { term: BigInt(term), subterm }, state, writtenBy };
     if (state !== "proposed") return { ...shared, ruleset: null };
     if (row.ruleset === null) throw new Error("proposed record contains no ruleset");
     const parsed = parseRuleset(row.ruleset);
     if ("fault" in parsed) throw new Error(parsed.fault);
-    return { ...shared, ruleset: parsed.ruleset, ...(givenUp === undefined ? {} : { givenUp }) };
+    return { ...shared, ruleset: parsed.ruleset, ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }) };
   });
 }

@@ -18,7 +18,7 @@ export function writeRecord(
   credentials: BootstrapCredentials | null,
 ): Promise<Lsn> {
   const { record, effectiveRecords, cause, term } = action;
-  if (!action.founding || credentials === null || record.ruleset === null) {
+  if (!action.bootstrapping || credentials === null || record.ruleset === null) {
     return writeRuleset(session, { ...record, cause }, effectiveRecords);
   }
   const { ruleset, writtenBy } = record;

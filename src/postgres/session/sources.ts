@@ -15,7 +15,7 @@ export interface Source {
 export interface SourcesOptions {
   readonly self: NodeId;
   readonly replicationUser: string;
-  readonly placeOf: (node: NodeId) => ServerAddress | null;
+  readonly addressOf: (node: NodeId) => ServerAddress | null;
   readonly credentials: () => Credentials | null;
 }
 
@@ -41,7 +41,7 @@ export class Sources {
   }
 
   address(node: NodeId): ServerAddress {
-    const address = this.options.placeOf(node);
+    const address = this.options.addressOf(node);
     if (address === null)
       throw new Error(`no address is known for node ${node}. Hint: add the node to the configuration.`);
     return address;

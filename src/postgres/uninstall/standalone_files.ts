@@ -56,7 +56,7 @@ const NEW_FILE_MODE = 0o600;
 export async function writeStandaloneFiles(options: StandaloneFilesOptions): Promise<StandaloneFiles> {
   const { dataDir, binaries, user, hba, conninfo } = options;
   const config = await findConfigLocation(dataDir);
-  const configSource = { binaries, user, folder: config.folder };
+  const configSource = { binaries, user, dir: config.dir };
   const kept: string[] = [];
   const write = async (path: string, edit: (text: string) => string) => {
     const file = options.rootOwnedFiles.get(path) ?? (await openIfNotReplaceable(path));
@@ -65,14 +65,14 @@ export async function writeStandaloneFiles(options: StandaloneFilesOptions): Pro
       : editInPlace(file, join(dataDir, basename(path)), edit));
     if (copy !== null) kept.push(copy);
   };
-  const before = await readConfigParts(config.folder);
+  const before = await readConfigParts(config.dir);
   const names = before.flatMap(({ from, name }) => (from === "own" ? [name] : []));
   const settings = { ...neutralizeStaleSettings(names), ...options.settings };
   // The old configuration may set hba_file. If it is invalid, the final check reports that.
-  const hbaFile = await readSetting(configSource, "hba_file").catch(() => join(config.folder, "pg_hba.conf"));
-  await write(join(config.folder, "postgresql.conf"), (text) => withSettings(text, settings));
+  const hbaFile = await readSetting(configSource, "hba_file").catch(() => join(config.dir, "pg_hba.conf"));
+  await write(join(config.dir, "postgresql.conf"), (text) => withSettings(text, settings));
   await write(hbaFile, (text) => hbaText(text, hba));
-  const startConf = join(config.folder, "start.conf");
+  const startConf = join(config.dir, "start.conf");
   // If this file does not exist, Debian starts the server anyway.
   if (config.debian !== null && existsSync(startConf))
     await write(startConf, (text) => text.replace(/^\s*disabled\b.*$/m, "auto"));

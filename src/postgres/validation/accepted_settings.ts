@@ -40,7 +40,7 @@ interface CachedResult {
  */
 export class AcceptedSettings {
   private readonly options: AcceptedSettingsOptions;
-  private readonly folder: string;
+  private readonly dir: string;
   private readonly file: AcceptedFile;
   private last: Promise<unknown> = Promise.resolve();
   /** The settings of the start in progress. */
@@ -54,8 +54,8 @@ export class AcceptedSettings {
 
   constructor(desired: SafeStartOptions, options: AcceptedSettingsOptions) {
     this.options = options;
-    this.folder = join(resolve(desired.stateDir), "postgres");
-    this.file = new AcceptedFile(join(this.folder, "accepted.json"), desired.user);
+    this.dir = join(resolve(desired.stateDir), "postgres");
+    this.file = new AcceptedFile(join(this.dir, "accepted.json"), desired.user);
   }
 
   /**
@@ -123,7 +123,7 @@ export class AcceptedSettings {
   }
 
   private async readInputs(desired: SafeStartOptions) {
-    const paths = [join(resolve(desired.dataDir), "postgresql.auto.conf"), resolve(desired.stateDir), this.folder];
+    const paths = [join(resolve(desired.dataDir), "postgresql.auto.conf"), resolve(desired.stateDir), this.dir];
     const parts = await readConfigParts(desired.dataDir, desired.userSettings, (path) => paths.push(path));
     return { parts, digest: await digestOf(desired, parts), paths: [...paths, ...referencedFiles(desired, parts)] };
   }
@@ -170,8 +170,8 @@ export class AcceptedSettings {
     if (!force && !mayBeFixed && stored?.digest === digest) return this.applyOutcome(desired, stored);
     const known = stored === null ? desired : withParts(desired, stored.accepted);
     if (!force && this.inconclusiveDigest === digest) return known;
-    await removeValidationDirs(this.folder);
-    const attempt: Attempt = (tried) => dryStart(desired, tried, this.folder);
+    await removeValidationDirs(this.dir);
+    const attempt: Attempt = (tried) => dryStart(desired, tried, this.dir);
     const worked = stored?.worked ?? null;
     try {
       const { accepted, refused } = await findRefused(parts, attempt);

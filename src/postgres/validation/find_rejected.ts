@@ -32,11 +32,11 @@ export async function findRefused(parts: readonly Part[], attempt: Attempt): Pro
   if (baselineError !== null) throw new BaselineStartFailed(baselineError);
   const accepted = new Set<Part>();
   const refused: Refused[] = [];
-  const inOrder = (more: readonly Part[]) => parts.filter((part) => accepted.has(part) || more.includes(part));
+  const withAccepted = (more: readonly Part[]) => parts.filter((part) => accepted.has(part) || more.includes(part));
   const add = async (units: readonly Unit[], known: string | null): Promise<void> => {
     const all = units.flat();
     if (all.length === 0) return;
-    const failure = known ?? (await attempt(inOrder(all)));
+    const failure = known ?? (await attempt(withAccepted(all)));
     if (failure === null) {
       for (const part of all) accepted.add(part);
       return;
@@ -52,7 +52,7 @@ export async function findRefused(parts: readonly Part[], attempt: Attempt): Pro
     await add(second, refused.length === before ? failure : null);
   };
   await add(unitsOf(parts), output);
-  return { accepted: inOrder([]), refused };
+  return { accepted: withAccepted([]), refused };
 }
 
 type Unit = readonly Part[];

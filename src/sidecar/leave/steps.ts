@@ -15,7 +15,7 @@ export interface LeaveRequest {
   readonly node: NodeConfig;
   /** The node's new role. `conninfo` becomes primary_conninfo; if it is null, the administrator sets that. */
   readonly as:
-    | { readonly kind: "primary"; readonly heard: readonly ReachableNode[] }
+    | { readonly kind: "primary"; readonly peers: readonly ReachableNode[] }
     | { readonly kind: "standby"; readonly conninfo: string | null };
   /** Only checks the preconditions. */
   readonly dryRun: boolean;
@@ -56,12 +56,12 @@ function hbaAddress(host: string): string {
 
 /** Describes the steps for a dry run. */
 export async function describeDryRun({ node, as }: LeaveRequest, dataDir: string): Promise<readonly string[]> {
-  const { folder } = await findConfigLocation(dataDir);
+  const { dir } = await findConfigLocation(dataDir);
   return [
     `move the sidecar state to ${join(node.data_dir, "state.left-...")}, after which ${node.id} belongs to no ` +
       "cluster",
     ...(as.kind === "standby" ? [] : ["start a new timeline", "drop Quorate's schema, roles and replication slots"]),
-    `write the current settings and pg_hba.conf lines to the configuration files in ${folder}, keeping a backup ` +
+    `write the current settings and pg_hba.conf lines to the configuration files in ${dir}, keeping a backup ` +
       "of each file",
   ];
 }
@@ -81,7 +81,7 @@ export function nextSteps({
 }: Conversion): readonly string[] {
   const { node, config, as } = request;
   const { config: configLocation, refused, revived } = files;
-  const conf = join(configLocation.folder, "postgresql.conf");
+  const conf = join(configLocation.dir, "postgresql.conf");
   const role = roles[0] ?? "standby";
   const others = otherDataNodes(config.nodes, node.id).map(({ id }) => id);
   const witnesses = config.nodes.filter(({ witness }) => witness).map(({ id }) => id);

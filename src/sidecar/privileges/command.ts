@@ -14,14 +14,14 @@ import { findNodeBinaries, resolveNodeUser } from "./node_user.js";
 const isRoot = () => process.geteuid?.() === 0;
 
 /** Binaries located as root, which may have had to copy them to where the PostgreSQL OS user can execute them. */
-let binariesFoundAsRoot: BinarySelection | null = null;
+let binariesSelectedAsRoot: BinarySelection | null = null;
 
 /** Permanently drops root privileges, if any. Acquire everything that requires root beforehand. */
 export async function dropPrivilegesForNode(node: NodeConfig): Promise<void> {
   if (!isRoot()) return;
   const user = await resolveNodeUser(node);
   // If there are no binaries, `resolveUserAndBinaries` reports the reason later.
-  binariesFoundAsRoot = await findNodeBinaries(node, user).catch(() => null);
+  binariesSelectedAsRoot = await findNodeBinaries(node, user).catch(() => null);
   switchUserPermanently(user);
 }
 
@@ -36,7 +36,7 @@ export async function resolveUserAndBinaries(
 ): Promise<{ readonly user: OsUser; readonly binaries: Binaries }> {
   await dropPrivilegesForNode(node);
   const user = await chooseOsUser({});
-  const { binaries } = binariesFoundAsRoot ?? (await findNodeBinaries(node, user));
+  const { binaries } = binariesSelectedAsRoot ?? (await findNodeBinaries(node, user));
   return { user, binaries };
 }
 

@@ -193,7 +193,7 @@ function checkDuplicateNodes({ join, remove }: MembershipRequest): string | unde
   return new Set(named).size === named.length ? undefined : "a node appears twice in join and remove";
 }
 
-export const changeCohortRequest = codec(
+export const changeMembershipRequest = codec(
   "ChangeCohort",
   pb.ChangeCohortRequest,
   message<MembershipRequest, pb.ChangeCohortRequest>(
@@ -203,8 +203,10 @@ export const changeCohortRequest = codec(
       waitMs: requestTimeout,
       cause: text,
     },
-    (order) =>
-      order.join.length + order.remove.length === 0 ? "join and remove are both empty" : checkDuplicateNodes(order),
+    (request) =>
+      request.join.length + request.remove.length === 0
+        ? "join and remove are both empty"
+        : checkDuplicateNodes(request),
   ),
 );
 
@@ -223,7 +225,7 @@ const memberChange = message<MemberUpdate, pb.MemberChange>({
   priority: orNull(count),
 });
 
-export const changeRulesRequest = codec(
+export const changeRulesetRequest = codec(
   "ChangeRules",
   pb.ChangeRulesRequest,
   message<RulesetChangeRequest, pb.ChangeRulesRequest>(
@@ -236,9 +238,9 @@ export const changeRulesRequest = codec(
       waitMs: requestTimeout,
       cause: text,
     },
-    (order) => {
-      const ids = new Set(order.members.map(({ id }) => id));
-      return ids.size === order.members.length ? checkDuplicateNodes(order) : "a node appears twice in members";
+    (request) => {
+      const ids = new Set(request.members.map(({ id }) => id));
+      return ids.size === request.members.length ? checkDuplicateNodes(request) : "a node appears twice in members";
     },
   ),
 );
@@ -273,7 +275,7 @@ const rulesetPlan = arranged(
   }),
 );
 
-export const changeCohortResponse = codec(
+export const changeResponse = codec(
   "ChangeCohort response",
   pb.ChangeCohortResponse,
   oneOf<ChangeResult, pb.ChangeCohortResponse>("result", {
@@ -301,7 +303,7 @@ export const setPauseResponse = codec(
   message<PauseResult, pb.SetPauseResponse>({ pause }),
 );
 
-export const cancelOrderRequest = codec(
+export const cancelRequest = codec(
   "CancelOrder",
   pb.CancelOrderRequest,
   message<CancelRequest, pb.CancelOrderRequest>({ cause: orNull(text) }),
@@ -312,7 +314,7 @@ const REQUESTS_MAX = 3;
 
 const cancelled = message<CancelOutcome, pb.CancelledOrder>({ order: text, takenBack: flag, reason: text });
 
-export const cancelOrderResponse = codec(
+export const cancelResponse = codec(
   "CancelOrder response",
   pb.CancelOrderResponse,
   message<CancelResult, pb.CancelOrderResponse>({ orders: listOf(cancelled, REQUESTS_MAX) }),

@@ -88,7 +88,7 @@ export const change = message<ChangeSummary, pb.ChangeShown>({
 
 export const enforced = message<EnforcedSetting, pb.Enforced>({ names: text, exact: flag });
 
-export const trouble = message<Problem, pb.Trouble>({ code: word, text, next: text });
+export const problem = message<Problem, pb.Trouble>({ code: word, text, next: text });
 
 type Settings = NonNullable<NodeStatus["settings"]>;
 
@@ -127,7 +127,7 @@ const objection = message<UnmanagedPostgres["objections"][number], pb.AdoptionOb
   nextStep: text,
 });
 
-export const unadopted = message<UnmanagedPostgres, pb.Unadopted>({
+export const unmanaged = message<UnmanagedPostgres, pb.Unadopted>({
   systemIdentifier,
   running: flag,
   primary: flag,
@@ -138,4 +138,4 @@ export const unadopted = message<UnmanagedPostgres, pb.Unadopted>({
   objections: firstOf(objection, WIRE_LIMITS.problems),
 });
 
-export const troubles = orEmpty(firstOf(trouble, WIRE_LIMITS.problems));
+export const problems = orEmpty(firstOf(problem, WIRE_LIMITS.problems));

@@ -39,7 +39,7 @@ import {
 } from "./kinds.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { allSeen, leases, promises, seen } from "./promises.js";
-import { empty, givenUp, history, records, ruleset, rulesetNumber } from "./rulesets.js";
+import { empty, forceRemoved, history, records, ruleset, rulesetNumber } from "./rulesets.js";
 import { status } from "./status.js";
 import { arranged, type Case, listOf, type Message, message, named, oneOf, orAbsent, orNull, when } from "./table.js";
 
@@ -137,7 +137,7 @@ export const promoteRequest = codec(
     voids: orNull(rulesetNumber),
     leases,
     chosen: orAbsent(text),
-    givenUp,
+    givenUp: forceRemoved,
     partialRecord: trueOrAbsent,
   }),
 );

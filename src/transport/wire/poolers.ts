@@ -4,7 +4,7 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { MigrationRouting, Route } from "../../core/view/route.js";
 import * as pb from "../gen/quorate/v1/admin.js";
 import { codec } from "./codec.js";
-import { troubles } from "./facts.js";
+import { problems } from "./facts.js";
 import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
 import { emptyBody } from "./nodes.js";
 import { message, orAbsent, orNull } from "./table.js";
@@ -44,6 +44,6 @@ export const routeUpdate = codec(
 export const heldRequest = codec(
   "Held",
   pb.HeldRequest,
-  message<PoolerReport, pb.HeldRequest>({ id: token, name: word, answer, problems: troubles }),
+  message<PoolerReport, pb.HeldRequest>({ id: token, name: word, answer, problems }),
 );
 export const heldResponse = codec("Held response", pb.HeldResponse, emptyBody());

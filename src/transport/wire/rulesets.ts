@@ -78,13 +78,13 @@ const member = message<Member, pb.Member>({
 
 export const ruleset = message<Ruleset, pb.Ruleset>(
   { policy, cohort: listOf(member, WIRE_LIMITS.members) },
-  ({ cohort }) => {
-    if (cohort.length === 0) return ".cohort is empty";
+  ({ cohort: members }) => {
+    if (members.length === 0) return ".cohort is empty";
     // Rulesets are compared member by member, so a different order would be a different ruleset.
-    const unsorted = cohort.findIndex(({ id }, i) => i > 0 && (cohort[i - 1]?.id ?? "") >= id);
+    const unsorted = members.findIndex(({ id }, i) => i > 0 && (members[i - 1]?.id ?? "") >= id);
     return unsorted === -1
       ? undefined
-      : `.cohort: not sorted, ${cohort[unsorted]?.id} comes after ${cohort[unsorted - 1]?.id}`;
+      : `.cohort: not sorted, ${members[unsorted]?.id} comes after ${members[unsorted - 1]?.id}`;
   },
 );
 
@@ -93,7 +93,7 @@ export const rulesetNumber = message<RulesetNumber, pb.RulesetNumber>({ term, su
 const identity = message<NodeIdentity, pb.NodeIdentity>({ id: nodeId, incarnation: token });
 
 /** An empty list is equivalent to none: no node was force-removed. */
-export const givenUp = orEmpty(listOf(identity, WIRE_LIMITS.forceRemoved));
+export const forceRemoved = orEmpty(listOf(identity, WIRE_LIMITS.forceRemoved));
 
 const record = message<RulesetRecord, pb.RulesetRecord>(
   {
@@ -101,7 +101,7 @@ const record = message<RulesetRecord, pb.RulesetRecord>(
     state: enumOf(pb.RulesetState),
     ruleset: orNull(ruleset),
     writtenBy: nodeId,
-    givenUp,
+    givenUp: forceRemoved,
   },
   (read) => (read.state === "proposed" && read.ruleset === null ? ".ruleset of a proposal is missing" : undefined),
 );

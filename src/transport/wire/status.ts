@@ -3,7 +3,7 @@ import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWa
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { change, enforced, facts, settings, troubles, unadopted } from "./facts.js";
+import { change, enforced, facts, problems, settings, unmanaged } from "./facts.js";
 import {
   bytes,
   checked,
@@ -30,7 +30,7 @@ import { arranged, type Kind, listOf, message, named, orAbsent, orEmpty, orNull 
 
 const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing: missingNodes, nextStep: text });
 
-const room = message<DiskSpace, pb.Room>({ freeBytes: bytes, lacking: flag });
+const diskSpace = message<DiskSpace, pb.Room>({ freeBytes: bytes, lacking: flag });
 
 const changeCount = checked(large, (value) =>
   value <= BigInt(Number.MAX_SAFE_INTEGER) ? undefined : `is out of range: ${value}`,
@@ -87,9 +87,9 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   enforced: orNull(enforced),
   checkpointed: flag,
   settings,
-  troubles,
+  troubles: problems,
   unloggedTables: count,
-  room: orAbsent(room),
+  room: orAbsent(diskSpace),
   unreached: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   moved: orAbsent(move),
   leftWhy: orAbsent(text),
@@ -101,5 +101,5 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   receiverBusy: trueOrAbsent,
   cannotConnect: trueOrAbsent,
   cannotFlush: trueOrAbsent,
-  unadopted: orAbsent(unadopted),
+  unadopted: orAbsent(unmanaged),
 });

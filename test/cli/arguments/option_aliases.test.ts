@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
-import { registerMove } from "../../../src/cli/commands/migration.js";
+import { registerMigration } from "../../../src/cli/commands/migration.js";
 import { registerPooler } from "../../../src/cli/commands/pooler.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import { migration } from "../../../src/migration/index.js";
@@ -9,7 +9,7 @@ import { startAgent } from "../../../src/pooler/service.js";
 import { cli } from "../cli_run.js";
 
 const COMMANDS = [
-  registerMove({ ...migration, environment: {} }),
+  registerMigration({ ...migration, environment: {} }),
   registerPooler({ check: checkPgBouncer, start: startAgent }),
 ];
 

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { registerAdopt } from "../../../src/cli/commands/adopt.js";
 import { registerCancel } from "../../../src/cli/commands/cancel.js";
-import { registerGiveUp } from "../../../src/cli/commands/force_remove.js";
+import { registerForceRemove } from "../../../src/cli/commands/force_remove.js";
 import { registerHistory } from "../../../src/cli/commands/history.js";
 import { registerMaintenance } from "../../../src/cli/commands/maintenance.js";
 import { registerRemove } from "../../../src/cli/commands/membership.js";
-import { registerMove } from "../../../src/cli/commands/migration.js";
+import { registerMigration } from "../../../src/cli/commands/migration.js";
 import { registerPause, registerResume } from "../../../src/cli/commands/pause.js";
 import { registerPsql } from "../../../src/cli/commands/psql.js";
 import { registerReinit } from "../../../src/cli/commands/reinit.js";
@@ -25,7 +25,7 @@ const UNUSED = () => Promise.reject(new Error("an invalid command line must not 
 const COMMANDS = [
   registerAdopt,
   registerCancel,
-  registerGiveUp,
+  registerForceRemove,
   registerStatus,
   registerHistory,
   registerSwitchover,
@@ -44,7 +44,7 @@ const COMMANDS = [
     outsideParts: UNUSED,
   }),
   registerUri,
-  registerMove({ ...migration, environment: {} }),
+  registerMigration({ ...migration, environment: {} }),
   registerPsql(UNUSED),
 ];
 

@@ -26,7 +26,7 @@ const NO_QUORUM: StatusJson["blocked"] = {
 describe("the fields of the explanation", () => {
   const lost = { leader: null, established: false, survives: [], spare: [] };
   const down = { n3: { reachable: false, why_not: "connection refused" } };
-  const nobody = { without_pause: [], with_failover: [] };
+  const noNodes = { without_pause: [], with_failover: [] };
 
   test.each([
     [
@@ -42,7 +42,7 @@ describe("the fields of the explanation", () => {
     [
       "a node that is down",
       answersOf(statusOf({ survives: [], spare: [] }, down), ["n1", "n2"]),
-      { state: "degraded", writable: true, reasons: ["n3: connection refused"], may_die: nobody },
+      { state: "degraded", writable: true, reasons: ["n3: connection refused"], may_die: noNodes },
     ],
     [
       "paused elections",
@@ -52,7 +52,7 @@ describe("the fields of the explanation", () => {
     [
       "a leader without a quorum",
       answersOf(statusOf({ blocked: NO_QUORUM }), ["n1"]),
-      { writable: false, missing: ["n2", "n3"], next_step: "start n2 or n3", may_die: nobody },
+      { writable: false, missing: ["n2", "n3"], next_step: "start n2 or n3", may_die: noNodes },
     ],
     [
       "no possible election",

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { formatForceRemovalPlan, planForceRemoval } from "../../../src/admin/leadership/force_removal_plan.js";
 import { forceRemovalShape } from "../../../src/api/operation_schemas.js";
-import { registerGiveUp } from "../../../src/cli/commands/force_remove.js";
+import { registerForceRemove } from "../../../src/cli/commands/force_remove.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import type { HandoverRequest, HandoverResult } from "../../../src/core/messages/admin_requests.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
@@ -119,7 +119,7 @@ async function cluster() {
 const run = (typed: string | null, ...args: string[]) => {
   const answerer = { isTty: typed !== null, confirm: async () => false, readLine: async () => typed ?? "" };
   const register: RegisterCommand = (program, context) =>
-    registerGiveUp(program, context, { interrupts: new EventEmitter(), prompter: answerer });
+    registerForceRemove(program, context, { interrupts: new EventEmitter(), prompter: answerer });
   return cli(["give-up", ...args], [register]);
 };
 

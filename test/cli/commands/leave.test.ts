@@ -35,7 +35,7 @@ test("the last leader is checked against the statuses of its peers, and next ste
   const position = { timeline: 3n, lsn: 0x3000060n };
   expect(requests[0]?.as).toEqual({
     kind: "primary",
-    heard: [
+    peers: [
       { id: "n2", member: true, paused: true, promise: 3n, position },
       { id: "n3", member: false, paused: true, promise: 3n, position },
     ],

@@ -91,8 +91,8 @@ async function cluster(overrides: Partial<StatusJson> = {}, staysPending = false
           const { call } = arrival;
           cancelled.push(id);
           if (waiting !== null) node.transport.answer({ kind: "answer_change", call: waiting, result: CANCELLED });
-          const order = { order: PENDING_REQUEST.order, takenBack: true, reason: "" };
-          node.transport.answer({ kind: "answer_cancel", call, result: { orders: [order] } });
+          const request = { order: PENDING_REQUEST.order, takenBack: true, reason: "" };
+          node.transport.answer({ kind: "answer_cancel", call, result: { orders: [request] } });
         }
       },
     });

@@ -62,8 +62,8 @@ async function cluster(answer: RestartResult | null, streaming = true, more: rea
           if (answer !== null) node.transport.answer({ kind: "answer_restart", call: arrival.call, result: answer });
           else terminal.emit("SIGINT");
         } else if (arrival.kind === "cancel_request") {
-          const order = { order: "restart of n2", takenBack: false, reason: "Postgres is stopped" };
-          node.transport.answer({ kind: "answer_cancel", call: arrival.call, result: { orders: [order] } });
+          const request = { order: "restart of n2", takenBack: false, reason: "Postgres is stopped" };
+          node.transport.answer({ kind: "answer_cancel", call: arrival.call, result: { orders: [request] } });
         }
       },
     });

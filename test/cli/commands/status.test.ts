@@ -145,10 +145,19 @@ describe("quorate status", () => {
   test("warns only about a configuration file that omits a member", () => {
     const nodes = ["n1", "n2", "n3"].map((id) => ({ id }));
     const config = { nodes, policy: "majority" } as unknown as ClusterConfig;
-    const cohort = ["n1", "n2", "n3"];
-    const warningsFor = (founds: NodeJson["founds"], decided = true) => {
-      const rules = { number: [3, 1] as [number, number], decided, policy: "majority" as const, cohort };
-      return statusWithWarnings(config, answersOf(statusOf({ ruleset: rules }, { n1: { founds } })), null).warnings;
+    const memberIds = ["n1", "n2", "n3"];
+    const warningsFor = (bootstrapNodes: NodeJson["founds"], decided = true) => {
+      const rulesetJson = {
+        number: [3, 1] as [number, number],
+        decided,
+        policy: "majority" as const,
+        cohort: memberIds,
+      };
+      return statusWithWarnings(
+        config,
+        answersOf(statusOf({ ruleset: rulesetJson }, { n1: { founds: bootstrapNodes } })),
+        null,
+      ).warnings;
     };
     expect(warningsFor(["n1", "n2"])).toEqual([expect.stringMatching(/n1 .*n3.*`founded: true`.*n1, n2, n3/)]);
     expect(warningsFor(["n1", "n2"], false)).toEqual([]);
@@ -174,8 +183,8 @@ describe("quorate status", () => {
       expect.stringMatching(/at_least: 3.*majority.*quorate policy set q\.yaml/),
       expect.stringContaining("quorate join n4"),
     ]);
-    const troubles = [{ code: "policy_ignored", text: "its file says", next: "write" }];
-    expect(warningsFor(statusOf({}, { n1: { troubles } }))).toHaveLength(1);
+    const problems = [{ code: "policy_ignored", text: "its file says", next: "write" }];
+    expect(warningsFor(statusOf({}, { n1: { troubles: problems } }))).toHaveLength(1);
   });
 
   test("warns on platforms where local clients cannot be authenticated", () => {

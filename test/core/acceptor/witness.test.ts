@@ -80,14 +80,14 @@ describe("a witness", () => {
   });
 
   it("is not a catch-up source for WAL that it no longer has, and cannot be the only remaining member", () => {
-    const cohort = NODES.map(({ id, witness }) => ({
+    const members = NODES.map(({ id, witness }) => ({
       id,
       incarnation: `${id}-a`,
       labels: {},
       eligible: witness !== true,
       ...(witness === true ? { witness } : {}),
     }));
-    const ruleset = { policy: INITIAL.policy, cohort };
+    const ruleset = { policy: INITIAL.policy, cohort: members };
     const record = { number: { term: 2n, subterm: 0 }, state: "proposed" as const, ruleset, writtenBy: "n2" };
     const answer = (id: string, lsn: bigint) => ({
       id,

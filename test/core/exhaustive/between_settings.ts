@@ -36,14 +36,14 @@ interface Transition {
 
 /** Every transition that a leader can make when followers disconnect or reconnect. */
 function everyTransition(nodesMax: number): Transition[] {
-  return everyMembership(nodesMax).flatMap((cohort) =>
-    [...everyPolicy(cohort.length), ...ZONE_POLICIES].flatMap((policy) =>
-      cohort.flatMap((member, leader) => {
-        const ruleset = { policy, cohort };
+  return everyMembership(nodesMax).flatMap((members) =>
+    [...everyPolicy(members.length), ...ZONE_POLICIES].flatMap((policy) =>
+      members.flatMap((member, leader) => {
+        const ruleset = { policy, cohort: members };
         if (!member.eligible) return [];
-        const settings = subsets(2 ** cohort.length - 1 - (1 << leader)).flatMap((available) => {
-          const found = enforcementFor([ruleset], member.id, {}, idsOf(available));
-          return found.ok ? [loadedFrom(found.rule)] : [];
+        const settings = subsets(2 ** members.length - 1 - (1 << leader)).flatMap((available) => {
+          const result = enforcementFor([ruleset], member.id, {}, idsOf(available));
+          return result.ok ? [loadedFrom(result.rule)] : [];
         });
         const distinct = settings.filter(
           (a, i) => settings.findIndex((b) => a.need === b.need && a.followers === b.followers) === i,
@@ -60,12 +60,12 @@ function everyTransition(nodesMax: number): Transition[] {
 function countEarlyReleases({ ruleset, leader, earlier, later }: Transition): number {
   const oracle = new Oracle(ruleset);
   const followers = subsets(oracle.members & ~(1 << leader));
-  let found = 0;
+  let result = 0;
   for (const acknowledged of followers) {
     if (oracle.holds(leader, acknowledged | (1 << leader))) continue;
-    for (const reloaded of followers) if (releases(earlier, later, reloaded, acknowledged)) found++;
+    for (const reloaded of followers) if (releases(earlier, later, reloaded, acknowledged)) result++;
   }
-  return found;
+  return result;
 }
 
 /**

@@ -8,20 +8,20 @@ import { perLeader } from "../policy_oracle.js";
  * membership is also returned in reverse order.
  */
 export function everyMembership(sizeMax: number): Member[][] {
-  const cohorts: Member[][] = [];
+  const memberships: Member[][] = [];
   for (let size = 1; size <= sizeMax; size++) {
     for (const zones of layouts(size, 3)) {
       const kinds = zones.flatMap(({ eligible, rest }, z) => [
         ...Array.from({ length: eligible }, () => ({ zone: "abc"[z] ?? "a", eligible: true })),
         ...Array.from({ length: rest }, () => ({ zone: "abc"[z] ?? "a", eligible: false })),
       ]);
-      cohorts.push(named(kinds));
+      memberships.push(named(kinds));
       const reversed = [...kinds].reverse();
       if (reversed.some((kind, i) => kind.zone !== kinds[i]?.zone || kind.eligible !== kinds[i]?.eligible))
-        cohorts.push(named(reversed));
+        memberships.push(named(reversed));
     }
   }
-  return cohorts;
+  return memberships;
 }
 
 /** All counting policies for this number of members. */
@@ -88,8 +88,8 @@ export function everyRulesetOver(universe: number, eligibilities: "all" | "mixed
     const ids = idsOf(part);
     const mixes = eligibilities === "all" ? [2 ** universe - 1] : [...Array(2 ** ids.length).keys()];
     for (const mix of mixes) {
-      const cohort = ids.map((id, i) => memberNamed(id, "a", (mix & (1 << i)) !== 0));
-      for (const policy of everyPolicy(ids.length)) rulesets.push({ policy, cohort });
+      const members = ids.map((id, i) => memberNamed(id, "a", (mix & (1 << i)) !== 0));
+      for (const policy of everyPolicy(ids.length)) rulesets.push({ policy, cohort: members });
     }
   }
   return rulesets;

@@ -21,10 +21,10 @@ export class Oracle {
   /** A quorum: a set of members that contains this eligible leader and satisfies the policy for it. */
   readonly isQuorum = cached((leader, set) => {
     if (!this.eligible.includes(leader) || !has(set, leader)) return false;
-    const { policy, cohort } = this.ruleset;
-    const held = cohort.filter((m) => has(set, Number(m.id.slice(1))));
+    const { policy, cohort: members } = this.ruleset;
+    const held = members.filter((m) => has(set, Number(m.id.slice(1))));
     const own = held.find((m) => m.id === `n${leader}`);
-    return own !== undefined && satisfiesPolicy(policy, own, held, cohort);
+    return own !== undefined && satisfiesPolicy(policy, own, held, members);
   });
 
   /**

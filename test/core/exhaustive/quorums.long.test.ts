@@ -16,8 +16,8 @@ import {
 import { has, Oracle, subsets } from "./oracle.js";
 
 const NODES_MAX = byDepth(5, 6);
-const counting: Ruleset[] = everyMembership(NODES_MAX).flatMap((cohort) =>
-  [...everyPolicy(cohort.length), ...ZONE_POLICIES].map((policy) => ({ policy, cohort })),
+const counting: Ruleset[] = everyMembership(NODES_MAX).flatMap((members) =>
+  [...everyPolicy(members.length), ...ZONE_POLICIES].map((policy) => ({ policy, cohort: members })),
 );
 /** These policies ignore zones and name order. Either all members are eligible, or all but the last. */
 const perLeader: Ruleset[] = Array.from({ length: NODES_MAX }, (_, i) => i + 1).flatMap((size) =>
@@ -118,9 +118,9 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
       );
       const smallest = Math.min(...additions.map((extra) => idsOf(extra).length));
       const expected = additions.filter((extra) => idsOf(extra).length === smallest);
-      const found = missingFor([ruleset], setOf(recruited)).map(bitsOf);
-      if ([...found].sort().join() !== [...expected].sort().join())
-        throwMismatch(ruleset, idsOf(recruited), found, expected);
+      const missing = missingFor([ruleset], setOf(recruited)).map(bitsOf);
+      if ([...missing].sort().join() !== [...expected].sort().join())
+        throwMismatch(ruleset, idsOf(recruited), missing, expected);
       compared += 1 + expected.length;
     }
     return compared;
@@ -155,8 +155,8 @@ describe(`every policy for every membership of up to ${NODES_MAX} nodes in up to
 });
 
 it("the generated memberships cover all sizes, one to three zones, and ineligible members", () => {
-  const cohorts = everyMembership(NODES_MAX);
-  const shapes = new Set(cohorts.map((c) => `${c.length}/${new Set(c.map((m) => m.labels.zone)).size}`));
+  const memberships = everyMembership(NODES_MAX);
+  const shapes = new Set(memberships.map((c) => `${c.length}/${new Set(c.map((m) => m.labels.zone)).size}`));
   expect(shapes).toEqual(
     new Set(
       Array.from({ length: NODES_MAX }, (_, i) => i + 1).flatMap((n) =>
@@ -164,6 +164,6 @@ it("the generated memberships cover all sizes, one to three zones, and ineligibl
       ),
     ),
   );
-  expect(cohorts.some((c) => c.every((m) => !m.eligible))).toBe(true);
+  expect(memberships.some((c) => c.every((m) => !m.eligible))).toBe(true);
   expect(has(bitsOf(["n2"]), 2)).toBe(true);
 });

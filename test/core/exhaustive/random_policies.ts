@@ -24,11 +24,11 @@ export interface Coverage {
 
 export function drawRuleset(seed: number, nodesMax: number): Ruleset {
   const rng = new Rng(seed, "policies");
-  const cohort = Array.from({ length: rng.between(2, nodesMax) }, (_, i): Member => {
+  const members = Array.from({ length: rng.between(2, nodesMax) }, (_, i): Member => {
     const member = memberNamed(`n${i}`, rng.pick(["a", "a", "b", "c"]), rng.below(5) !== 0);
     return rng.below(8) === 0 ? { ...member, labels: {} } : member;
   });
-  return { policy: drawPolicy(rng, cohort), cohort };
+  return { policy: drawPolicy(rng, members), cohort: members };
 }
 
 /** @throws Error that names the ruleset and the violated property. */
@@ -55,10 +55,13 @@ function check(ruleset: Ruleset, coverage: Coverage): void {
     const holds = new Map(sets.map((set) => [set, oracle.holds(leader, set)]));
     for (const set of sets)
       verify(satisfied(ruleset, `n${leader}`, new Set(idsOf(set))) === holds.get(set), `acks from ${idsOf(set)}`);
-    const found = enforcementFor([ruleset], `n${leader}`);
-    verify(found.ok === (holds.get(oracle.members) === true), `a setting for n${leader} must be found if one exists`);
-    if (!found.ok) continue;
-    const { need, followers, exact } = found.rule;
+    const enforcement = enforcementFor([ruleset], `n${leader}`);
+    verify(
+      enforcement.ok === (holds.get(oracle.members) === true),
+      `a setting for n${leader} must be found if one exists`,
+    );
+    if (!enforcement.ok) continue;
+    const { need, followers, exact } = enforcement.rule;
     coverage[exact ? "exact" : "stricter"]++;
     for (const set of subsets(oracle.members & ~own)) {
       const enough = holds.get(set | own) === true;

@@ -64,7 +64,7 @@ it("with two rulesets, both apply, winning recruitments intersect, and missing s
 interface Point {
   readonly position: NodeReply["position"];
   readonly records: readonly RulesetRecord[];
-  readonly inForce: readonly Ruleset[];
+  readonly effective: readonly Ruleset[];
   readonly newest: Ruleset;
 }
 
@@ -83,11 +83,11 @@ function timelineTree(a: Ruleset, b: Ruleset): Point[] {
   const proposed = [...trunk, record(2, 1, "proposed", b)];
   const at = (timeline: bigint, lsn: bigint) => ({ timeline, lsn });
   return [
-    { position: at(2n, 20n), records: trunk, inForce: [a], newest: a },
-    { position: at(2n, 30n), records: proposed, inForce: [a, b], newest: b },
-    { position: at(2n, 40n), records: [...proposed, record(2, 1, "decided", null)], inForce: [b], newest: b },
-    { position: at(3n, 30n), records: [...trunk, record(3, 0, "proposed", a)], inForce: [a], newest: a },
-    { position: at(4n, 40n), records: [...proposed, record(2, 1, "void", null)], inForce: [a], newest: a },
+    { position: at(2n, 20n), records: trunk, effective: [a], newest: a },
+    { position: at(2n, 30n), records: proposed, effective: [a, b], newest: b },
+    { position: at(2n, 40n), records: [...proposed, record(2, 1, "decided", null)], effective: [b], newest: b },
+    { position: at(3n, 30n), records: [...trunk, record(3, 0, "proposed", a)], effective: [a], newest: a },
+    { position: at(4n, 40n), records: [...proposed, record(2, 1, "void", null)], effective: [a], newest: a },
   ];
 }
 
@@ -111,7 +111,7 @@ function answer(node: number, point: Point, voter: boolean): NodeReply {
  */
 function possiblePromotions(
   nodePoints: readonly (Point | null)[],
-): { point: Point; candidate: number; set: number; inForce: readonly Ruleset[]; holdsIt: boolean }[] {
+): { point: Point; candidate: number; set: number; effective: readonly Ruleset[]; holdsIt: boolean }[] {
   const answering = bitsOf(nodePoints.flatMap((point, i) => (point === null ? [] : [`n${i}`])));
   return subsets(answering).flatMap((set) => {
     const there = nodePoints.filter((point, i): point is Point => point !== null && has(set, i));
@@ -119,15 +119,15 @@ function possiblePromotions(
       Number(y.position.timeline - x.position.timeline || y.position.lsn - x.position.lsn),
     )[0];
     if (point === undefined) return [];
-    return [point, ...voided(nodePoints, set, point)].flatMap(({ inForce, newest }) => {
-      const rules = [...inForce, newest];
+    return [point, ...voided(nodePoints, set, point)].flatMap(({ effective, newest }) => {
+      const rules = [...effective, newest];
       return (
         [0, 1, 2, 3]
           // A candidate that is behind the highest position catches up first.
           .filter((c) => has(set, c))
           .filter((c) => newest.cohort.some((m) => m.id === `n${c}` && m.eligible))
           .filter((c) => rules.every((r) => oracleOf(r).suffices(set, c)) && enforcementFor(rules, `n${c}`).ok)
-          .map((candidate) => ({ point, candidate, set, inForce, holdsIt: nodePoints[candidate] === point }))
+          .map((candidate) => ({ point, candidate, set, effective, holdsIt: nodePoints[candidate] === point }))
       );
     });
   });
@@ -140,18 +140,18 @@ function possiblePromotions(
 function voided(
   nodePoints: readonly (Point | null)[],
   set: number,
-  { inForce }: Point,
-): Pick<Point, "inForce" | "newest">[] {
-  const [decided, undecided] = inForce;
-  if (decided === undefined || undecided === undefined || !has(set, 0) || nodePoints[0]?.inForce.length !== 2)
+  { effective }: Point,
+): Pick<Point, "effective" | "newest">[] {
+  const [decided, undecided] = effective;
+  if (decided === undefined || undecided === undefined || !has(set, 0) || nodePoints[0]?.effective.length !== 2)
     return [];
-  if (!inForce.some(({ cohort }) => cohort.some((m) => m.id === "n0"))) return [];
-  return [{ inForce: [decided], newest: decided }];
+  if (!effective.some(({ cohort: members }) => members.some((m) => m.id === "n0"))) return [];
+  return [{ effective: [decided], newest: decided }];
 }
 
-const RULESETS = everyRulesetOver(4, "all").filter(({ cohort, policy }) => {
+const RULESETS = everyRulesetOver(4, "all").filter(({ cohort: members, policy }) => {
   // The pairs cover grown, shrunk, disjoint and overlapping memberships, with policies of two acks, all and a majority.
-  const names = cohort.map((m) => m.id).join("");
+  const names = members.map((m) => m.id).join("");
   return (
     ["n0n1", "n0n1n2", "n1n2n3", "n2n3"].includes(names) && ["majority", "at_least 2"].includes(policyText(policy))
   );
@@ -185,13 +185,15 @@ it("elects a leader if and only if some subset of the responses allows it, at th
         if (decision.ok !== allowed.length > 0) throw new Error(what());
         if (!decision.ok) continue;
         elected++;
-        const { candidate, position, recruited, rulesInForce, catchUpFrom } = decision.proposal;
+        const { candidate, position, recruited, rulesInForce: effectiveRulesets, catchUpFrom } = decision.proposal;
         const own = allowed.find(
           (x) =>
-            `n${x.candidate}` === candidate && x.set === bitsOf(recruited) && x.inForce.length <= rulesInForce.length,
+            `n${x.candidate}` === candidate &&
+            x.set === bitsOf(recruited) &&
+            x.effective.length <= effectiveRulesets.length,
         );
         if (own?.point.position !== position || own.holdsIt !== (catchUpFrom === null)) throw new Error(what());
-        const able = allowed.some((x) => x.holdsIt && x.set === own.set && x.inForce.length === own.inForce.length);
+        const able = allowed.some((x) => x.holdsIt && x.set === own.set && x.effective.length === own.effective.length);
         if (able && catchUpFrom !== null) throw new Error(`no catch-up is needed: ${what()}`);
         const newer = allowed.some(
           ({ point: p }) =>

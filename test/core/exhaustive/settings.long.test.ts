@@ -44,16 +44,16 @@ function check(rulesets: readonly Ruleset[], leader: number): "exact" | "stricte
   const settings = settingsOver(all);
   const implying = settings.filter((s) => s.accepts.every((released, i) => !released || truth[i]));
   const exactOnes = implying.filter((s) => truth.every((holds, i) => !holds || s.accepts[i]));
-  const found = enforcementFor(rulesets, `n${leader}`);
+  const enforcement = enforcementFor(rulesets, `n${leader}`);
   const fail = (what: string): never => {
-    throw new Error(`${what}: ${JSON.stringify({ rulesets, leader, found })}`);
+    throw new Error(`${what}: ${JSON.stringify({ rulesets, leader, found: enforcement })}`);
   };
   // Without followers, the setting names the leader's self-ack.
   if (all === 0)
-    return found.ok === truth[0] ? "none" : fail("the last member must lead alone if the policy allows it");
-  if (found.ok !== implying.length > 0) fail("a setting that implies the policy must be found if one exists");
-  if (!found.ok) return "none";
-  const { need, followers, exact } = found.rule;
+    return enforcement.ok === truth[0] ? "none" : fail("the last member must lead alone if the policy allows it");
+  if (enforcement.ok !== implying.length > 0) fail("a setting that implies the policy must be found if one exists");
+  if (!enforcement.ok) return "none";
+  const { need, followers, exact } = enforcement.rule;
   const chosen = settings.find((s) => s.need === need && s.followers === bitsOf(followers));
   if (chosen === undefined || !implying.includes(chosen)) fail("the setting must imply the policy");
   // Exact means that a set of followers releases a commit if and only if it satisfies the policy.
@@ -69,9 +69,9 @@ function tally(): Record<"exact" | "stricter" | "none", number> {
 describe("synchronous_standby_names compared with the policy for every set of acks", () => {
   it("matches for every membership of up to six nodes, every policy, and member and non-member leaders", () => {
     const counts = tally();
-    for (const cohort of everyMembership(6))
-      for (const policy of [...everyPolicy(cohort.length), ...ZONE_POLICIES])
-        for (let leader = 0; leader <= cohort.length; leader++) counts[check([{ policy, cohort }], leader)]++;
+    for (const members of everyMembership(6))
+      for (const policy of [...everyPolicy(members.length), ...ZONE_POLICIES])
+        for (let leader = 0; leader <= members.length; leader++) counts[check([{ policy, cohort: members }], leader)]++;
     process.stdout.write(`exhaustive: settings for one ruleset: ${JSON.stringify(counts)}\n`);
     expect(counts.exact).toBeGreaterThan(1000);
     expect(counts.none).toBeGreaterThan(0);
@@ -81,8 +81,8 @@ describe("synchronous_standby_names compared with the policy for every set of ac
     const counts = tally();
     for (const size of [2, 3, 4, 5, 6])
       for (const policy of everyPerLeader(size)) {
-        const cohort = Array.from({ length: size }, (_, n) => memberNamed(`n${n}`, "a", true));
-        for (let leader = 0; leader <= size; leader++) counts[check([{ policy, cohort }], leader)]++;
+        const members = Array.from({ length: size }, (_, n) => memberNamed(`n${n}`, "a", true));
+        for (let leader = 0; leader <= size; leader++) counts[check([{ policy, cohort: members }], leader)]++;
       }
     process.stdout.write(`exhaustive: settings for quorums per leader: ${JSON.stringify(counts)}\n`);
     expect(Math.min(counts.exact, counts.stricter, counts.none)).toBeGreaterThan(0);

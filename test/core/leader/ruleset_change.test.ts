@@ -116,7 +116,10 @@ const anyRequestedMember = fc.record({
   priority: fc.constant(null),
 });
 const UNCHANGED = { readmit: false, labels: null, eligible: null, priority: null };
-const request = fc.record({ policy: policies, cohort: fc.option(fc.array(anyRequestedMember, { maxLength: 11 })) });
+const request = fc.record({
+  policy: policies,
+  targetMembers: fc.option(fc.array(anyRequestedMember, { maxLength: 11 })),
+});
 /** n5 and n6 are unreachable; n1 was wiped. */
 const reportedIncarnation = (id: string) => (id === "n5" || id === "n6" ? undefined : id === "n1" ? "n1-b" : `${id}-a`);
 
@@ -135,7 +138,7 @@ describe("the ruleset that an operator requests", () => {
         outcomes.add("ok");
         const { ruleset } = wanted;
         if (sameRuleset(ruleset, current)) return;
-        const { cohort } = change;
+        const { targetMembers: members } = change;
         const leaders = ruleset.cohort.filter((m) => m.eligible && allowsLeader(ruleset.policy, m.id));
         for (const m of leaders) expect(enforcementFor([ruleset], m.id).ok).toBe(true);
         expect(leaders).not.toEqual([]);
@@ -143,7 +146,7 @@ describe("the ruleset that an operator requests", () => {
         expect(ids).toEqual([...new Set(ids)].sort());
         for (const m of ruleset.cohort) {
           const old = current.cohort.find((o) => o.id === m.id);
-          const requestedMember = cohort?.find(({ id }) => id === m.id);
+          const requestedMember = members?.find(({ id }) => id === m.id);
           expect(m.incarnation).toBe(
             requestedMember?.readmit === true
               ? reportedIncarnation(m.id)
@@ -159,10 +162,10 @@ describe("the ruleset that an operator requests", () => {
   it("keeps the policy, labels, eligibility and incarnations that the request omits", () => {
     fc.assert(
       fc.property(anyRuleset, (current) => {
-        const nothing: Pick<RequestedRuleset, "policy" | "cohort"> = { policy: null, cohort: null };
+        const nothing: Pick<RequestedRuleset, "policy" | "targetMembers"> = { policy: null, targetMembers: null };
         expect(buildTargetRuleset(current, nothing, reportedIncarnation)).toEqual({ ok: true, ruleset: current });
         const same = current.cohort.map(({ id }) => ({ ...UNCHANGED, id }));
-        expect(buildTargetRuleset(current, { policy: null, cohort: same.reverse() }, () => undefined)).toEqual({
+        expect(buildTargetRuleset(current, { policy: null, targetMembers: same.reverse() }, () => undefined)).toEqual({
           ok: true,
           ruleset: current,
         });
@@ -172,20 +175,20 @@ describe("the ruleset that an operator requests", () => {
 
   it("is retried only for transient blockers", () => {
     const current: Ruleset = { policy: "majority", cohort: [member("n1"), member("n2"), member("n3")] };
-    const cohort = (...ids: string[]) => ids.map((id) => ({ ...UNCHANGED, id }));
-    const requestChange = (change: Partial<Pick<RequestedRuleset, "policy" | "cohort">>) =>
-      buildTargetRuleset(current, { policy: null, cohort: null, ...change }, reportedIncarnation);
-    expect(requestChange({ cohort: cohort("n1", "n2", "n6") })).toMatchObject({
+    const members = (...ids: string[]) => ids.map((id) => ({ ...UNCHANGED, id }));
+    const requestChange = (change: Partial<Pick<RequestedRuleset, "policy" | "targetMembers">>) =>
+      buildTargetRuleset(current, { policy: null, targetMembers: null, ...change }, reportedIncarnation);
+    expect(requestChange({ targetMembers: members("n1", "n2", "n6") })).toMatchObject({
       ok: false,
       isTransient: true,
       refusal: { code: "member_unknown", missing: ["n6"] },
     });
     for (const [change, code] of [
-      [{ cohort: cohort("n1", "n1") }, "invalid_ruleset"],
-      [{ cohort: [] }, "invalid_ruleset"],
+      [{ targetMembers: members("n1", "n1") }, "invalid_ruleset"],
+      [{ targetMembers: [] }, "invalid_ruleset"],
       [{ policy: { at_least: 4 } }, "invalid_ruleset"],
       [{ policy: { at_least: 1 } }, "not_enforceable"],
-      [{ cohort: cohort("n2") }, "not_enforceable"],
+      [{ targetMembers: members("n2") }, "not_enforceable"],
     ] as const)
       expect(requestChange(change)).toMatchObject({ ok: false, isTransient: false, refusal: { code } });
   });

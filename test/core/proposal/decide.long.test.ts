@@ -78,11 +78,11 @@ const answersOver = timelineTree.chain((points) =>
  */
 function candidatesOf(set: readonly NodeReply[], voidChange: boolean): string[] {
   const newest = [...set].sort((a, b) => comparePositions(b.position, a.position))[0];
-  const found =
+  const matches =
     newest === undefined || isEmptyPosition(newest.position) ? undefined : effectiveRulesetsOf(newest.rulesets);
-  if (newest === undefined || found === undefined) return [];
+  if (newest === undefined || matches === undefined) return [];
   if (voidChange && !provenVoid(newest.rulesets, set)) return [];
-  const rules = voidChange ? { newest: found.decided, effectiveRulesets: [found.decided] } : found;
+  const rules = voidChange ? { newest: matches.decided, effectiveRulesets: [matches.decided] } : matches;
   return set
     .filter((a) => !isEmptyPosition(a.position))
     .filter((a) => rules.newest.cohort.some((m) => m.id === a.id && m.incarnation === a.incarnation && m.eligible))
@@ -142,7 +142,7 @@ function provenVoid(log: readonly RulesetRecord[], set: readonly NodeReply[]): b
 
 describe("decide", () => {
   it("finds a leader if and only if some subset of the responses allows one, and proposes accordingly", () => {
-    let found = 0;
+    let matches = 0;
     let none = 0;
     let caughtUp = 0;
     let voided = 0;
@@ -159,12 +159,20 @@ describe("decide", () => {
           expect(decision.blocked.nextStep).not.toBe("");
           return;
         }
-        found++;
-        const { candidate, position, catchUpFrom, recruited, rulesInForce, ruleset, founding, voids } =
-          decision.proposal;
+        matches++;
+        const {
+          candidate,
+          position,
+          catchUpFrom,
+          recruited,
+          rulesInForce: effectiveRulesets,
+          ruleset,
+          founding: bootstrapping,
+          voids,
+        } = decision.proposal;
         const set = voters.filter((a) => recruited.includes(a.id));
         const candidates = candidatesOf(set, voids !== null);
-        expect(founding).toBe(false);
+        expect(bootstrapping).toBe(false);
         expect(candidates).toContain(candidate);
         if (voids !== null) voided++;
         // A change is voided only if it cannot be completed.
@@ -180,7 +188,7 @@ describe("decide", () => {
         const rules = effectiveRulesetsOf(set.find((a) => a.id === (catchUpFrom ?? candidate))?.rulesets ?? []);
         const expected =
           voids === null ? [rules?.effectiveRulesets, rules?.newest] : [[rules?.decided], rules?.decided];
-        expect([rulesInForce, ruleset]).toEqual(expected);
+        expect([effectiveRulesets, ruleset]).toEqual(expected);
         if (voids !== null) expect(voids).toEqual(rules?.newestNumber);
         // The position is the highest of any sufficient subset, so no WAL is discarded unnecessarily.
         for (const other of sets) {
@@ -190,7 +198,7 @@ describe("decide", () => {
       }),
       { numRuns: 3000 },
     );
-    expect(Math.min(found, none, caughtUp)).toBeGreaterThan(100);
+    expect(Math.min(matches, none, caughtUp)).toBeGreaterThan(100);
     expect(voided).toBeGreaterThan(5);
   });
 

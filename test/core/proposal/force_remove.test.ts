@@ -29,7 +29,7 @@ const answer = (id: NodeId, rulesets: readonly RulesetRecord[], lsn: bigint): No
   unknownNode: false,
 });
 
-function givenUp(
+function forceRemoved(
   answers: readonly NodeReply[],
   gone: readonly NodeId[],
   policy: Ruleset["policy"] | null = null,
@@ -47,15 +47,17 @@ function givenUp(
 describe("a force-removal proposal", () => {
   it("recruits every remaining member of every effective ruleset, so any two proposals intersect", () => {
     for (const records of [[proposed(0, OLD)], [proposed(0, OLD), proposed(1, NEW)]]) {
-      const cohort = NODES.filter((id) => records.some(({ ruleset }) => ruleset !== null && ids(ruleset).includes(id)));
-      for (const gone of everySubset(cohort).filter((set) => set.length > 0))
-        for (const answering of everySubset(cohort.filter((id) => !gone.includes(id)))) {
-          const decision = givenUp(
+      const members = NODES.filter((id) =>
+        records.some(({ ruleset }) => ruleset !== null && ids(ruleset).includes(id)),
+      );
+      for (const gone of everySubset(members).filter((set) => set.length > 0))
+        for (const answering of everySubset(members.filter((id) => !gone.includes(id)))) {
+          const decision = forceRemoved(
             answering.map((id, i) => answer(id, records, BigInt(i))),
             gone,
           );
           if (!decision.ok || decision.proposal.givenUp === undefined) continue;
-          expect([...answering, ...gone].sort()).toEqual(cohort);
+          expect([...answering, ...gone].sort()).toEqual(members);
           expect(decision.proposal).toMatchObject({ candidate: answering.at(-1), voids: null });
           expect(ids(decision.proposal.ruleset).some((id) => gone.includes(id))).toBe(false);
           expect(decision.proposal.rulesInForce).toEqual([decision.proposal.ruleset]);
@@ -65,8 +67,8 @@ describe("a force-removal proposal", () => {
 
   it("is made only if no ordinary proposal exists", () => {
     const two = ["n1", "n2"].map((id) => answer(id, [proposed(0, OLD)], 1n));
-    expect(givenUp(two, ["n0"])).toMatchObject({ ok: true, proposal: { ruleset: OLD } });
-    expect(givenUp(two.slice(1), ["n0"])).toMatchObject({ ok: false, blocked: { missing: ["n1"] } });
+    expect(forceRemoved(two, ["n0"])).toMatchObject({ ok: true, proposal: { ruleset: OLD } });
+    expect(forceRemoved(two.slice(1), ["n0"])).toMatchObject({ ok: false, blocked: { missing: ["n1"] } });
   });
 
   it("also lists members that were force-removed earlier", () => {
@@ -74,7 +76,7 @@ describe("a force-removal proposal", () => {
     const records = [
       { ...proposed(0, { policy: "majority", cohort: NODES.map((id) => member(id)) }), givenUp: before },
     ];
-    const decision = givenUp([answer("n3", records, 1n), answer("n4", records, 1n)], ["n0", "n1", "n2"]);
+    const decision = forceRemoved([answer("n3", records, 1n), answer("n4", records, 1n)], ["n0", "n1", "n2"]);
     expect(decision).toMatchObject({
       ok: true,
       proposal: { givenUp: [...before, { id: "n0" }, { id: "n1" }, { id: "n2" }] },
@@ -98,8 +100,8 @@ describe("the ruleset of the remaining members", () => {
   });
 
   it("makes every member eligible if none was", () => {
-    const cohort = [member("n0"), member("n1", false), member("n2", false)];
-    expect(without({ policy: "majority", cohort }, ["n0"])).toMatchObject({
+    const members = [member("n0"), member("n1", false), member("n2", false)];
+    expect(without({ policy: "majority", cohort: members }, ["n0"])).toMatchObject({
       ok: true,
       ruleset: {
         cohort: [

@@ -3,13 +3,13 @@ import { checkLastLeader, type LastLeaderFacts, type ReachableNode } from "../..
 import type { RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 
 const ids = ["n1", "n2", "n3"];
-const cohort = ids.map((id) => ({ id, incarnation: id, labels: {}, eligible: true }));
+const members = ids.map((id) => ({ id, incarnation: id, labels: {}, eligible: true }));
 
 function record(policy: "majority" | "all", term = 4n): RulesetRecord {
-  return { number: { term, subterm: 0 }, state: "proposed", ruleset: { policy, cohort }, writtenBy: "n1" };
+  return { number: { term, subterm: 0 }, state: "proposed", ruleset: { policy, cohort: members }, writtenBy: "n1" };
 }
 
-const heard = (id: string, change: Partial<ReachableNode> = {}): ReachableNode => ({
+const reachableNode = (id: string, change: Partial<ReachableNode> = {}): ReachableNode => ({
   id,
   member: true,
   paused: true,
@@ -24,21 +24,21 @@ const FACTS: LastLeaderFacts = {
   promotionStarted: 4n,
   position: { timeline: 4n, lsn: 100n },
   records: [record("majority")],
-  heard: [heard("n2"), heard("n3")],
+  peers: [reachableNode("n2"), reachableNode("n3")],
 };
 
 test.each<[string, string | null, Partial<LastLeaderFacts>]>([
   ["the node was the last leader and the others are behind", null, {}],
-  ["one of three nodes is unreachable", null, { heard: [heard("n3")] }],
-  ["two of three nodes are unreachable and could have elected a leader", "silent", { heard: [] }],
-  ["every commit required all nodes", null, { heard: [], records: [record("all")] }],
-  ["the previous ruleset also applies", "silent", { heard: [], records: [record("majority"), record("all", 5n)] }],
-  ["a node that lost its data proves nothing", "silent", { heard: [heard("n2", { member: false })] }],
-  ["another node is ahead", "has_more", { heard: [heard("n2", { position: { timeline: 4n, lsn: 101n } })] }],
-  ["another node has promised a later term", "not_last_leader", { heard: [heard("n2", { promise: 5n })] }],
+  ["one of three nodes is unreachable", null, { peers: [reachableNode("n3")] }],
+  ["two of three nodes are unreachable and could have elected a leader", "silent", { peers: [] }],
+  ["every commit required all nodes", null, { peers: [], records: [record("all")] }],
+  ["the previous ruleset also applies", "silent", { peers: [], records: [record("majority"), record("all", 5n)] }],
+  ["a node that lost its data proves nothing", "silent", { peers: [reachableNode("n2", { member: false })] }],
+  ["another node is ahead", "has_more", { peers: [reachableNode("n2", { position: { timeline: 4n, lsn: 101n } })] }],
+  ["another node has promised a later term", "not_last_leader", { peers: [reachableNode("n2", { promise: 5n })] }],
   ["the node itself has promised a later term", "not_last_leader", { promise: 5n }],
   ["the node was a follower", "not_last_leader", { promotionStarted: 2n }],
-  ["the other nodes are not paused", "not_paused", { heard: [heard("n2", { paused: false })] }],
+  ["the other nodes are not paused", "not_paused", { peers: [reachableNode("n2", { paused: false })] }],
   ["the node has no ruleset", "no_rules", { records: [] }],
 ])("%s: %s", (_, code, change) => {
   expect(checkLastLeader({ ...FACTS, ...change })?.code ?? null).toBe(code);

@@ -25,12 +25,12 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
     fc.assert(
       fc.property(several, fc.nat(6), (rulesets, n) => {
         const leader = `n${n}`;
-        const found = enforcementFor(rulesets, leader);
-        if (!found.ok || followersOf(rulesets, leader).length === 0) return;
-        counts[found.rule.exact ? "exact" : "stricter"]++;
+        const enforcement = enforcementFor(rulesets, leader);
+        if (!enforcement.ok || followersOf(rulesets, leader).length === 0) return;
+        counts[enforcement.rule.exact ? "exact" : "stricter"]++;
         for (const set of everySubset(followersOf(rulesets, leader))) {
-          if (releases(found.rule, set)) expect(holdAll(rulesets, leader, set)).toBe(true);
-          else if (found.rule.exact) expect(holdAll(rulesets, leader, set)).toBe(false);
+          if (releases(enforcement.rule, set)) expect(holdAll(rulesets, leader, set)).toBe(true);
+          else if (enforcement.rule.exact) expect(holdAll(rulesets, leader, set)).toBe(false);
         }
       }),
       { numRuns: 700 },
@@ -58,13 +58,13 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
             accepted
           );
         };
-        const found = enforcementFor(rulesets, leader, {}, available);
-        if (!found.ok) return expect.unreachable(found.reason);
+        const enforcement = enforcementFor(rulesets, leader, {}, available);
+        if (!enforcement.ok) return expect.unreachable(enforcement.reason);
         for (const among of sets)
           for (let need = 1; need <= among.length; need++) {
             const acceptedSets = sets.filter((set) => releases({ need, followers: among }, set));
             if (acceptedSets.every((set) => holdAll(rulesets, leader, set)))
-              expect(rank(found.rule)).toBeGreaterThanOrEqual(rank({ need, followers: among }));
+              expect(rank(enforcement.rule)).toBeGreaterThanOrEqual(rank({ need, followers: among }));
           }
       }),
       { numRuns: 200 },
@@ -76,12 +76,12 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
       fc.property(several, fc.nat(6), (rulesets, n) => {
         const leader = `n${n}`;
         const followers = followersOf(rulesets, leader);
-        const found = enforcementFor(rulesets, leader);
-        expect(found.ok).toBe(holdAll(rulesets, leader, followers));
+        const enforcement = enforcementFor(rulesets, leader);
+        expect(enforcement.ok).toBe(holdAll(rulesets, leader, followers));
         // The last member has only its self-ack.
-        if (found.ok && followers.length === 0)
-          expect(found.rule).toMatchObject({ need: 1, followers: [selfAckName(leader)] });
-        if (found.ok) expect(found.rule.need).toBeGreaterThanOrEqual(1);
+        if (enforcement.ok && followers.length === 0)
+          expect(enforcement.rule).toMatchObject({ need: 1, followers: [selfAckName(leader)] });
+        if (enforcement.ok) expect(enforcement.rule.need).toBeGreaterThanOrEqual(1);
       }),
       { numRuns: 300 },
     );
@@ -90,11 +90,11 @@ describe("the synchronous_standby_names setting for a list of rulesets", () => {
   it("is exact for every counting policy and each eligible leader", () => {
     for (const ruleset of [2, 3, 4, 5, 6].flatMap((n) => everyRuleset(n, n < 5 ? "mixed" : "all")))
       for (const { id, eligible } of ruleset.cohort) {
-        const found = enforcementFor([ruleset], id);
+        const enforcement = enforcementFor([ruleset], id);
         if (!eligible || holdAll([ruleset], id, [])) continue;
-        expect(found).toMatchObject({ ok: true, rule: { exact: true } });
-        if (found.ok)
-          expect(ids(ruleset).filter((f) => f !== id)).toEqual(expect.arrayContaining([...found.rule.followers]));
+        expect(enforcement).toMatchObject({ ok: true, rule: { exact: true } });
+        if (enforcement.ok)
+          expect(ids(ruleset).filter((f) => f !== id)).toEqual(expect.arrayContaining([...enforcement.rule.followers]));
       }
   });
 
@@ -148,19 +148,19 @@ it.each<[string, Policy, Ruleset["cohort"], string, string, string[] | null]>([
   ["weights, led by a light node", weights, four, "n2", "ANY 1 n1 exactly", null],
   ["n2 and a majority, led by n1", n2AndTwo, four, "n1", "ANY 2 n2 n3", null],
   ["n2 and a majority, led by n2", n2AndTwo, four, "n2", "ANY 2 n1 n3 n4 exactly", null],
-])("%s", (_, policy, cohort, leader, expected, connected) => {
-  const found = enforcementFor([{ policy, cohort }], leader, {}, connected);
-  if (!found.ok) return expect.unreachable(found.reason);
-  const { need, followers, exact } = found.rule;
+])("%s", (_, policy, members, leader, expected, connected) => {
+  const enforcement = enforcementFor([{ policy, cohort: members }], leader, {}, connected);
+  if (!enforcement.ok) return expect.unreachable(enforcement.reason);
+  const { need, followers, exact } = enforcement.rule;
   expect(`ANY ${need} ${followers.join(" ")}${exact ? " exactly" : ""}`).toBe(expected);
 });
 
 it("25 nodes get a setting that tolerates failures, even if no two are equivalent", () => {
-  const cohort = zones(9, 8, 8);
-  const found = enforcementFor([{ policy: three, cohort }], "a1");
-  expect(found).toMatchObject({ ok: true, rule: { need: 9, exact: false } });
-  const weight = Object.fromEntries(cohort.map(({ id }, i) => [id, i + 1]));
-  const heavy = { policy: { weight, at_least: 100 }, cohort };
+  const members = zones(9, 8, 8);
+  const enforcement = enforcementFor([{ policy: three, cohort: members }], "a1");
+  expect(enforcement).toMatchObject({ ok: true, rule: { need: 9, exact: false } });
+  const weight = Object.fromEntries(members.map(({ id }, i) => [id, i + 1]));
+  const heavy = { policy: { weight, at_least: 100 }, cohort: members };
   const set = enforcementFor([heavy], "a1");
   if (!set.ok) return expect.unreachable(set.reason);
   const { need, followers } = set.rule;

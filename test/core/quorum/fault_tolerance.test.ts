@@ -66,8 +66,8 @@ describe("the fault tolerance of a ruleset", () => {
   });
 
   it("lists the loss of each zone, and omits labels that are unique or common to all nodes", () => {
-    const cohort = membersIn("a2 b2 c1").map((m) => ({ ...m, labels: { ...m.labels, host: m.id, dc: "x" } }));
-    const domains = failureScenarios({ policy: { spread: "zone", at_least: 2 }, cohort }).flatMap(
+    const members = membersIn("a2 b2 c1").map((m) => ({ ...m, labels: { ...m.labels, host: m.id, dc: "x" } }));
+    const domains = failureScenarios({ policy: { spread: "zone", at_least: 2 }, cohort: members }).flatMap(
       ({ lost, label, elections }) =>
         label === undefined ? [] : [[`${label.key}=${label.value}`, lost.join(" "), elections]],
     );
@@ -79,16 +79,16 @@ describe("the fault tolerance of a ruleset", () => {
   });
 
   it("is computed quickly for 25 distinct nodes, and is never overstated", () => {
-    const cohort = membersIn("a9 b8 c8");
-    const weight = Object.fromEntries(cohort.map(({ id }, i) => [id, 10 + i]));
+    const members = membersIn("a9 b8 c8");
+    const weight = Object.fromEntries(members.map(({ id }, i) => [id, 10 + i]));
     const policies: Policy[] = ["majority", { spread: "zone", at_least: 2 }, { weight, at_least: 280 }];
     const startedAt = performance.now();
-    const found = policies.map((policy) => faultToleranceOf({ policy, cohort }));
+    const tolerances = policies.map((policy) => faultToleranceOf({ policy, cohort: members }));
     expect(performance.now() - startedAt).toBeLessThan(3000);
-    expect(found.slice(0, 2)).toEqual([
+    expect(tolerances.slice(0, 2)).toEqual([
       { copies: 13, followers: 12, nodes: 12 },
       { copies: 2, followers: 15, nodes: 1 },
     ]);
-    expect(found[2]?.nodes).toBeLessThanOrEqual(10);
+    expect(tolerances[2]?.nodes).toBeLessThanOrEqual(10);
   });
 });

@@ -40,14 +40,14 @@ describe("the required ack counts", () => {
   it("are safe bounds of the brute-force result, and nearly always equal to it", () => {
     const counts = { cases: 0, same: 0 };
     const compare = (
-      found: ReturnType<typeof bruteForceBounds>,
+      enforcement: ReturnType<typeof bruteForceBounds>,
       truth: ReturnType<typeof bruteForceBounds>,
       of: unknown,
     ) => {
-      if (found.least > truth.least || found.always < truth.always)
-        throw new Error(`${JSON.stringify({ found, truth })} of ${JSON.stringify(of)}`);
+      if (enforcement.least > truth.least || enforcement.always < truth.always)
+        throw new Error(`${JSON.stringify({ found: enforcement, truth })} of ${JSON.stringify(of)}`);
       counts.cases++;
-      if (found.least === truth.least && found.always === truth.always) counts.same++;
+      if (enforcement.least === truth.least && enforcement.always === truth.always) counts.same++;
     };
     for (let seed = 1; seed <= 600; seed++) {
       const testCase = drawCase(seed);
@@ -110,11 +110,11 @@ it.each<[string, number, Policy, string, ReturnType<typeof faultToleranceOf>]>([
   ["14 nodes with distinct weights", 14, weights, "ANY 8 of 13", { copies: 6, followers: 5, nodes: 5 }],
 ])("%s", (_, nodes, policy, setting, survival) => {
   const rules = { policy, cohort: racks(nodes) };
-  const found = enforcementFor([rules], "n10");
-  if (!found.ok) return expect.unreachable(found.reason);
-  const { need, followers, exact } = found.rule;
+  const enforcement = enforcementFor([rules], "n10");
+  if (!enforcement.ok) return expect.unreachable(enforcement.reason);
+  const { need, followers, exact } = enforcement.rule;
   expect(`ANY ${need} of ${followers.length}${exact ? " exactly" : ""}`).toBe(setting);
-  expect(implies([rules], "n10", found.rule)).toBe(true);
+  expect(implies([rules], "n10", enforcement.rule)).toBe(true);
   expect(implies([rules], "n10", { followers, need: need - 1 })).toBe(false);
   expect(faultToleranceOf(rules)).toEqual(survival);
 });

@@ -4,8 +4,8 @@ import { compact, effectiveRecordsOf, effectiveRulesetsOf } from "../../../src/c
 import type { Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 
 function ruleset(copies: number): Ruleset {
-  const cohort = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-1`, labels: {}, eligible: true }));
-  return { policy: { at_least: copies }, cohort };
+  const members = ["n1", "n2", "n3"].map((id) => ({ id, incarnation: `${id}-1`, labels: {}, eligible: true }));
+  return { policy: { at_least: copies }, cohort: members };
 }
 
 /** Histories as leaders write them: numbers increase, and markers refer to an earlier proposal. */
@@ -29,8 +29,14 @@ const histories = fc
         records.push({ number, state: "proposed", ruleset: ruleset(step.copies), writtenBy: "n1" });
       } else if (step.what === "give up") {
         number = { term: number.term + 1n, subterm: 0 };
-        const givenUp = [{ id: "n9", incarnation: `n9-${number.term}` }];
-        records.push({ number, state: "proposed", ruleset: ruleset(step.copies), writtenBy: "n1", givenUp });
+        const forceRemoved = [{ id: "n9", incarnation: `n9-${number.term}` }];
+        records.push({
+          number,
+          state: "proposed",
+          ruleset: ruleset(step.copies),
+          writtenBy: "n1",
+          givenUp: forceRemoved,
+        });
       } else if (records.length > 0) {
         records.push({ number, state: step.what === "decide" ? "decided" : "void", ruleset: null, writtenBy: "n1" });
       }

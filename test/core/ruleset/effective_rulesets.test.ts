@@ -46,8 +46,13 @@ describe("the effective rulesets", () => {
   });
 
   it("treat a force-removal ruleset as decided, superseding all earlier ones", () => {
-    const givenUp = [{ id: "n1", incarnation: "n1-a" }];
-    const records = [proposed(2n, 0, A), decided(2n, 0), proposed(2n, 1, B), { ...proposed(3n, 0, C), givenUp }];
+    const forceRemoved = [{ id: "n1", incarnation: "n1-a" }];
+    const records = [
+      proposed(2n, 0, A),
+      decided(2n, 0),
+      proposed(2n, 1, B),
+      { ...proposed(3n, 0, C), givenUp: forceRemoved },
+    ];
     expect(effectiveRulesetsOf(records)).toMatchObject({
       decided: C,
       newestDecided: true,
@@ -57,14 +62,19 @@ describe("the effective rulesets", () => {
     const later = [...records, proposed(4n, 0, C), decided(4n, 0)];
     expect(effectiveRulesetsOf(later)).toMatchObject({
       decidedNumber: { term: 4n },
-      forceRemovedBy: { givenUp, number: { term: 3n } },
+      forceRemovedBy: { givenUp: forceRemoved, number: { term: 3n } },
     });
     // When rewritten after a newer ruleset, it supersedes nothing.
-    const again = [proposed(4n, 0, B), { ...proposed(3n, 0, C), givenUp }, proposed(4n, 0, B), decided(4n, 0)];
+    const again = [
+      proposed(4n, 0, B),
+      { ...proposed(3n, 0, C), givenUp: forceRemoved },
+      proposed(4n, 0, B),
+      decided(4n, 0),
+    ];
     expect(effectiveRulesetsOf(again)).toMatchObject({
       decided: B,
       effectiveRulesets: [B],
-      forceRemovedBy: { givenUp },
+      forceRemovedBy: { givenUp: forceRemoved },
     });
   });
 

@@ -5,7 +5,7 @@ import { validateRuleset } from "../../../src/core/quorum/validate_ruleset.js";
 import { readPolicy } from "../../../src/core/ruleset/read_policy.js";
 import { member } from "../rulesets.js";
 
-const cohort = ["a", "b", "c", "d"].map((zone, i) => ({ ...member(`n${i + 1}`), labels: { zone, rack: zone } }));
+const members = ["a", "b", "c", "d"].map((zone, i) => ({ ...member(`n${i + 1}`), labels: { zone, rack: zone } }));
 
 /** Pairs of an invalid configuration value and the policy suggested for it. */
 const SUGGESTIONS: readonly (readonly [written: string, policy: string])[] = [
@@ -50,7 +50,7 @@ it.each(SUGGESTIONS)("%s is rejected, and four nodes can satisfy the suggested %
   expect(refused).toMatchObject({ ok: false, message: expect.stringContaining(suggested) });
   const read = readPolicy(parse(suggested));
   if (!read.ok) return expect.unreachable(read.message);
-  expect(validateRuleset({ policy: read.policy, cohort })).toBeNull();
+  expect(validateRuleset({ policy: read.policy, cohort: members })).toBeNull();
 });
 
 it("lists all valid forms for an unrecognized value", { tags: ["wording"] }, () => {

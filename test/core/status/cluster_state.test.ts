@@ -38,11 +38,11 @@ it("ignores the problems of a non-member", () => {
 });
 
 it("stays healthy with a warning that an administrator cannot fix, so that other problems are visible", () => {
-  const told = [{ code: "logical_slot_kept_by_leader_alone" }];
-  const stateWith = (troubles: HealthInput["nodes"][number]["troubles"]) =>
-    clusterState({ ...healthy, nodes: healthy.nodes.map((n) => ({ ...n, troubles })) });
-  expect(stateWith(told)).toBe("healthy");
-  expect(stateWith([...told, { code: "hba" }])).toBe("degraded");
+  const reported = [{ code: "logical_slot_kept_by_leader_alone" }];
+  const stateWith = (problems: HealthInput["nodes"][number]["troubles"]) =>
+    clusterState({ ...healthy, nodes: healthy.nodes.map((n) => ({ ...n, troubles: problems })) });
+  expect(stateWith(reported)).toBe("healthy");
+  expect(stateWith([...reported, { code: "hba" }])).toBe("degraded");
 });
 
 const three = ["n1", "n2", "n3"];
@@ -75,14 +75,14 @@ it("the headline reports how many nodes may fail", { tags: ["wording"] }, () => 
 });
 
 it("the headline reports the most severe condition", { tags: ["wording"] }, () => {
-  const told = (change: Partial<HealthInput> & { readonly blocked?: { readonly code: string } }) =>
+  const reported = (change: Partial<HealthInput> & { readonly blocked?: { readonly code: string } }) =>
     headline({ ...ofThree, blocked: null, ...change });
-  expect(told({ leader: null })).toBe("no leader: writes are unavailable");
-  expect(told({ leader: null, blocked: { code: "not_adopted" } })).toBe(
+  expect(reported({ leader: null })).toBe("no leader: writes are unavailable");
+  expect(reported({ leader: null, blocked: { code: "not_adopted" } })).toBe(
     "not bootstrapped: an existing PostgreSQL server is waiting to be adopted",
   );
-  expect(told({ established: false })).toBe("not accepting writes yet");
-  expect(told({ blocked: { code: "no_quorum" } })).toBe("commits are blocked");
-  expect(told({ paused: true })).toBe("degraded: elections are paused");
-  expect(told({ nodes: ofThree.nodes.slice(0, 2) })).toBe("degraded: check n3");
+  expect(reported({ established: false })).toBe("not accepting writes yet");
+  expect(reported({ blocked: { code: "no_quorum" } })).toBe("commits are blocked");
+  expect(reported({ paused: true })).toBe("degraded: elections are paused");
+  expect(reported({ nodes: ofThree.nodes.slice(0, 2) })).toBe("degraded: check n3");
 });

@@ -22,6 +22,6 @@ test("a sample has the established leader and the lag of the reachable nodes", (
 
 test("the number of samples is bounded", () => {
   const many = Array.from({ length: 2000 }, (_, i) => takeStatusSample(STATUS, i + 1));
-  const kept = many.reduce<ReturnType<typeof appendSample>>((all, sight) => appendSample(all, sight), []);
+  const kept = many.reduce<ReturnType<typeof appendSample>>((all, sample) => appendSample(all, sample), []);
   expect([kept.length, kept.at(-1)?.at_ms]).toEqual([720, 2000]);
 });

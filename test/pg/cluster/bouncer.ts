@@ -28,9 +28,9 @@ export const KILLS_CLIENTS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 124;
 /** Since 1.23 SIGTERM waits for the clients to disconnect. */
 export const DRAINS = PGBOUNCER !== null && versionOf(PGBOUNCER) >= 123;
 
-function versionOf(program: string): number {
+function versionOf(binary: string): number {
   const [, major, minor] =
-    /PgBouncer (\d+)\.(\d+)/.exec(execFileSync(program, ["--version"], { encoding: "utf8" })) ?? [];
+    /PgBouncer (\d+)\.(\d+)/.exec(execFileSync(binary, ["--version"], { encoding: "utf8" })) ?? [];
   return Number(major) * 100 + Number(minor);
 }
 
@@ -42,7 +42,7 @@ export class Bouncer {
   private agentLog = "";
 
   private constructor(
-    private readonly place: BouncerOptions,
+    private readonly bouncerOptions: BouncerOptions,
     readonly agent: ChildProcess,
   ) {
     agent.stderr?.on("data", (chunk: Buffer) => {
@@ -61,11 +61,11 @@ export class Bouncer {
     settings = "",
   ): Promise<Bouncer> {
     const [port = 0] = await freePorts(1);
-    const folder = join(cluster.home.dir, "bouncer");
-    const place = { binary: PGBOUNCER ?? "", directory: folder, port, user: await chooseOsUser({}) };
-    await prepareBouncer(place, settings);
+    const directory = join(cluster.home.dir, "bouncer");
+    const bouncerOptions = { binary: PGBOUNCER ?? "", directory, port, user: await chooseOsUser({}) };
+    await prepareBouncer(bouncerOptions, settings);
     const options = ["--hold", hold, "--name", "app1", ...extraArgs];
-    const bouncer = new Bouncer(place, runPooler(place, cluster.home.config, options));
+    const bouncer = new Bouncer(bouncerOptions, runPooler(bouncerOptions, cluster.home.config, options));
     onTestFinished(() => bouncer.stop());
     await bouncer.run();
     await waitFor(
@@ -99,7 +99,7 @@ export class Bouncer {
 
   /** Opens a client without a timeout, like that of a typical application. */
   async client(database = "postgres"): Promise<pg.Client> {
-    const client = new pg.Client({ host: HOST, port: this.place.port, user: "postgres", database });
+    const client = new pg.Client({ host: HOST, port: this.bouncerOptions.port, user: "postgres", database });
     client.on("error", () => undefined);
     await client.connect();
     onTestFinished(() => client.end().catch(() => undefined));
@@ -107,8 +107,8 @@ export class Bouncer {
   }
 
   private async run(): Promise<void> {
-    this.process = runBouncer(this.place);
-    const address = { host: HOST, port: this.place.port };
+    this.process = runBouncer(this.bouncerOptions);
+    const address = { host: HOST, port: this.bouncerOptions.port };
     await waitFor("PgBouncer to accept connections", STARTED_MS, () => isPostgresReachable(address, STARTED_MS));
   }
 

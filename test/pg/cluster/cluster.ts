@@ -128,9 +128,9 @@ export class TestCluster {
   }
 
   node(id: string): NodePlan {
-    const found = this.plan.nodes.find((node) => node.id === id);
-    if (found === undefined) throw new Error(`cluster has no node ${id}`);
-    return found;
+    const matching = this.plan.nodes.find((node) => node.id === id);
+    if (matching === undefined) throw new Error(`cluster has no node ${id}`);
+    return matching;
   }
 
   others(id: string): readonly string[] {
@@ -145,8 +145,8 @@ export class TestCluster {
     const home = this.#homes.get(id) ?? this.home;
     // A recording can only be replayed by the version that wrote it, so other versions do not record.
     const recording = this.entryPoints.has(id) ? [] : ["--record", this.recording(id)];
-    const program = this.wrappers.get(id) ?? this.entryPointOf(id);
-    this.#sidecars.set(id, startSidecar(home, id, [...recording, ...configArgs, ...extraArgs], program));
+    const entryPoint = this.wrappers.get(id) ?? this.entryPointOf(id);
+    this.#sidecars.set(id, startSidecar(home, id, [...recording, ...configArgs, ...extraArgs], entryPoint));
   }
 
   entryPointOf(id: string): string {
@@ -375,8 +375,8 @@ const SYSTEM_IDENTIFIER = "select system_identifier from pg_control_system()";
 
 /** The problem texts in the JSON output of `quorate status`, or an empty string if there are none. */
 function problemsIn(json: string): string {
-  const found = [...json.matchAll(/"text": *("(?:[^"\\]|\\.)*")/g)].map(
+  const matching = [...json.matchAll(/"text": *("(?:[^"\\]|\\.)*")/g)].map(
     ([, text = '""']) => JSON.parse(text) as string,
   );
-  return found.join("; ");
+  return matching.join("; ");
 }

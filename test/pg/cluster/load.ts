@@ -39,9 +39,9 @@ export class Load {
     readonly ledger: Ledger,
     rate: LoadRate,
   ) {
-    const places = dataNodes(cluster.plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
+    const addresses = dataNodes(cluster.plan.nodes).map(({ pgPort }) => ({ host: HOST, port: pgPort }));
     this.#writer = new Writer({
-      targets: places,
+      targets: addresses,
       ledger,
       clients: CLIENTS,
       retryMs: RETRY_MS,

@@ -61,26 +61,26 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   await chmod(directory, 0o755);
   const { origins, ports } = await forwarders((await StandaloneServer.start(directory)).port);
   const [port = 0] = await freePorts(1);
-  const place: BouncerOptions = {
+  const bouncerOptions: BouncerOptions = {
     binary: PGBOUNCER ?? "",
     directory: join(directory, "bouncer"),
     port,
     user: testUser,
   };
   // The test process may run as a different user than PgBouncer.
-  await prepareBouncer(place, "admin_users = pgbouncer\n");
-  await appendFile(join(place.directory, "users"), '"pgbouncer" ""\n"jobs" ""\n');
-  const [ini, file] = [join(place.directory, "pgbouncer.ini"), hostsFile(place)];
+  await prepareBouncer(bouncerOptions, "admin_users = pgbouncer\n");
+  await appendFile(join(bouncerOptions.directory, "users"), '"pgbouncer" ""\n"jobs" ""\n');
+  const [ini, file] = [join(bouncerOptions.directory, "pgbouncer.ini"), hostsFile(bouncerOptions)];
   const plain = await readFile(ini, "utf8");
   const line = (server: Server) => `host=${HOST} port=${ports[server]} dbname=postgres`;
   const at = { n1: line("n1"), n2: line("n2"), other: line("other") };
   const configure = ({ before = "", after = "", more = "" }: ExistingConfig) =>
     writeFile(ini, `${plain.replace(/%include.*/, (include) => `${before}\n${include}\n${after}`)}${more}\n`);
   await configure(existing(at));
-  const process: ChildProcess = runBouncer(place);
+  const process: ChildProcess = runBouncer(bouncerOptions);
   onTestFinished(() => killChild(process));
   await waitFor("PgBouncer to accept connections", HEAL_MS, () => isPostgresReachable({ host: HOST, port }, HEAL_MS));
-  const console = await Console.open(place);
+  const console = await Console.open(bouncerOptions);
   onTestFinished(() => console.close());
 
   const sidecars = { n1: await fakeSidecar(), n2: await fakeSidecar() };
@@ -100,7 +100,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   const setup = {
     at,
     ports,
-    place,
+    bouncerOptions,
     process,
     console,
     databases,
@@ -116,7 +116,16 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
         if (mark === "route_loaded") route = text;
       };
       const log = { info: record, warn: record };
-      const options = { config, name: "app1", tls: () => null, console: place, file, reads: [], holdMs: HOLD_MS, log };
+      const options = {
+        config,
+        name: "app1",
+        tls: () => null,
+        console: bouncerOptions,
+        file,
+        reads: [],
+        holdMs: HOLD_MS,
+        log,
+      };
       const agent = new Agent({ ...options, databases: lines === undefined ? undefined : databases, ...more });
       onTestFinished(() => agent.close());
       sidecars[leader].desk.publish({ state: "serves", term, askedMs: null, port: ports[leader] });
@@ -125,7 +134,13 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
     },
     /** The findings of `--check`, without the recommendations to upgrade. */
     async check(more: Partial<CheckOptions> = {}) {
-      const { findings } = await checkPgBouncer({ console: place, file, holdMs: HOLD_MS, clusters: [config], ...more });
+      const { findings } = await checkPgBouncer({
+        console: bouncerOptions,
+        file,
+        holdMs: HOLD_MS,
+        clusters: [config],
+        ...more,
+      });
       return findings.filter(({ code }) => !["old_version", "max_prepared_statements"].includes(code));
     },
     /** The problem codes that the leader has received for `quorate status`. */

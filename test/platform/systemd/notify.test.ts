@@ -7,13 +7,13 @@ import { ServiceManager, SystemdWatchdog } from "../../../src/platform/systemd/n
 import { tempDir } from "../../temp_dir.js";
 import { NotifySocket } from "./notify_socket.js";
 
-function createManager(path: string, env: Record<string, string> = {}, program?: string) {
+function createManager(path: string, env: Record<string, string> = {}, binary?: string) {
   const warnings: string[] = [];
   const manager = new ServiceManager({
     env: { PATH: process.env.PATH, NOTIFY_SOCKET: path, ...env },
     pid: 42,
     warn: (text: string) => void warnings.push(text),
-    ...(program === undefined ? {} : { program }),
+    ...(binary === undefined ? {} : { binary }),
   });
   return { manager, warnings };
 }

@@ -16,7 +16,7 @@ test("finds a Debian cluster by data_directory, also if Patroni moved it to an i
     await mkdir(join(root, path, ".."), { recursive: true });
     await writeFile(join(root, path), text);
   }
-  expect(await findConfigLocation("/srv/plain", root)).toEqual({ folder: join(root, "15/plain"), debian: "15 plain" });
-  expect(await findConfigLocation("/srv/main", root)).toEqual({ folder: join(root, "15/main"), debian: "15 main" });
-  expect(await findConfigLocation("/srv/other", root)).toEqual({ folder: "/srv/other", debian: null });
+  expect(await findConfigLocation("/srv/plain", root)).toEqual({ dir: join(root, "15/plain"), debian: "15 plain" });
+  expect(await findConfigLocation("/srv/main", root)).toEqual({ dir: join(root, "15/main"), debian: "15 main" });
+  expect(await findConfigLocation("/srv/other", root)).toEqual({ dir: "/srv/other", debian: null });
 });

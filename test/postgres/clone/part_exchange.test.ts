@@ -41,14 +41,14 @@ async function write(path: string, content: string): Promise<void> {
 }
 
 /** Creates a data directory or clone with its WAL and a tablespace on separate disks. */
-async function createDataDir(dir: string, label: string, folder: string): Promise<void> {
+async function createDataDir(dir: string, label: string, subdir: string): Promise<void> {
   await write(join(dir, "who"), label);
   await fs.mkdir(join(dir, "pg_tblspc"));
   await fs.symlink(join(rootDir, "wal_disk"), join(dir, "pg_wal"));
   await fs.symlink(join(rootDir, "fast_disk"), join(dir, "pg_tblspc/16384"));
-  await write(join(rootDir, "wal_disk", folder, `of_${label}`), label);
-  await write(join(rootDir, "wal_disk", folder, "000000010000000000000001"), label);
-  await write(join(rootDir, "fast_disk", folder, VERSION, "5/16385"), label);
+  await write(join(rootDir, "wal_disk", subdir, `of_${label}`), label);
+  await write(join(rootDir, "wal_disk", subdir, "000000010000000000000001"), label);
+  await write(join(rootDir, "fast_disk", subdir, VERSION, "5/16385"), label);
 }
 
 async function setUp(): Promise<void> {

@@ -30,7 +30,7 @@ it("reports the number of corrupt pages, and queries at most once per minute", a
   const start = { dataDir: await tempDir() } as never;
   const monitor = new DiskMonitor({
     start,
-    reportProblems: (_source, troubles) => reported.push(...troubles.map(({ text }) => text)),
+    reportProblems: (_source, problems) => reported.push(...problems.map(({ text }) => text)),
   });
   await monitor.check({ query });
   await monitor.check({ query });

@@ -7,15 +7,16 @@ const SEGMENT = 16 * MB;
 const disk = (freeMb: number, what = "the data") => ({ label: what, path: `/srv/${what}`, freeBytes: freeMb * MB });
 
 test("a small disk after bootstrap and a nearly full large disk both have enough space", () => {
-  expect(evaluateDiskSpace([disk(158)], SEGMENT, false)?.room).toEqual({ freeBytes: 144 * MB, lacking: false });
+  expect(evaluateDiskSpace([disk(158)], SEGMENT, false)?.space).toEqual({ freeBytes: 144 * MB, lacking: false });
   expect(evaluateDiskSpace([disk(100_000)], SEGMENT, false)?.problem).toBeNull();
 });
 
 test("space is low below two WAL segments, and sufficient again only at twice that", () => {
-  const lacking = (freeMb: number, before: boolean) => evaluateDiskSpace([disk(freeMb)], SEGMENT, before)?.room.lacking;
+  const lacking = (freeMb: number, before: boolean) =>
+    evaluateDiskSpace([disk(freeMb)], SEGMENT, before)?.space.lacking;
   expect([33, 31].map((mb) => lacking(mb, false))).toEqual([false, true]);
   expect([33, 63, 64].map((mb) => lacking(mb, true))).toEqual([true, true, false]);
-  expect(evaluateDiskSpace([disk(900)], 1024 * MB, false)?.room.lacking).toBe(true);
+  expect(evaluateDiskSpace([disk(900)], 1024 * MB, false)?.space.lacking).toBe(true);
 });
 
 test("reports the fullest disk with its path, free space and a hint", () => {

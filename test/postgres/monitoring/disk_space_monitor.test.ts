@@ -25,19 +25,19 @@ async function createMonitor(free?: (path: string) => Promise<number | null>) {
   for (const path of [dataDir, stateDir, wal]) mkdirSync(path);
   symlinkSync(wal, join(dataDir, "pg_wal"));
   const reports: unknown[] = [];
-  let troubles: readonly Problem[] = [];
+  let problems: readonly Problem[] = [];
   const monitor = new DiskSpaceMonitor(
     {
       start: { dataDir, stateDir } as never,
       report: (report) => reports.push(report),
       reportProblems: (_, reported) => {
-        troubles = reported;
+        problems = reported;
       },
     },
     shutdown.signal,
     free,
   );
-  return { monitor, reports, troubles: () => troubles, wal };
+  return { monitor, reports, problems: () => problems, wal };
 }
 
 test("checks the real disk and reports only changes", async () => {
@@ -48,19 +48,19 @@ test("checks the real disk and reports only changes", async () => {
 });
 
 test("follows the pg_wal symlink to its disk", async () => {
-  const { monitor, troubles, wal } = await createMonitor(async (path) => (path.endsWith("/wal") ? 3 : 900) * MB);
+  const { monitor, problems, wal } = await createMonitor(async (path) => (path.endsWith("/wal") ? 3 : 900) * MB);
   await monitor.check();
-  expect(troubles()).toMatchObject([{ code: "disk_full", text: expect.stringContaining(wal) }]);
+  expect(problems()).toMatchObject([{ code: "disk_full", text: expect.stringContaining(wal) }]);
 });
 
 test("checks a hung disk only once and reports it", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const freeSpace = vi.fn(() => new Promise<null>(() => undefined));
-  const { monitor, troubles } = await createMonitor(freeSpace);
+  const { monitor, problems } = await createMonitor(freeSpace);
   void monitor.start();
   void monitor.check();
   await vi.waitFor(() => expect(freeSpace).toHaveBeenCalled());
   vi.advanceTimersByTime(60_000);
   expect(freeSpace).toHaveBeenCalledOnce();
-  expect(troubles().map(({ code }) => code)).toEqual(["disk_silent"]);
+  expect(problems().map(({ code }) => code)).toEqual(["disk_silent"]);
 });

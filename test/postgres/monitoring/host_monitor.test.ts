@@ -16,10 +16,10 @@ test("restores a removed socket, and reports a problem if both of its links are 
   const running = { running: { socketDir: join(stateDir, "postgres") } } as Parameters<HostMonitor["check"]>[0];
   const problemsAs = async (as: "leader" | "follower") => {
     let codes: readonly string[] = [];
-    const troubles = (_: string, list: readonly { code: string; next: string }[]) => {
+    const reportProblems = (_: string, list: readonly { code: string; next: string }[]) => {
       codes = list.map(({ code, next }) => `${code}: ${next}`);
     };
-    await new HostMonitor({ self: "n2", start, reportProblems: troubles }).check(running, as);
+    await new HostMonitor({ self: "n2", start, reportProblems }).check(running, as);
     return codes;
   };
   await writeFile(names[0] ?? "", "");

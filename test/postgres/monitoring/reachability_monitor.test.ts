@@ -7,7 +7,7 @@ import { ReachabilityMonitor } from "../../../src/postgres/monitoring/reachabili
 /** Simulates two other nodes. `refuses` holds the connection error for each node. */
 function createMonitor() {
   const reports: PostgresReport[] = [];
-  const state = { running: ["n2", "n3"], refuses: new Map<string, Error>(), troubles: [] as readonly Problem[] };
+  const state = { running: ["n2", "n3"], refuses: new Map<string, Error>(), problems: [] as readonly Problem[] };
   const monitor = new ReachabilityMonitor(
     {
       others: () => state.running,
@@ -16,8 +16,8 @@ function createMonitor() {
         if (error !== undefined) throw error;
       },
       report: (report) => reports.push(report),
-      reportProblems: (_, troubles) => {
-        state.troubles = troubles;
+      reportProblems: (_, problems) => {
+        state.problems = problems;
       },
     },
     new AbortController().signal,
@@ -34,14 +34,14 @@ test("reports a node that repeatedly refuses connections, until it accepts one",
   const { state, reports, checkTimes } = createMonitor();
   state.refuses.set("n3", CLOSED);
   await checkTimes(2);
-  expect([reports, state.troubles]).toEqual([[], []]);
+  expect([reports, state.problems]).toEqual([[], []]);
   await checkTimes(2);
   expect(reports).toEqual([{ kind: "reachability_observed", unreached: ["n3"] }]);
-  expect(state.troubles).toMatchObject([{ code: "could_not_follow", text: expect.stringContaining("ECONNREFUSED") }]);
+  expect(state.problems).toMatchObject([{ code: "could_not_follow", text: expect.stringContaining("ECONNREFUSED") }]);
   state.refuses.clear();
   await checkTimes(1);
   expect(reports.at(-1)).toEqual({ kind: "reachability_observed", unreached: [] });
-  expect(state.troubles).toEqual([]);
+  expect(state.problems).toEqual([]);
 });
 
 test("does not report a PostgreSQL that is starting up or known to be stopped", async () => {
@@ -60,7 +60,7 @@ test("suggests the firewall only if the server is unreachable or pg_hba.conf rej
     const { state, checkTimes } = createMonitor();
     state.refuses.set("n3", error);
     await checkTimes(3);
-    return state.troubles[0]?.next;
+    return state.problems[0]?.next;
   };
   const byServer = (code: string) => Object.assign(new DatabaseError("refused", 0, "error"), { code });
   const unreachable = await hintFor(CLOSED);

@@ -8,7 +8,7 @@ function createMonitor(address: ServerAddress, resolve: () => Promise<unknown> =
     nowMs: 0,
     followed: { leader: "n1" } as { leader: string } | null,
     taken: [] as ServerAddress[],
-    troubles: [] as readonly Problem[],
+    problems: [] as readonly Problem[],
   };
   const monitor = new UpstreamMonitor({
     nowMs: () => observed.nowMs,
@@ -16,7 +16,7 @@ function createMonitor(address: ServerAddress, resolve: () => Promise<unknown> =
     addressOf: () => address,
     redirect: (_, fallback) => void observed.taken.push(fallback),
     reportProblems: (_, problems) => {
-      observed.troubles = problems;
+      observed.problems = problems;
     },
     resolve,
   });
@@ -56,7 +56,7 @@ test("reports an unresolvable host name until the follower streams", async () =>
   const fails = () => Promise.reject(new Error("getaddrinfo EAI_AGAIN db1"));
   const { observed, poll } = createMonitor({ host: "db1", port: 5432 }, fails);
   await poll(false, 6);
-  expect(observed.troubles).toEqual([
+  expect(observed.problems).toEqual([
     {
       code: "name_unresolved",
       text: expect.stringContaining("getaddrinfo EAI_AGAIN db1"),
@@ -64,13 +64,13 @@ test("reports an unresolvable host name until the follower streams", async () =>
     },
   ]);
   await poll(true, 1);
-  expect(observed.troubles).toEqual([]);
+  expect(observed.problems).toEqual([]);
 });
 
 test("reports no DNS problem if the IP address is known or configured", async () => {
   for (const address of [knownAddress, { host: "10.0.0.1", port: 5432 }]) {
     const { observed, poll } = createMonitor(address, () => Promise.reject(new Error("unused")));
     await poll(false, 60);
-    expect(observed.troubles).toEqual([]);
+    expect(observed.problems).toEqual([]);
   }
 });

@@ -19,7 +19,7 @@ const ROLE = { ...INTACT, has_settings: false, connects: true };
 
 /** Creates a role manager on a fake PostgreSQL that responds from `state` and records modifying statements. */
 function createManager(changed: Partial<Credentials>, outdated: readonly (keyof Credentials)[] = []) {
-  const recorded = { statements: [] as string[], warned: [] as string[], troubles: [] as (readonly Problem[])[] };
+  const recorded = { statements: [] as string[], warned: [] as string[], problems: [] as (readonly Problem[])[] };
   const state = {
     leads: true,
     established: false,
@@ -70,7 +70,7 @@ function createManager(changed: Partial<Credentials>, outdated: readonly (keyof 
     passwords,
     warn: (text) => recorded.warned.push(text),
     logLine: () => undefined,
-    reportProblems: (_source, troubles) => recorded.troubles.push(troubles),
+    reportProblems: (_source, problems) => recorded.problems.push(problems),
     shutdownSignal: shutdown.signal,
   });
   // Stop the background loop, so that only the test triggers checks.
@@ -120,12 +120,12 @@ describe("role and password management", () => {
     const { roles, recorded, state } = createManager({});
     state.fails = true;
     await roles.check();
-    expect(recorded.troubles).toEqual([]);
+    expect(recorded.problems).toEqual([]);
     for (let more = 0; more < 3; more++) await roles.check();
     state.fails = false;
     await roles.check();
-    expect(recorded.troubles).toEqual([[expect.objectContaining({ code: "roles_damaged" })], []]);
-    expect(recorded.troubles[0]?.[0]?.text).toContain("locked");
+    expect(recorded.problems).toEqual([[expect.objectContaining({ code: "roles_damaged" })], []]);
+    expect(recorded.problems[0]?.[0]?.text).toContain("locked");
   });
 
   test("a follower warns that only the leader applies its new password", async () => {

@@ -55,7 +55,7 @@ function createRecorder(
   const warnings: string[] = [];
   let running = true;
   let nowMs = 0;
-  const keeper = new LeadershipRecorder({
+  const recorder = new LeadershipRecorder({
     instance: () => (running ? postgres.instance : null),
     evidence,
     warn: (text) => warnings.push(text),
@@ -64,36 +64,36 @@ function createRecorder(
   const advance = (ms: number) => {
     nowMs += ms;
   };
-  return { keeper, warnings, advance, stop: () => (running = false) };
+  return { recorder, warnings, advance, stop: () => (running = false) };
 }
 
 describe("term details", () => {
   test("are written once per term, and only when available", async () => {
     const postgres = fakePostgres();
     let known: TermEvidence | null = null;
-    const { keeper } = createRecorder(postgres, () => known);
-    await keeper.record(postgres.instance);
+    const { recorder } = createRecorder(postgres, () => known);
+    await recorder.record(postgres.instance);
     expect(postgres.count("insert")).toBe(0);
     known = EVIDENCE;
-    await keeper.record(postgres.instance);
-    await keeper.record(postgres.instance);
+    await recorder.record(postgres.instance);
+    await recorder.record(postgres.instance);
     expect(postgres.count("insert")).toBe(1);
     known = { ...EVIDENCE, term: 3n };
-    await keeper.record(postgres.instance);
+    await recorder.record(postgres.instance);
     expect(postgres.count("insert")).toBe(2);
   });
 
   test("are written again after a failure, which is reported once", async () => {
     const postgres = fakePostgres();
-    const { keeper, warnings } = createRecorder(postgres);
+    const { recorder, warnings } = createRecorder(postgres);
     postgres.fail("insert");
-    await keeper.record(postgres.instance);
-    await keeper.record(postgres.instance);
+    await recorder.record(postgres.instance);
+    await recorder.record(postgres.instance);
     expect(warnings).toEqual([expect.stringContaining("no insert")]);
     expect(postgres.count("rollback")).toBe(2);
     postgres.fail(null);
-    await keeper.record(postgres.instance);
-    await keeper.record(postgres.instance);
+    await recorder.record(postgres.instance);
+    await recorder.record(postgres.instance);
     expect(postgres.count("insert")).toBe(3);
     expect(warnings).toHaveLength(1);
   });
@@ -102,22 +102,22 @@ describe("term details", () => {
 describe("reading the history", () => {
   test("shares one query per table among concurrent callers, however slow the response", async () => {
     const postgres = fakePostgres();
-    const { keeper, advance } = createRecorder(postgres);
+    const { recorder, advance } = createRecorder(postgres);
     const release = postgres.hold();
-    const first = keeper.read();
+    const first = recorder.read();
     advance(10_000);
-    const second = keeper.read();
+    const second = recorder.read();
     release();
     expect(await first).toEqual({ records: [], evidence: [] });
     expect(await second).toBe(await first);
-    expect(await keeper.read()).not.toBe(await first);
-    expect(await keeper.read()).not.toBe(await first);
+    expect(await recorder.read()).not.toBe(await first);
+    expect(await recorder.read()).not.toBe(await first);
     expect(postgres.count("select")).toBe(4);
   });
 
   test("fails while PostgreSQL is not running", async () => {
-    const { keeper, stop } = createRecorder(fakePostgres());
+    const { recorder, stop } = createRecorder(fakePostgres());
     stop();
-    await expect(keeper.read()).rejects.toMatchObject({ code: "postgres_not_running" });
+    await expect(recorder.read()).rejects.toMatchObject({ code: "postgres_not_running" });
   });
 });

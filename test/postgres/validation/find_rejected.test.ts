@@ -27,12 +27,12 @@ describe("search for rejected settings", () => {
 
   it("uses the value named in the error message", async () => {
     const library = setting("shared_preload_libraries", "pg_stat_statements,timescaledb");
-    const said = `could not access file "timescaledb": No such file or directory`;
-    const postgres = rejecting({ shared_preload_libraries: said });
+    const output = `could not access file "timescaledb": No such file or directory`;
+    const postgres = rejecting({ shared_preload_libraries: output });
     const parts = [...MANY.slice(0, 9), library, ...MANY.slice(9)];
     expect(await findRefused(parts, postgres.attempt)).toEqual({
       accepted: MANY,
-      refused: [{ parts: [library], said }],
+      refused: [{ parts: [library], said: output }],
     });
     expect(postgres.attempts()).toBe(3);
   });
@@ -40,7 +40,7 @@ describe("search for rejected settings", () => {
   it("finds several settings whose messages name nothing, and keeps the order of the rest", async () => {
     const postgres = rejecting({ setting_3: "no", setting_17: "never", setting_18: "not here" });
     const { accepted, refused } = await findRefused(MANY, postgres.attempt);
-    expect(refused.map(({ parts, said }) => [parts.map(({ name }) => name), said])).toEqual([
+    expect(refused.map(({ parts, said: output }) => [parts.map(({ name }) => name), output])).toEqual([
       [["setting_3"], "no"],
       [["setting_17"], "never"],
       [["setting_18"], "not here"],
@@ -51,11 +51,11 @@ describe("search for rejected settings", () => {
   it("tests the TLS settings together, and reports the one named in the message", async () => {
     const key = setting("ssl_key_file", "/etc/pg/server.key");
     const tls = [setting("ssl", "on"), setting("ssl_cert_file", "/etc/pg/server.crt"), key];
-    const said = `private key file "/etc/pg/server.key" has group or world access`;
-    const attempt: Attempt = (parts) => Promise.resolve(parts.some(({ name }) => name === "ssl") ? said : null);
+    const output = `private key file "/etc/pg/server.key" has group or world access`;
+    const attempt: Attempt = (parts) => Promise.resolve(parts.some(({ name }) => name === "ssl") ? output : null);
     const [first, ...others] = tls;
     const parts = first === undefined ? [] : [first, ...MANY, ...others];
-    expect(await findRefused(parts, attempt)).toEqual({ accepted: MANY, refused: [{ parts: [key], said }] });
+    expect(await findRefused(parts, attempt)).toEqual({ accepted: MANY, refused: [{ parts: [key], said: output }] });
   });
 
   it("reports no setting if PostgreSQL also fails to start without any", async () => {

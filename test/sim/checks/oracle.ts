@@ -57,6 +57,6 @@ export function rulesetsInEffect(
 }
 
 /** Returns the same string for rulesets with the same content. */
-export function rulesetKey({ policy, cohort }: Ruleset): string {
-  return `${policyText(policy)}: ${cohort.map((m) => `${m.id}/${m.incarnation}/${m.eligible ? "" : "!"}`).join(" ")}`;
+export function rulesetKey({ policy, cohort: members }: Ruleset): string {
+  return `${policyText(policy)}: ${members.map((m) => `${m.id}/${m.incarnation}/${m.eligible ? "" : "!"}`).join(" ")}`;
 }

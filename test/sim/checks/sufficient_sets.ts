@@ -61,8 +61,8 @@ function mustElectLeaderWith(world: World, voters: readonly Machine[], walOf: Wa
     const own = positionOf(walOf(source));
     const notNewer = voters.filter((m) => !isNewer(positionOf(walOf(m)), own));
     // An election never uses an observer's WAL.
-    const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ cohort }) =>
-      cohort.some(({ id }) => id === source.id),
+    const isMember = rulesetsInEffect(rulesetsOf(walOf(source))).some(({ cohort: members }) =>
+      members.some(({ id }) => id === source.id),
     );
     const candidates = notNewer.filter(
       (m) => m === source || (isMember && canCatchUp(walOf(m), walOf(source)) && retainsWalFor(source, m, walOf(m))),
@@ -115,12 +115,12 @@ export function chooseCore(world: World): Machine[] | null {
   if (!mustElectLeader(world, world.machines)) return null;
   const rng = world.rng("core");
   let core = [...world.machines];
-  const order = [...core];
-  for (let i = order.length - 1; i > 0; i--) {
+  const sequence = [...core];
+  for (let i = sequence.length - 1; i > 0; i--) {
     const j = rng.below(i + 1);
-    [order[i], order[j]] = [order[j] as Machine, order[i] as Machine];
+    [sequence[i], sequence[j]] = [sequence[j] as Machine, sequence[i] as Machine];
   }
-  for (const machine of order) {
+  for (const machine of sequence) {
     if (rng.below(4) === 0) continue;
     const smaller = core.filter((m) => m !== machine);
     if (mustElectLeader(world, smaller)) core = smaller;

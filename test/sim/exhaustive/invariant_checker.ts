@@ -54,8 +54,8 @@ export class InvariantChecker {
   }
 
   private factsOf(local: NodeState) {
-    const found = this.shown.get(local.id);
-    if (found !== undefined) return found;
+    const cached = this.shown.get(local.id);
+    if (cached !== undefined) return cached;
     const facts: Fact[] = [];
     const { postgres, state } = local;
     if (postgres.primary > 0n) facts.push({ kind: "promoted", term: postgres.primary, node: state.config.self });
@@ -73,8 +73,8 @@ export class InvariantChecker {
 
   private numberOf(fact: Fact): number {
     const text = `${fact.kind} ${fact.term} ${fact.kind === "promoted" ? fact.node : fact.record.id}`;
-    const found = this.numbers.get(text);
-    if (found !== undefined) return found;
+    const cached = this.numbers.get(text);
+    if (cached !== undefined) return cached;
     this.numbers.set(text, this.all.length);
     return this.all.push(fact) - 1;
   }

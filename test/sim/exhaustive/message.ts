@@ -27,8 +27,8 @@ export class MessageTable {
 
   numberOf(message: Message): number {
     const text = serialize(message);
-    const found = this.known.get(text);
-    if (found !== undefined) return found;
+    const cached = this.known.get(text);
+    if (cached !== undefined) return cached;
     const id = this.all.length;
     this.known.set(text, id);
     this.all.push(message);

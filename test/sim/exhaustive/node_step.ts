@@ -21,7 +21,7 @@ export interface Change {
   readonly clone: NodeState["clone"];
   readonly sent: readonly Message[];
   /** The node crashed after this step, before it handled its messages to itself. */
-  readonly unheard: boolean;
+  readonly undelivered: boolean;
 }
 
 /**
@@ -71,9 +71,9 @@ export class NodeStep {
     while (this.op !== null && IMMEDIATE_OPERATIONS.includes(this.op.kind)) this.operate();
   }
 
-  change(unheard = false): Change {
+  change(undelivered = false): Change {
     const state = canonical(this.state, this.op !== null);
-    return { state, table: this.table, op: this.op, clone: this.clone, sent: this.sent, unheard };
+    return { state, table: this.table, op: this.op, clone: this.clone, sent: this.sent, undelivered };
   }
 
   hasPendingSelfMessages(): boolean {
@@ -209,8 +209,8 @@ export class NodeStep {
         this.table = { ...table, receiver: { leader: action.leader, term: action.term } };
         return { kind: "following", op };
       case "promote": {
-        const base = action.founding ? tree.append(null, 1n, { kind: "opens" }) : table.log;
-        const system = action.founding ? `${this.self}.${action.term}` : table.system;
+        const base = action.bootstrapping ? tree.append(null, 1n, { kind: "opens" }) : table.log;
+        const system = action.bootstrapping ? `${this.self}.${action.term}` : table.system;
         const log = tree.append(base, action.term, { kind: "opens" });
         this.table = { ...crashed(table), system, log, primary: action.term, names: action.syncStandbyNames };
         return { kind: "promoted", op, history: historyOf(log, action.term), systemIdentifier: system ?? "?" };

@@ -36,8 +36,8 @@ class StringTable {
   private readonly known = new Map<string, number>();
 
   numberOf(word: string): number {
-    const found = this.known.get(word);
-    if (found !== undefined) return found;
+    const cached = this.known.get(word);
+    if (cached !== undefined) return cached;
     assert(this.known.size < STRINGS_MAX, "too many distinct strings; increase the limit of the string table");
     this.known.set(word, this.known.size);
     return this.known.size - 1;
@@ -58,12 +58,12 @@ export class Nodes {
   /** Indexed by state ID, then by action. */
   private readonly results: Map<number, readonly Result[]>[] = [];
 
-  intern({ state, table, op, clone }: Omit<Change, "sent" | "unheard">): NodeState {
+  intern({ state, table, op, clone }: Omit<Change, "sent" | "undelivered">): NodeState {
     const { sidecarStart } = state.config;
     const { log, ...rest } = table;
     const text = serialize([sidecarStart, state.durable, state.volatile, log?.id ?? null, rest, op, clone]);
-    const found = this.known.get(text);
-    if (found !== undefined) return found;
+    const cached = this.known.get(text);
+    if (cached !== undefined) return cached;
     const local: NodeState = { id: this.all.length, state, postgres: table, op, clone };
     this.all.push(local);
     this.results.push(new Map());
@@ -80,8 +80,8 @@ export class Nodes {
   ): readonly Result[] {
     const memo = action * 2 + (mayCrash ? 1 : 0);
     const known = this.results[local.id] as Map<number, readonly Result[]>;
-    const found = known.get(memo);
-    if (found !== undefined) return found;
+    const cached = known.get(memo);
+    if (cached !== undefined) return cached;
     this.steps++;
     const results = [this.tryAction(local, act, true)];
     if (mayCrash) {

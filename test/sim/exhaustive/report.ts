@@ -4,7 +4,7 @@ import type { SearchResult } from "./search.js";
 
 export interface ScenarioResult {
   readonly scenario: Scenario;
-  readonly found: SearchResult;
+  readonly result: SearchResult;
 }
 
 export function outcomeOf({ violation, complete }: SearchResult): string {
@@ -12,8 +12,8 @@ export function outcomeOf({ violation, complete }: SearchResult): string {
 }
 
 export function formatSummary(all: readonly ScenarioResult[]): string {
-  const count = (outcome: string) => all.filter(({ found }) => outcomeOf(found) === outcome).length;
-  const states = all.reduce((sum, { found }) => sum + found.states, 0);
+  const count = (outcome: string) => all.filter(({ result }) => outcomeOf(result) === outcome).length;
+  const states = all.reduce((sum, { result }) => sum + result.states, 0);
   return (
     `${all.length} searches, ${count("complete")} complete, ${states} states, ${count("BROKEN")} invariant ` +
     "violations"
@@ -22,9 +22,19 @@ export function formatSummary(all: readonly ScenarioResult[]): string {
 
 /** The report in Markdown. */
 export function formatReport(all: readonly ScenarioResult[]): string {
-  const rows = all.map(({ scenario: { name, description, termMax, writes, crashes, attempts }, found }) => {
-    const cells = [name, description, termMax, writes, crashes, attempts, found.states, found.transitions, found.depth];
-    return `| ${cells.join(" | ")} | ${outcomeOf(found)} |`;
+  const rows = all.map(({ scenario: { name, description, termMax, writes, crashes, attempts }, result }) => {
+    const cells = [
+      name,
+      description,
+      termMax,
+      writes,
+      crashes,
+      attempts,
+      result.states,
+      result.transitions,
+      result.depth,
+    ];
+    return `| ${cells.join(" | ")} | ${outcomeOf(result)} |`;
   });
   return `# Exhaustive search
 

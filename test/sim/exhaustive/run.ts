@@ -34,7 +34,7 @@ for (const scenario of chosen) {
     now: () => performance.now(),
     progress: print,
   });
-  all.push({ scenario, found: result });
+  all.push({ scenario, result });
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   const end = outcomeOf(result);
   print(
@@ -48,4 +48,4 @@ for (const scenario of chosen) {
 }
 print(formatSummary(all));
 if (values.report !== undefined) writeFileSync(values.report, formatReport(all));
-process.exitCode = all.some(({ found: result }) => result.violation !== null) ? 1 : 0;
+process.exitCode = all.some(({ result }) => result.violation !== null) ? 1 : 0;

@@ -33,8 +33,8 @@ export class WalTree {
 
   append(parent: Wal | null, timeline: Term, entry: Entry): Wal {
     const key = `${parent?.id ?? -1}/${timeline}/${formatEntry(entry)}`;
-    const found = this.known.get(key);
-    if (found !== undefined) return found;
+    const cached = this.known.get(key);
+    if (cached !== undefined) return cached;
     const log: Wal = { id: this.all.length, parent, timeline, lsn: (parent?.lsn ?? 0n) + BYTES, entry };
     this.known.set(key, log);
     this.all.push(log);

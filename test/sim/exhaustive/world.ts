@@ -68,7 +68,7 @@ export class Successors {
   private readonly scenario: Scenario;
   private world: World = { locals: [], messages: [], facts: [], writes: 0, crashes: 0, attempts: 0 };
   private locals: NodeState[] = [];
-  private found: Successor[] = [];
+  private collected: Successor[] = [];
   private explain = false;
   private readonly indexes: ReadonlyMap<string, number>;
   readonly checker: InvariantChecker;
@@ -85,10 +85,10 @@ export class Successors {
     this.world = world;
     this.explain = explain;
     this.locals = world.locals.map((id) => this.nodes.all[id] as NodeState);
-    this.found = [];
+    this.collected = [];
     for (const id of world.messages) this.deliver(id);
     for (let i = 0; i < this.locals.length; i++) this.actions(i, this.locals[i] as NodeState);
-    return this.found;
+    return this.collected;
   }
 
   private deliver(id: number): void {
@@ -151,7 +151,7 @@ export class Successors {
     const id = this.scenario.ids[i] as string;
     if (!containsWal(leader.postgres.log, log)) {
       const violation = `${id} connected to a leader whose history does not contain its WAL`;
-      this.found.push({ world: this.world, action: `${id} connects to ${receiver.leader}`, violation });
+      this.collected.push({ world: this.world, action: `${id} connects to ${receiver.leader}`, violation });
       return;
     }
     const record = nextAfter(leader.postgres.log, log);
@@ -225,7 +225,7 @@ export class Successors {
   }
 
   private keep(successor: Successor): Successor {
-    this.found.push(successor);
+    this.collected.push(successor);
     return successor;
   }
 

@@ -47,8 +47,8 @@ export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
   {
     name: "drain-skipped",
     file: "src/core/operations/switchover.ts",
-    find: "looks >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn",
-    replace: "looks >= POLLS_NEEDED",
+    find: "polls >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn",
+    replace: "polls >= POLLS_NEEDED",
     why: "The leader steps down only when the target has all WAL (docs/development/protocol.md#operator-requests)",
     script: "switchover_drains.txt",
   },

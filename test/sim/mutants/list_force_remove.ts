@@ -73,7 +73,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-node-votes",
     file: "src/core/view/self.ts",
-    find: "givenUp !== true && ",
+    find: "forceRemoved !== true && ",
     replace: "",
     why: "A force-removed node is a non-voter, even if it reaches only other removed nodes (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",
@@ -97,7 +97,7 @@ export const FORCE_REMOVE_MUTANTS: readonly Mutant[] = [
   {
     name: "removed-node-rejoins",
     file: "src/core/leader/change/readiness.ts",
-    find: "if (givenUp.length > 0) {",
+    find: "if (forceRemoved.length > 0) {",
     replace: "if (false) {",
     why: "No later ruleset contains a force-removed incarnation (docs/development/protocol.md#force-removing-lost-nodes)",
     script: "force_removed_nodes_return.txt",

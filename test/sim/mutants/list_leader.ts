@@ -57,7 +57,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "established-under-newest-ruleset-only",
     file: "src/core/term/leadership.ts",
-    find: "const rulesInForce = [...request.rulesInForce];",
+    find: "const effectiveRulesets = [...request.rulesInForce];",
     replace: "const rulesInForce = [request.ruleset];",
     why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/development/protocol.md#establishing-a-leader)",
     script: "h1_successor_outside_old_members.txt",
@@ -65,7 +65,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     name: "setting-for-newest-ruleset-only",
     file: "src/core/term/leadership.ts",
-    find: "enforcementFor(rulesInForce, ctx.self, undefined, counted)",
+    find: "enforcementFor(effectiveRulesets, ctx.self, undefined, counted)",
     replace: "enforcementFor([request.ruleset], ctx.self, undefined, counted)",
     why: "A new leader's synchronous_standby_names satisfies every ruleset that its recruitment had to satisfy (docs/development/protocol.md#promotion)",
     script: "h1_undecided_ruleset_requires_both.txt",

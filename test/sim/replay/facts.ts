@@ -91,12 +91,12 @@ export class Facts {
 
   /** I3: a term has one leader. */
   private leaders(): string[] {
-    const twice = (found: ReadonlyMap<Term, Iterable<string>>, what: string) =>
-      [...found].flatMap(([term, who]) => {
+    const twice = (observed: ReadonlyMap<Term, Iterable<string>>, what: string) =>
+      [...observed].flatMap(([term, who]) => {
         const nodes = [...who];
         return nodes.length > 1 ? [`I3: ${nodes.join(" and ")} ${what} term ${term}`] : [];
       });
-    const led = new Map([...this.established].map(([term, found]) => [term, found.map((e) => e.node)]));
+    const led = new Map([...this.established].map(([term, observed]) => [term, observed.map((e) => e.node)]));
     return [...twice(this.began, "started a promotion in"), ...twice(led, "were established in")];
   }
 
@@ -115,8 +115,8 @@ export class Facts {
   }
 
   private systemMismatches(): string[] {
-    const found = new Set(this.systems.values());
-    if (found.size <= 1) return [];
+    const observed = new Set(this.systems.values());
+    if (observed.size <= 1) return [];
     return [
       "system_mismatch: the nodes have different system identifiers: " +
         `${[...this.systems].map(([n, s]) => `${n} ${s}`).join(", ")}`,

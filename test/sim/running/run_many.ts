@@ -93,8 +93,8 @@ function progressReporter(
 /** Shrinks failing runs, starting with one per invariant, and saves them in `seeds/open`. */
 function saveFailures(violations: readonly FailedSeed[], print: (line: string) => void): string[] {
   const isFirst = (broken: FailedSeed) => violations.find((v) => v.invariant === broken.invariant) === broken;
-  const order = [...violations.filter(isFirst), ...violations.filter((v) => !isFirst(v))];
-  const runs = order.filter((v) => v.invariant !== "determinism" && v.invariant !== "error").slice(0, SHRUNK_MAX);
+  const sorted = [...violations.filter(isFirst), ...violations.filter((v) => !isFirst(v))];
+  const runs = sorted.filter((v) => v.invariant !== "determinism" && v.invariant !== "error").slice(0, SHRUNK_MAX);
   return runs.map(({ seed, invariant }) => {
     print(`shrinking seed ${seed}`);
     return shrinkAndSave(seed, invariant, SHRINK_TRIES, OPEN).path;

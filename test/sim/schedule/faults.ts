@@ -245,11 +245,9 @@ function fillDisk(world: World, machine: Machine, forUs: number): void {
 }
 
 function reportDiskSpace(machine: Machine, freeBytes: number): void {
-  const room = { freeBytes, lacking: freeBytes < 2 ** 25 };
+  const diskSpace = { freeBytes, lacking: freeBytes < 2 ** 25 };
   if (machine.loop !== null)
-    machine.whenAwake(() =>
-      machine.deliver({ kind: "postgres", report: { kind: "disk_space_observed", diskSpace: room } }),
-    );
+    machine.whenAwake(() => machine.deliver({ kind: "postgres", report: { kind: "disk_space_observed", diskSpace } }));
 }
 
 /** Restarts the sidecar, which announces its downtime to the others and leaves PostgreSQL running. */

@@ -15,7 +15,7 @@ export function withArbitraryRulesets(config: SimConfig): SimConfig {
   const zones = config.zones.map((zone) => (rng.below(2) === 0 ? zone : rng.pick(["a", "b", "c", "c", NO_ZONE])));
   const neverLead = rng.below(3) === 0 ? 1 << rng.below(config.founders) : 0;
   const preferred = rng.below(3) === 0 ? 1 + rng.below(2 ** config.founders - 1) : 0;
-  const cohort = zones.slice(0, config.founders).map(
+  const members = zones.slice(0, config.founders).map(
     (zone, i): Member => ({
       id: `n${i + 1}`,
       incarnation: "",
@@ -31,7 +31,7 @@ export function withArbitraryRulesets(config: SimConfig): SimConfig {
     preferred,
     anyRules: true,
     progress: true,
-    policy: drawEnforceablePolicy(rng, cohort),
+    policy: drawEnforceablePolicy(rng, members),
   };
 }
 

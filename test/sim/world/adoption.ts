@@ -62,15 +62,15 @@ function poll(machine: Machine): void {
   if (loop !== null)
     machine.whenAwake(() => {
       if (machine.loop === loop && postgres.unmanagedRole !== null)
-        machine.deliver({ kind: "postgres", report: { kind: "unmanaged_observed", unadopted: inspect(postgres) } });
+        machine.deliver({ kind: "postgres", report: { kind: "unmanaged_observed", unmanaged: inspect(postgres) } });
     });
   const soon = loop?.state.durable.adopting != null;
   world.after(soon ? ADOPTION_POLL_US : POLL_US, () => poll(machine));
 }
 
 /** The unmanaged server that a starting sidecar reports, if there is one. */
-export function unmanagedOn({ postgres }: Machine): { readonly unadopted?: UnmanagedPostgres } {
-  return postgres.unmanagedRole === null ? {} : { unadopted: inspect(postgres) };
+export function unmanagedOn({ postgres }: Machine): { readonly unmanaged?: UnmanagedPostgres } {
+  return postgres.unmanagedRole === null ? {} : { unmanaged: inspect(postgres) };
 }
 
 function inspect({ unmanagedRole, machine, flushed, system }: Postgres): UnmanagedPostgres {

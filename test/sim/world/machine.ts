@@ -217,8 +217,8 @@ export class Machine {
       this.watchdog.disarm();
       postgres.finishSwap();
     }
-    const { hadData: held, founding, joining, adopting } = this.disk;
-    const isKnown = held || founding !== 0n || joining !== 0n || adopting != null;
+    const { hadData: held, founding: bootstrapping, joining, adopting } = this.disk;
+    const isKnown = held || bootstrapping !== 0n || joining !== 0n || adopting != null;
     if (postgres.hasData && postgres.unmanagedRole === null && !isKnown) {
       this.refused = "the state file does not account for the data directory";
       world.mark("start_refused_foreign_data");

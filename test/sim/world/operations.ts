@@ -169,7 +169,7 @@ export class Operations extends RevocationOperations {
 
   private promote(action: Extract<PostgresAction, { kind: "promote" }>): void {
     const { postgres, world } = this;
-    if (action.founding && isEmptyPosition(action.position)) {
+    if (action.bootstrapping && isEmptyPosition(action.position)) {
       this.takeStep(INITDB, () => {
         this.killed("founding");
         postgres.wipe();

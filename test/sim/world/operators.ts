@@ -126,9 +126,9 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
   const ids = now.cohort.map((m) => m.id);
   const others = world.machines.map((m) => m.id).filter((id) => !ids.includes(id));
   const without = (id: string) => ids.filter((i) => i !== id);
-  const cohort = (desired: readonly string[]): RulesetTarget => ({
+  const members = (desired: readonly string[]): RulesetTarget => ({
     policy: policyFor(rng, now.policy, desired.length),
-    cohort: desired.map((id) => memberOf(world, id, rng)),
+    targetMembers: desired.map((id) => memberOf(world, id, rng)),
   });
   const someOther = others.length === 0 ? [] : [rng.pick(others)];
   switch (what) {
@@ -137,21 +137,21 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
     case "priorities":
       return drawRulesetChange(rng, now, what);
     case "policy":
-      return { policy: anyPolicy(rng, ids.length), cohort: null };
+      return { policy: anyPolicy(rng, ids.length), targetMembers: null };
     case "grow":
-      return cohort([...ids, ...(rng.below(3) === 0 ? others : someOther)]);
+      return members([...ids, ...(rng.below(3) === 0 ? others : someOther)]);
     case "shrink":
-      return cohort(without(rng.pick(ids)));
+      return members(without(rng.pick(ids)));
     case "swap":
-      return cohort([...without(rng.pick(ids)), ...someOther]);
+      return members([...without(rng.pick(ids)), ...someOther]);
     case "remove_leader":
-      return cohort([...without(leader.id), ...(rng.below(2) === 0 ? someOther : [])]);
+      return members([...without(leader.id), ...(rng.below(2) === 0 ? someOther : [])]);
     case "eligibility": {
       const toggled = rng.pick(ids);
       const eligible = now.cohort.find((m) => m.id === toggled)?.eligible !== true;
       return {
         policy: null,
-        cohort: ids.map((id) => ({
+        targetMembers: ids.map((id) => ({
           ...memberOf(world, id, rng),
           eligible: id === toggled && world.machineById(id)?.witness !== true ? eligible : null,
         })),
@@ -161,7 +161,7 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
       const toggled = `n${draw + 1}`;
       return {
         policy: null,
-        cohort: ids.map((id) => ({
+        targetMembers: ids.map((id) => ({
           id,
           again: false,
           labels: null,
@@ -171,12 +171,15 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
       };
     }
     case "disjoint":
-      return cohort(others.length > 0 ? others : without(leader.id));
+      return members(others.length > 0 ? others : without(leader.id));
     case "anything": {
       const some = world.machines.filter(() => rng.below(2) === 0).map((m) => m.id);
       const eligible = () => (rng.below(4) === 0 ? false : null);
-      const desired = cohort(some.length > 0 ? some : ids);
-      return { ...desired, cohort: desired.cohort?.map((m) => ({ ...m, eligible: m.eligible ?? eligible() })) ?? null };
+      const desired = members(some.length > 0 ? some : ids);
+      return {
+        ...desired,
+        targetMembers: desired.targetMembers?.map((m) => ({ ...m, eligible: m.eligible ?? eligible() })) ?? null,
+      };
     }
   }
 }
@@ -207,7 +210,10 @@ function policyFor(rng: Rng, now: Policy, nodes: number): Policy | null {
   return fits && rng.below(2) === 0 ? null : anyPolicy(rng, nodes);
 }
 
-function formatChange({ policy, cohort }: RulesetTarget, { waitMs, dryRun }: RulesetChangeRequest): string {
+function formatChange(
+  { policy, targetMembers: cohort }: RulesetTarget,
+  { waitMs, dryRun }: RulesetChangeRequest,
+): string {
   const rule = policy === null ? "the current policy" : policyText(policy);
   const members = cohort?.map((m) => `${m.id}${m.eligible === false ? "!" : ""}`).join("+") ?? "the same nodes";
   return `${rule} of ${members}, ${dryRun ? "as a dry run" : `waiting ${waitMs} ms`}`;

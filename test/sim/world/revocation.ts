@@ -97,11 +97,11 @@ export abstract class RevocationOperations extends OperationQueue {
       });
     const fencingUs = this.fencedAtUs - this.world.nowUs;
     if (fencingUs > 0) return this.step(fencingUs, () => this.revoke(action));
-    const afresh = action.afresh === true && postgres.walTail.isPresent;
-    if (afresh || this.maybePrimary || !this.watched || !postgres.running) {
+    const restartFirst = action.restartFirst === true && postgres.walTail.isPresent;
+    if (restartFirst || this.maybePrimary || !this.watched || !postgres.running) {
       this.takeStep(postgres.running ? FENCE : [0, 1_000], () => {
         this.killed("fenced to be started as a standby");
-        if (afresh) {
+        if (restartFirst) {
           for (const cause of Object.keys(postgres.walTail.reportFields)) this.world.mark(`started_afresh ${cause}`);
           postgres.walTail.cut();
         }

@@ -8,17 +8,17 @@ import type { Rng } from "./prng.js";
 /** Generates a change of policy, labels or priorities. Some of the results are unusable and will be refused. */
 export function drawRulesetChange(rng: Rng, now: Ruleset, what: (typeof RULE_KINDS)[number]): RulesetTarget {
   const relabels = what === "labels" || rng.below(3) === 0;
-  const cohort = now.cohort.map(
+  const members = now.cohort.map(
     (m): Member => ({
       ...m,
       ...(relabels && rng.below(2) === 0 ? { labels: labelsIn(rng.pick(["a", "b", "c", NO_ZONE])) } : {}),
       ...(what === "priorities" ? { priority: rng.below(3) } : {}),
     }),
   );
-  const livable = rng.below(8) === 0 ? drawPolicy(rng, cohort) : drawEnforceablePolicy(rng, cohort);
+  const livable = rng.below(8) === 0 ? drawPolicy(rng, members) : drawEnforceablePolicy(rng, members);
   return {
     policy: what === "any_policy" || relabels ? livable : null,
-    cohort: cohort.map(({ id, labels, priority }) => ({
+    targetMembers: members.map(({ id, labels, priority }) => ({
       id,
       again: false,
       labels,

@@ -16,12 +16,12 @@ import { type ActiveAdminRequest, activeAdminRequests } from "../../view/active_
 export function onCancelRequest(ctx: StepContext, call: string, { cause }: CancelRequest): void {
   const matching = activeAdminRequests(ctx.state()).filter((request) => cause === null || request.cause === cause);
   const orders = matching.map((request): CancelOutcome => {
-    if (request.tooLate !== null) return { order: request.order, takenBack: false, reason: request.tooLate };
-    ctx.logEvent("info", "order_cancelled", `request cancelled by an operator: ${request.order}`, {
+    if (request.tooLate !== null) return { order: request.description, takenBack: false, reason: request.tooLate };
+    ctx.logEvent("info", "order_cancelled", `request cancelled by an operator: ${request.description}`, {
       kind: request.kind,
     });
     cancelRequest(ctx, request);
-    return { order: request.order, takenBack: true, reason: "" };
+    return { order: request.description, takenBack: true, reason: "" };
   });
   ctx.emit({ kind: "answer_cancel", call, result: { orders } });
 }

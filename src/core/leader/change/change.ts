@@ -157,10 +157,10 @@ function enterJointConsensus(ctx: StepContext, leading: Leading, waiting: Waitin
     untilMs: ctx.nowMs + ctx.config.timings.changeMs,
     aborted: false,
   };
-  const rulesInForce = [leading.ruleset, target];
+  const effectiveRulesets = [leading.ruleset, target];
   const counted = readyFollowers(ctx, leading);
-  updateLeading(ctx, { change, subterm: change.number.subterm, effectiveRulesets: rulesInForce, counted });
-  const compiled = enforcementFor(rulesInForce, ctx.self, leading.liveIncarnations, counted);
+  updateLeading(ctx, { change, subterm: change.number.subterm, effectiveRulesets, counted });
+  const compiled = enforcementFor(effectiveRulesets, ctx.self, leading.liveIncarnations, counted);
   const text =
     `ruleset change started: commits must satisfy both the old ruleset and ruleset (${term}, ` +
     `${change.number.subterm})`;
@@ -188,7 +188,7 @@ function writeChangeRecord(ctx: StepContext, change: Joint, stage: "writing" | "
       term,
       record: recordOf(ctx, next),
       effectiveRecords: effectiveRecordsOf(ctx.postgres.rulesets),
-      founding: false,
+      bootstrapping: false,
       cause: change.request.cause,
     },
     term,

@@ -29,7 +29,7 @@ export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: Ru
   const cohort = [...kept, ...join].map((id) =>
     withRequestedAttributes({ id, readmit: again.includes(id), labels: null, eligible: null, priority: null }, members),
   );
-  const request = { policy, cohort, waitMs, cause };
+  const request = { policy, targetMembers: cohort, waitMs, cause };
   if (adminRequest.dryRun) return onDryRun(ctx, call, request);
   requestChange(ctx, call, request);
   const { leading } = ctx.volatile;
@@ -39,12 +39,12 @@ export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: Ru
 
 function validateMemberAttributes(
   { volatile }: StepContext,
-  cohort: readonly NodeId[],
+  members: readonly NodeId[],
   requested: readonly MemberUpdate[],
 ): AdminRefusal | null {
   // A node that is not the leader refuses the request later, and names the leader.
   const nonMembers =
-    volatile.leading === null ? [] : requested.map(({ id }) => id).filter((id) => !cohort.includes(id));
+    volatile.leading === null ? [] : requested.map(({ id }) => id).filter((id) => !members.includes(id));
   if (nonMembers.length === 0) return null;
   const reason = `cannot set attributes of ${nonMembers.join(" and ")}: not a member of the new ruleset`;
   return {

@@ -90,9 +90,9 @@ export function readyFollowers(ctx: StepContext, { senders, quorumLsn }: Leading
 
 /** What prevents a change to `target`, either permanently or until its nodes are ready. */
 function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset): Blocker | null {
-  const givenUp = target.cohort.filter((member) => wasForceRemoved(ctx, member)).map(({ id }) => id);
-  if (givenUp.length > 0) {
-    const reason = `cannot add ${givenUp.join(" and ")}: a force-removed incarnation can never rejoin`;
+  const forceRemoved = target.cohort.filter((member) => wasForceRemoved(ctx, member)).map(({ id }) => id);
+  if (forceRemoved.length > 0) {
+    const reason = `cannot add ${forceRemoved.join(" and ")}: a force-removed incarnation can never rejoin`;
     return {
       isTransient: false,
       refusal: { code: "invalid_ruleset", reason, missing: [], nextStep: FORCE_REMOVED_HINT },

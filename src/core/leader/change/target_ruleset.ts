@@ -24,12 +24,12 @@ export interface ReportedAttributes extends Pick<NodeFacts, "labels" | "lead" | 
  */
 export function buildTargetRuleset(
   current: Ruleset,
-  request: Pick<RequestedRuleset, "policy" | "cohort">,
+  request: Pick<RequestedRuleset, "policy" | "targetMembers">,
   reportedIncarnation: (id: NodeId) => Incarnation | undefined,
   facts: (id: NodeId) => ReportedAttributes | undefined = () => undefined,
 ): TargetRuleset {
-  const cohort: Member[] = [];
-  for (const requested of request.cohort ?? []) {
+  const members: Member[] = [];
+  for (const requested of request.targetMembers ?? []) {
     const old = memberOf(current, requested.id);
     const reported = reportedIncarnation(requested.id);
     const incarnation = requested.readmit ? reported : (old?.incarnation ?? reported);
@@ -39,7 +39,7 @@ export function buildTargetRuleset(
     const witness = configured?.witness ?? old?.witness === true;
     if (witness && requested.eligible === true) return refuseEligibleWitness(requested.id);
     const priority = requested.priority ?? old?.priority ?? configured?.priority ?? PRIORITY_DEFAULT;
-    cohort.push({
+    members.push({
       id: requested.id,
       incarnation,
       labels: requested.labels ?? old?.labels ?? configured?.labels ?? {},
@@ -49,10 +49,10 @@ export function buildTargetRuleset(
       ...(witness ? { witness } : {}),
     });
   }
-  cohort.sort((a, b) => (a.id < b.id ? -1 : 1));
+  members.sort((a, b) => (a.id < b.id ? -1 : 1));
   const ruleset: Ruleset = {
     policy: request.policy ?? current.policy,
-    cohort: request.cohort === null ? current.cohort : cohort,
+    cohort: request.targetMembers === null ? current.cohort : members,
   };
   if (sameRuleset(ruleset, current)) return { ok: true, ruleset: current };
   const fault = validateTarget(ruleset);
@@ -87,17 +87,17 @@ function unknownMember({ id, readmit }: RequestedMember): TargetRuleset {
 }
 
 function validateTarget(ruleset: Ruleset): AdminRefusal | null {
-  const { cohort } = ruleset;
+  const { cohort: members } = ruleset;
   const invalid = (reason: string, nextStep: string): AdminRefusal => ({
     code: "invalid_ruleset",
     reason,
     missing: [],
     nextStep,
   });
-  const duplicate = cohort.find((m, i) => cohort[i - 1]?.id === m.id);
+  const duplicate = members.find((m, i) => members[i - 1]?.id === m.id);
   if (duplicate !== undefined) return invalid(`node ${duplicate.id} is listed twice`, "list each node once");
-  if (cohort.length > MEMBERS_MAX)
-    return invalid(`${cohort.length} members exceed the limit of ${MEMBERS_MAX}`, "list fewer nodes");
+  if (members.length > MEMBERS_MAX)
+    return invalid(`${members.length} members exceed the limit of ${MEMBERS_MAX}`, "list fewer nodes");
   const fault = validateRuleset(ruleset);
   return fault === null ? null : { code: fault.code, reason: fault.reason, nextStep: fault.nextStep, missing: [] };
 }

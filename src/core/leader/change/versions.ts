@@ -52,10 +52,10 @@ function checkRulesetSupport(ctx: StepContext, current: Ruleset, target: Ruleset
 }
 
 /** The feature of this ruleset that older versions do not support; null if there is none. */
-function unsupportedFeature({ policy, cohort }: Ruleset): string | null {
+function unsupportedFeature({ policy, cohort: members }: Ruleset): string | null {
   if (policy !== "majority" && plainCopyCount(policy) === null) return "policies other than majority and at_least";
-  if (cohort.some(({ priority }) => priority !== undefined)) return "priorities";
-  return cohort.length > MEMBERS_MAX_LEGACY ? `more than ${MEMBERS_MAX_LEGACY} members` : null;
+  if (members.some(({ priority }) => priority !== undefined)) return "priorities";
+  return members.length > MEMBERS_MAX_LEGACY ? `more than ${MEMBERS_MAX_LEGACY} members` : null;
 }
 
 /** Whether the member's last status came from a version that supports only the original ruleset format. */
