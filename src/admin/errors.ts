@@ -3,11 +3,11 @@ export const EXIT = {
   done: 0,
   /** The message states what was changed before the failure. */
   failed: 1,
-  nobodyAnswered: 3,
+  unreachable: 3,
   /** The operation is currently unsafe. The message names the missing nodes. */
   refused: 4,
   /** `quorate feed` cannot continue without a gap and must be resynchronized. */
-  placeLost: 5,
+  positionLost: 5,
   usage: 64,
   configuration: 78,
   interrupted: 130,

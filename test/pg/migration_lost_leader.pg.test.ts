@@ -99,7 +99,7 @@ describe("a migration whose target permanently loses its leader", NEEDS_DUMP, ()
     const { cluster, running } = await startMigration(context);
     const leader = await cluster.leader();
     await cluster.killNode(leader);
-    expect((await running.run("cancel")).code).toBe(EXIT.nobodyAnswered);
+    expect((await running.run("cancel")).code).toBe(EXIT.unreachable);
     await running.expectSuccess("cancel", running.uri);
     const leftovers = "select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)";
     expect(await running.source.query(leftovers, "shop")).toBe("0");

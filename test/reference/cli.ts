@@ -8,9 +8,9 @@ import { capitalized, code, codeBlock, escapeMarkdown, page, paragraph, table } 
 const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   done: "Success.",
   failed: "The command failed. The message reports what had changed before the failure.",
-  nobodyAnswered: "No sidecar could be reached.",
+  unreachable: "No sidecar could be reached.",
   refused: "The request was refused because it is not safe now.",
-  placeLost: "`quorate feed` cannot continue without a gap. The consumer must be resynchronized.",
+  positionLost: "`quorate feed` cannot continue without a gap. The consumer must be resynchronized.",
   usage: "Invalid command line.",
   configuration: "Invalid configuration.",
   interrupted: "Interrupted by Ctrl-C.",

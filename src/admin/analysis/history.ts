@@ -36,7 +36,7 @@ export async function fetchClusterHistory(
   const reasons = responses.flatMap((response) => (response.kind === "history" ? [] : [response.line])).join("\n");
   const anyReachable = responses.some(({ kind }) => kind === "refused");
   throw new CommandFailed(
-    anyReachable ? EXIT.failed : EXIT.nobodyAnswered,
+    anyReachable ? EXIT.failed : EXIT.unreachable,
     anyReachable ? "history_unavailable" : "no_sidecar_answered",
     reasons,
   );

@@ -36,8 +36,7 @@ export async function requireCluster(
   if (node !== undefined) requireNode(context, config, node);
   const responses = await fetchAllStatuses(config, await requireClientTls(context, config, node));
   const status = mostCurrentStatus(responses);
-  if (status === null)
-    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", unreachableMessage(responses));
+  if (status === null) throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", unreachableMessage(responses));
   const { uri } = status;
   if (uri !== null) return { ...status, uri };
   const detail = status.blocked === null ? "" : ` (${status.blocked.reason})`;

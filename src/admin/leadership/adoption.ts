@@ -39,7 +39,7 @@ export async function adopt(
   const reachable = responses.filter(({ status }) => status !== null).map(({ id }) => id);
   if (reachable.length === 0)
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}. Hint: ` +
         "start quorate run on every node first.",

@@ -46,7 +46,7 @@ export async function forceRemove(
   const responses = await fetchAllStatuses(config, tls);
   if (responses.every(({ id, status }) => status === null || nodes.includes(id)))
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       "could not reach the sidecar of any remaining node: " +
         `${responses.map(({ id, reason }) => `${id}: ${reason ?? "is to be force-removed"}`).join("; ")}`,

@@ -95,8 +95,7 @@ export async function transferLeadership(
   const { kind, deadlineMs } = options;
   const responses = await fetchAllStatuses(config, tls);
   const before = mostCurrentStatus(responses);
-  if (before === null)
-    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", unreachableMessage(responses));
+  if (before === null) throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", unreachableMessage(responses));
   const recipient = selectRecipient(config, options, responses, before);
   const goal = options.to ?? "the best candidate";
   context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${recipient.id}\n`);

@@ -72,7 +72,7 @@ async function sendPauseRequest(
     reasons.push(`${id}: ${reply.reason}`);
   }
   throw new CommandFailed(
-    EXIT.nobodyAnswered,
+    EXIT.unreachable,
     "no_sidecar_answered",
     `no sidecar accepted the request: ${reasons.join("; ")}`,
   );

@@ -72,7 +72,7 @@ async function checkSafety({ config, node, tls }: ReinitRequest): Promise<Remova
       ({ id, reason }) => `${id}: ${reason ?? "reachable, but is the node to reinitialize"}`,
     );
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       `could not reach the sidecar of any other node: ${reasons.join("; ")}`,
     );

@@ -50,7 +50,7 @@ export async function reload(
   const before = nodeEntry(responses, node.id);
   if (before === undefined)
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       `could not reach the sidecar of ${node.id}. Hint: it reads the configuration file at startup; run ` +
         `systemctl start ${options.unit}.`,

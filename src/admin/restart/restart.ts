@@ -36,7 +36,7 @@ export async function restartNode(restartOptions: NodeRestartOptions, node: Node
   const nodeResponse = responses.find(({ id }) => id === node.id);
   if (nodeResponse?.status == null)
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       `could not reach the sidecar of ${node.id}: ${nodeResponse?.reason ?? "reason unknown"}`,
     );

@@ -39,7 +39,7 @@ export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAl
   const status = mostCurrentStatus(responses);
   if (status === null) {
     const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-    throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
+    throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
   }
   const isLeader = ({ id }: NodeConfig) => id === status.leader;
   const nodes: NodeReloadResult[] = [];

@@ -87,7 +87,7 @@ async function waitUntilSettled(
     const status = mostCurrentStatus(responses);
     if (status === null) {
       const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
+      throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
     }
     const isReady = status.leader !== null && status.established && unavailableMembers(status).length === 0;
     mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");

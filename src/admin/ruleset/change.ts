@@ -71,7 +71,7 @@ export async function findLeader({ config, tls }: Cluster): Promise<{ leader: No
     const observed = mostCurrentStatus(responses);
     if (observed === null) {
       const reasons = responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ");
-      throw new CommandFailed(EXIT.nobodyAnswered, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
+      throw new CommandFailed(EXIT.unreachable, "no_sidecar_answered", `could not reach any sidecar: ${reasons}`);
     }
     if (observed.leader !== null && observed.established) {
       const leaderNode = config.nodes.find(({ id }) => id === observed.leader);

@@ -81,7 +81,7 @@ export async function cancelAdminRequests({ config, tls }: Cluster, only: string
   const responses = await fetchAllStatuses(config, tls);
   if (responses.every(({ status }) => status === null))
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       `could not reach any sidecar: ${responses.map(({ id, reason }) => `${id}: ${reason}`).join("; ")}`,
     );

@@ -39,7 +39,7 @@ export function addConfigDiff(config: Command, context: CliContext): void {
       const ok = nodes.every(({ reason, differs }) => reason === null && differs.length === 0);
       const json: ConfigDiffJson = { schema: "quorate.config_diff/1", ok, file: file.file, nodes, next };
       const noneResponded = nodes.every(({ reason }) => reason !== null);
-      context.exitWith(ok ? EXIT.done : noneResponded ? EXIT.nobodyAnswered : EXIT.failed);
+      context.exitWith(ok ? EXIT.done : noneResponded ? EXIT.unreachable : EXIT.failed);
       if (options.output === "json") return writeJson(context.stdout, json);
       writeLines(context.stdout, formatDiff(json));
     },

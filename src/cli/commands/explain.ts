@@ -54,7 +54,7 @@ export function registerExplain(program: Command, context: CliContext): void {
     if (options.output === "json") writeJson(context.stdout, explanation);
     else
       writeLines(context.stdout, renderExplanation(explanation, paintFor(context.env, process.stdout.isTTY === true)));
-    context.exitWith(explanation.state === "unreachable" ? EXIT.nobodyAnswered : EXIT.done);
+    context.exitWith(explanation.state === "unreachable" ? EXIT.unreachable : EXIT.done);
   });
 }
 
@@ -80,7 +80,7 @@ function simulatedLosses({ without = [], withoutZone = [] }: ExplainOptions): No
 function simulateLoss(status: StatusJson | null, lost: readonly NodeSelector[]): WhatIfJson {
   if (status === null)
     throw new CommandFailed(
-      EXIT.nobodyAnswered,
+      EXIT.unreachable,
       "no_sidecar_answered",
       "could not read the ruleset: no sidecar responded",
     );

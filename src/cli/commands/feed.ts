@@ -263,7 +263,7 @@ function acknowledge(source: Feed, stdin: Readable, ended: () => void, failed: (
 function throwCommandError(error: unknown): never {
   if (!(error instanceof Error && error.name === "FeedError")) throw error;
   throw new CommandFailed(
-    (error as FeedFailure).code === "place_lost" ? EXIT.placeLost : EXIT.failed,
+    (error as FeedFailure).code === "place_lost" ? EXIT.positionLost : EXIT.failed,
     (error as FeedFailure).code,
     error.message,
   );

@@ -265,7 +265,7 @@ async function cancel(invocation: Invocation): Promise<FinishResult> {
   if (address !== undefined) invocation.waits.watch(sourceAt(address));
   if (address !== undefined) return parts.finish(sourceAt(address), null);
   throw new CommandFailed(
-    EXIT.nobodyAnswered,
+    EXIT.unreachable,
     "target_unreachable",
     "the address of the source is stored on the target. Hint: to clean up only the source, run " +
       "quorate move cancel ADDRESS",
