@@ -20,9 +20,9 @@ test("a new cluster converts the case of non-ASCII characters on every node", as
     expect(await cluster.queryValue(id, "select lower('MÜLLER') || ('b' < 'é' and 'Z' < 'a')")).toBe("müllertrue");
 });
 
-// Since PostgreSQL 17, no operating system locale is needed.
+// Since PostgreSQL 18, no operating system locale is needed.
 test("falls back to ASCII-only case conversion and reports it if one host has no UTF-8 locale", async (context) => {
-  context.skip(major >= 17, "applies only before PostgreSQL 17");
+  context.skip(major >= 18, "applies only before PostgreSQL 18");
   context.skip(!(await canCreateMountNamespace()), "cannot create a mount namespace");
   const cluster = await dedicatedCluster(context, await TestCluster.create());
   const emptyDir = join(cluster.home.dir, "none");

@@ -57,10 +57,10 @@ describe("a new PostgreSQL cluster", () => {
 describe("the locale of a new cluster", () => {
   it("defaults to C.UTF-8 if all hosts have it, and otherwise to C with a warning", () => {
     expect(chooseLocale(15, { configured: null, lacking: [] })).toEqual({ locale: "C.UTF-8", problems: [] });
-    const { locale, problems } = chooseLocale(16, { configured: null, lacking: ["n2", "n3"] });
+    const { locale, problems } = chooseLocale(17, { configured: null, lacking: ["n2", "n3"] });
     expect(locale).toBe("C");
     expect(problems).toMatchObject([{ code: "few_letters", text: expect.stringContaining("n2, n3") }]);
-    expect(chooseLocale(17, { configured: null, lacking: ["n2"] })).toEqual({ locale: "C.UTF-8", problems: [] });
+    expect(chooseLocale(18, { configured: null, lacking: ["n2"] })).toEqual({ locale: "C.UTF-8", problems: [] });
   });
 
   it("is the configured one, and bootstrap fails if a host does not have it", () => {

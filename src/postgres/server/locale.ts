@@ -14,8 +14,11 @@ export const DEFAULT_LOCALE = "C.UTF-8";
 /** Classifies only ASCII characters, but exists on every host. */
 const FALLBACK_LOCALE = "C";
 
-/** First major version whose builtin provider offers C.UTF-8 independently of the host. */
-const BUILTIN_PROVIDER_MIN_MAJOR = 17;
+/**
+ * First major version whose builtin provider makes C.UTF-8 independent of the host. Version 17 has the provider too, but
+ * its full text search converts case with LC_CTYPE of the C library.
+ */
+const BUILTIN_PROVIDER_MIN_MAJOR = 18;
 const TIMEOUT_MS = 10_000;
 
 /** What the bootstrap node needs to choose a locale. */
