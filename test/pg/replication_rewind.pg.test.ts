@@ -39,7 +39,9 @@ describe("how pg_rewind determines the timeline of its source", () => {
     return stdout + stderr;
   }
 
-  it("trap 8: a diverged node is rewound only after the new leader's first checkpoint", async ({ skip }) => {
+  it("trap 8: before version 16, a diverged node is rewound only after the new leader's first checkpoint", async ({
+    skip,
+  }) => {
     if (!existsSync(join(cluster.binaries.binDir, "pg_rewind"))) skip("pg_rewind is not installed");
     const n1 = await cluster.node("n1");
     const n2 = await cluster.node("n2");
@@ -61,6 +63,11 @@ describe("how pg_rewind determines the timeline of its source", () => {
     await n2.session.query("select pg_reload_conf()");
     await n2.promote(3n);
     const beforeCheckpoint = await rewind(n1, n2);
+    if (cluster.binaries.major >= 16) {
+      expect(beforeCheckpoint).toContain("servers diverged");
+      expect(beforeCheckpoint).not.toContain("no rewind required");
+      return;
+    }
     expect(beforeCheckpoint).toContain("no rewind required");
 
     await checkpoint(n2.session);
