@@ -96,7 +96,7 @@ const postgres = z.strictObject(
     ),
     locale: key(
       locale,
-      "Locale (collation and character classification): `C` or a UTF-8 locale such as `de_DE.UTF-8`. Used only at bootstrap, which waits until every host has this locale. With the default, PostgreSQL 15 and 16 fall back to `C` if `C.UTF-8` cannot be confirmed on every host.",
+      "Locale (collation and character classification): `C` or a UTF-8 locale such as `de_DE.UTF-8`. Used only at bootstrap, which waits until every host has this locale. With the default, PostgreSQL 15 to 17 fall back to `C` if `C.UTF-8` cannot be confirmed on every host.",
       { text: "`C.UTF-8`" },
     ),
     settings: key(
