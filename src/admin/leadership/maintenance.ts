@@ -53,7 +53,7 @@ export const beginMaintenance: Step = async (context, cluster, node, options, te
       ]
     : [
         `${node.id} is configured never to become leader; ${forecast}`,
-        "Hint: you can start the work now; this node does not need --end afterwards.",
+        "Hint: you can start the work now; no command is needed afterwards.",
       ];
   return { outcome, done };
 };
