@@ -19,7 +19,7 @@ export interface ImportReport {
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PLANTED = fileURLToPath(new URL("./planted/", import.meta.url));
 /** The rules that the planted files violate. */
-const PLANTED_RULES = ["core-imports", "core-is-pure", "core-log", "no-cycles"];
+const PLANTED_RULES = ["core-imports", "core-is-pure", "core-wal", "no-cycles"];
 
 /**
  * The checker throws on an empty or missing directory, so those are skipped. The module count detects if all are

@@ -96,7 +96,7 @@ describe("quorate tls init", () => {
     await rm(join(dir, "ca.key"));
     const lost = await init();
     expect(lost.code).toBe(1);
-    expect(lost.stderr).toMatch(/ca\.crt.*ca\.key/);
+    expect(lost.stderr).toMatch(/ca\.key.*ca\.crt/);
     expect(await readFile(join(dir, "ca.crt"), "utf8")).toBe(cert);
     await writeFile(join(dir, "ca.key"), "junk");
     expect(await init("--renew")).toMatchObject({ code: 1, stderr: expect.stringContaining("`quorate tls init`") });
@@ -113,7 +113,7 @@ describe("quorate tls init", () => {
     await as("n1");
     const { code, stdout } = await cli(["config", "check", file]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/mTLS/);
+    expect(stdout).toMatch(/mutual TLS/);
     await as("n2");
     expect((await cli(["config", "check", file])).stderr).toMatch(/tls.cert: \S+ .*n2.*n1/);
     await init("--dir", join(parentDir, "made"), "--renew", "--days", "20");
