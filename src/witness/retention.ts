@@ -23,9 +23,9 @@ type SharedOption =
   | "lowestCopy"
   | "streamingCopies"
   | "keepBytes"
-  | "holdRoom"
+  | "reserveDiskSpace"
   | "report"
-  | "troubles"
+  | "reportProblems"
   | "warn";
 
 export interface RetentionOptions extends Pick<WitnessOptions, SharedOption> {
