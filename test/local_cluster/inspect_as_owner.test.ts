@@ -30,6 +30,6 @@ describe("processes of another user", NEEDS_ROOT, () => {
     await expect.poll(() => inspectAsOwner(NOBODY, [pid, 1]), { timeout: 10_000 }).toEqual(new Map([[pid, inside]]));
     const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, `${pid}`, dir];
     const { stdout } = await run("setpriv", ["--bounding-set=-sys_ptrace", ...node]);
-    expect(JSON.parse(stdout)).toMatchObject({ pid, program: "sleep", ...inside, has: true });
+    expect(JSON.parse(stdout)).toMatchObject({ pid, executable: "sleep", ...inside, has: true });
   });
 });

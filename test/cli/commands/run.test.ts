@@ -49,7 +49,7 @@ describe("the data directory of quorate run", () => {
     const path = join(directory, "lib/shop/n1");
     expect(code).toBe(1);
     expect(errorCode({ stderr })).toBe("data_dir_unusable");
-    expect(stderr).toContain(`data_dir: ${path}`);
+    expect(stderr).toMatch(new RegExp(`^data_dir: .* ${path} `, "m"));
     expect(stderr).toContain(String(isRoot ? ORDINARY_USER : process.geteuid?.()));
     expect(stderr).toMatch(/sudo install -d -o \S+ \S+lib\/shop\/n1/);
   });
@@ -69,6 +69,6 @@ describe("the data directory of quorate run", () => {
     await writeFile(join(directory, "file"), "");
     const { code, stderr } = await run(directory, "file/n1");
     expect(code).toBe(1);
-    expect(stderr).toMatch(/data_dir: \S+file\/n1 .*ENOTDIR/);
+    expect(stderr).toMatch(/data_dir: .* \S+file\/n1 .*ENOTDIR/);
   });
 });

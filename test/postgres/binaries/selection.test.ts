@@ -48,7 +48,7 @@ describe("binary selection", () => {
       expect(binaries.binDir).toBe(binDirOf("15.18"));
       expect(problem).toMatchObject({ code: "wrong_bin_dir" });
       expect(problem?.text).toContain(configured);
-      expect(problem?.next).toContain(`postgres.bin_dir: ${binDirOf("15.18")}`);
+      expect(problem?.next).toContain(`postgres.bin_dir to ${binDirOf("15.18")}`);
     }
     // On a new node, only the configuration determines the version.
     await expect(selectBinariesFor({ dataDir, sources, configured: "/none" }, null)).rejects.toMatchObject({

@@ -44,7 +44,9 @@ test("checks the real disk and reports only changes", async () => {
   const { monitor, reports } = await createMonitor();
   await monitor.check();
   await monitor.check();
-  expect(reports).toEqual([{ kind: "disk_space_observed", room: { freeBytes: expect.any(Number), lacking: false } }]);
+  expect(reports).toEqual([
+    { kind: "disk_space_observed", diskSpace: { freeBytes: expect.any(Number), lacking: false } },
+  ]);
 });
 
 test("follows the pg_wal symlink to its disk", async () => {
