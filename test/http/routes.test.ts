@@ -214,7 +214,7 @@ describe("HTTP routes", () => {
 
   test("/metrics serves native and Patroni-compatible names", async () => {
     expect((await get("/metrics", leader())).json).toBe("current null");
-    expect((await get("/metrics?compat=patroni", leader())).json).toBe("seen patroni");
+    expect((await get("/metrics?compat=patroni", leader())).json).toBe("current patroni");
     expect(await get("/metrics", STUCK)).toMatchObject({ status: 200, json: "stuck null" });
   });
 

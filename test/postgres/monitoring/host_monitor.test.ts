@@ -30,5 +30,5 @@ test("restores a removed socket, and reports a problem if both of its links are 
   expect(await problemsAs("leader")).toEqual([]);
   for (const name of names) await rm(name);
   expect(await problemsAs("follower")).toEqual([expect.stringMatching(/^socket_removed: .*quorate restart n2\b/)]);
-  expect(await problemsAs("leader")).toEqual([expect.stringContaining("socket_removed: quorate failover")]);
+  expect(await problemsAs("leader")).toEqual([expect.stringMatching(/^socket_removed: .*quorate failover/)]);
 });
