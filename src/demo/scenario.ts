@@ -89,7 +89,7 @@ async function bootstrap(
   recordStatus(report, status);
   const zones = plan.nodes.flatMap(({ id, zone }) => (zone === undefined ? [] : [`${id} in zone ${zone}`]));
   progress.step(
-    `${describe(status)}${postgres === null ? "" : `; PostgreSQL ${postgres.version} (${postgres.source})`}`,
+    `${describe(status)}${postgres === null ? "" : `; PostgreSQL ${postgres.version} (binaries: ${postgres.source})`}`,
   );
   if (zones.length > 0) progress.detail(`${zones.join(", ")}; a commit is acknowledged once two zones have flushed it`);
   const leader = plan.nodes.find(({ id }) => id === status.leader);

@@ -97,7 +97,7 @@ export function logStart(node: NodeConfig, { programs, user }: NodeEnvironment, 
   const { binaries } = programs;
   log.logger.info(
     { mark: "started", postgres: binaries.version, source: binaries.source, os_user: user.name, pid: process.pid },
-    `sidecar started for node ${node.id} with PostgreSQL ${binaries.version} (${binaries.source})`,
+    `sidecar started for node ${node.id} with PostgreSQL ${binaries.version} (binaries: ${binaries.source})`,
   );
   setSignalLogger((text) => log.logger.info({ mark: "signal_ignored" }, text));
   if (binaries.source === "npm" && process.env.QUORATE_DEMO_HOME === undefined)

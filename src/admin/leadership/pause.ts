@@ -64,9 +64,7 @@ async function sendPauseRequest(
     const to = { ...requestTarget(config, node, tls), deadlineMs: REQUEST_TIMEOUT_MS };
     const reply = await sendAdminRequest(to, ADMIN_CALLS.setPause, paused);
     if (reply.ok) {
-      context.stderr.write(
-        `${id} stored the request (no. ${reply.result.pause.number}) and is propagating it to the other nodes\n`,
-      );
+      context.stderr.write(`${id} stored the request and is propagating it to the other nodes\n`);
       return reply.result.pause.number;
     }
     reasons.push(`${id}: ${reply.reason}`);

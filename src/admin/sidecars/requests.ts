@@ -19,7 +19,7 @@ export function requestTarget(
 }
 
 /** The default of `--reason`. */
-export const DEFAULT_REASON = "by hand";
+export const DEFAULT_REASON = "no reason given";
 
 /** Builds the cause of a request, including the user who sent it. It appears in `status`, the logs and the history. */
 export function requestCause({ env }: AdminContext, reason: string): string {

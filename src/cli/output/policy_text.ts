@@ -67,7 +67,7 @@ export function planText(plan: RulesetChangePlan): string {
       name,
       typeof policy === "string" ? policy : formatPolicyYaml(plan[name === "current" ? "before" : "after"].policy),
     ],
-    ...[`${copies}`, `any ${commits_survive}`, `any ${failover_survives}`, settingText(setting)],
+    ...[`${copies}`, failuresText(commits_survive), failuresText(failover_survives), settingText(setting)],
   ];
   const head = [
     "ruleset",
@@ -79,8 +79,8 @@ export function planText(plan: RulesetChangePlan): string {
   ];
   const transition = [
     ...["transition", "both", `${joint.copies ?? "-"}`],
-    ...[joint.commits_survive === null ? "-" : `any ${joint.commits_survive}`],
-    ...[`any ${joint.failover_survives}`, settingText(joint.setting)],
+    ...[joint.commits_survive === null ? "-" : failuresText(joint.commits_survive)],
+    ...[failuresText(joint.failover_survives), settingText(joint.setting)],
   ];
   const rows = [row("current", before), transition, row("new", after)];
   const losses = lossLines(failureScenarios(plan.after), plan.after.cohort.length);
@@ -144,4 +144,8 @@ function listLosses(losses: readonly FailureScenario[]): string {
   return more > 0
     ? `${names.slice(0, MAX_LISTED_SETS).join(", ")} or ${more === 1 ? "one" : more} more`
     : names.join(", or ");
+}
+
+function failuresText(count: number): string {
+  return count === 0 ? "none" : `any ${count}`;
 }

@@ -119,7 +119,7 @@ test("a check prints the requirements before, during and after the change", { ta
   const { stdout } = await run("check", "{ zones: 2 }", "-c", (await cluster()).file);
   expect(stdout).toMatch(/^current +majority +2 +any 1 +any 1 +ANY 1 \(n2, n3\)$/m);
   expect(stdout).toMatch(/^new +\{ zones: 2 \} +2 .*cannot be enforced$/m);
-  expect(stdout).toMatch(/^transition +both +2 +any 1 +any 0 +ANY 1 \(n2, n3\)$/m);
+  expect(stdout).toMatch(/^transition +both +2 +any 1 +none +ANY 1 \(n2, n3\)$/m);
   expect(stdout).toContain("n3: no labels -> zone=b\n");
   expect(stdout).toMatch(/the change can start now; nothing was changed\n$/);
 });
