@@ -26,7 +26,7 @@ import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../sr
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import { clusterBinaries } from "./binaries.js";
 import { type CommandResult, quorate } from "./command.js";
-import { formatLogTail, type LogEntry, readLog } from "./log_reader.js";
+import { formatLogTail, type LogEntry, readLog, readPlainLines } from "./log_reader.js";
 import { killAll, killOne, listNode, listPostgresOf } from "./processes.js";
 import { waitForValue } from "./waiting.js";
 
@@ -36,6 +36,7 @@ export type CustomizeNodes = (planned: readonly NodePlan[]) => readonly NodePlan
 /** Far longer than any step takes. The deadline only detects a hang. */
 export const HEAL_MS = 180_000;
 const LOG_TAIL_LINES = 80;
+const PLAIN_TAIL_LINES = 10;
 
 /** A cluster in a temporary directory, with real sidecars (the built command) and real PostgreSQL servers. */
 export class TestCluster {
@@ -247,7 +248,12 @@ export class TestCluster {
 
   /** The merged log tail of all sidecars. A failed test prints it, because the directory is about to be removed. */
   logTail(): string {
-    return formatLogTail(this.logs(), LOG_TAIL_LINES);
+    const plain = this.ids.flatMap((id) =>
+      readPlainLines(logFile(this.home, id))
+        .slice(-PLAIN_TAIL_LINES)
+        .map((line) => `${id} ${line}`),
+    );
+    return [formatLogTail(this.logs(), LOG_TAIL_LINES), ...plain].join("\n");
   }
 
   status(): Promise<LocalStatus | null> {

@@ -11,17 +11,24 @@ export interface LogEntry {
 
 /** Parses the JSON lines of a log file. A partially written line is skipped. */
 export function readLog(file: string, node: string): readonly LogEntry[] {
-  let text: string;
-  try {
-    text = readFileSync(file, "utf8");
-  } catch {
-    return [];
-  }
-  return text.split("\n").flatMap((line) => {
+  return readLines(file).flatMap((line) => {
     const data = parse(line);
     if (data === null || typeof data.msg !== "string" || typeof data.time !== "string") return [];
     return [{ node, time: data.time, mark: String(data.mark ?? ""), text: data.msg, data }];
   });
+}
+
+/** The lines that are not JSON, such as the error of a sidecar that refused to start. */
+export function readPlainLines(file: string): readonly string[] {
+  return readLines(file).filter((line) => line !== "" && parse(line) === null);
+}
+
+function readLines(file: string): readonly string[] {
+  try {
+    return readFileSync(file, "utf8").split("\n");
+  } catch {
+    return [];
+  }
 }
 
 function parse(line: string): Record<string, unknown> | null {
