@@ -1,5 +1,5 @@
 /** Preprocesses the common options before a command is loaded or run. */
-import { Command } from "commander";
+import type { Command } from "commander";
 import { CONFIG_FILE_NAMES, findConfig } from "../../admin/configuration/lookup.js";
 import type { CliContext } from "../context.js";
 
