@@ -244,39 +244,34 @@ function clusterSamples(view: View): readonly Sample[] {
       "1 if writes, an election or another operation is blocked; quorate explain shows the reason",
       flag(blocked !== null),
     ],
-    ...snapshot.nodes
-      .filter(({ id }) => id !== view.local.id)
-      .flatMap((node): Sample[] => {
-        const labels = { member: node.id };
-        return [
-          ["quorate_member_reachable", "1 if the member's sidecar is reachable", flag(node.reachable), labels],
-          ["quorate_member_voter", "1 if the member is a voter", flag(node.voter), labels],
-          [
-            "quorate_member_seen_age_seconds",
-            "Seconds since the last heartbeat from the member",
-            seconds(node.seen_age_ms),
-            labels,
-          ],
-          [
-            "quorate_member_lag_bytes",
-            "Bytes of the leader's WAL that the member has not flushed",
-            node.lag_bytes,
-            labels,
-          ],
-          [
-            "quorate_member_replay_lag_bytes",
-            "Bytes of WAL that the member has flushed but not replayed",
-            node.replay_lag_bytes,
-            labels,
-          ],
-          [
-            "quorate_member_ack_age_seconds",
-            "Seconds since the member last acknowledged new WAL (leader only)",
-            seconds(node.ack_age_ms),
-            labels,
-          ],
-        ];
-      }),
+    ...snapshot.nodes.filter(({ id }) => id !== view.local.id).flatMap(memberSamples),
+  ];
+}
+
+function memberSamples(node: ReturnType<View["cluster"]>["nodes"][number]): readonly Sample[] {
+  const labels = { member: node.id };
+  return [
+    ["quorate_member_reachable", "1 if the member's sidecar is reachable", flag(node.reachable), labels],
+    ["quorate_member_voter", "1 if the member is a voter", flag(node.voter), labels],
+    [
+      "quorate_member_seen_age_seconds",
+      "Seconds since the last heartbeat from the member",
+      seconds(node.seen_age_ms),
+      labels,
+    ],
+    ["quorate_member_lag_bytes", "Bytes of the leader's WAL that the member has not flushed", node.lag_bytes, labels],
+    [
+      "quorate_member_replay_lag_bytes",
+      "Bytes of WAL that the member has flushed but not replayed",
+      node.replay_lag_bytes,
+      labels,
+    ],
+    [
+      "quorate_member_ack_age_seconds",
+      "Seconds since the member last acknowledged new WAL (leader only)",
+      seconds(node.ack_age_ms),
+      labels,
+    ],
   ];
 }
 

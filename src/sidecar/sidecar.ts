@@ -90,17 +90,7 @@ async function startSidecar(
   const problems = new ProblemRegistry();
   const environment = await openEnvironment(config, node, privileged?.programs ?? null, problems.report);
   const clock = new SystemClock();
-  const clients = new ClientRouting();
-  const never = Number.NEGATIVE_INFINITY;
-  const link: Link = {
-    clock,
-    problems,
-    clients,
-    loop: null,
-    transport: null,
-    fencingWatchdog: null,
-    observedMs: never,
-  };
+  const link = createLink(clock, problems);
   const { failed, fail } = createFailureSignal();
   const parts = { config, node, environment, link, log };
   const { programs } = environment;
@@ -172,6 +162,18 @@ async function startSidecar(
     stop: once((how) =>
       stopAll({ loop, local, transport, certificates, endpoints, clock, environment, log, record }, how),
     ),
+  };
+}
+
+function createLink(clock: SystemClock, problems: ProblemRegistry): Link {
+  return {
+    clock,
+    problems,
+    clients: new ClientRouting(),
+    loop: null,
+    transport: null,
+    fencingWatchdog: null,
+    observedMs: Number.NEGATIVE_INFINITY,
   };
 }
 

@@ -88,11 +88,7 @@ export function registerMigration(parts: MigrationParts): RegisterCommand {
         )
         .addOption(new Option("--leave-definitions").implies({ discardSchemaChanges: true }).hideHelp()),
     ];
-    for (const cutover of cutovers)
-      cutover
-        .option("--deadline <duration>", "cancel the cutover if writes are blocked for longer than this", "5s")
-        .option("--no-verify", "do not compare the rows first (default: compare up to 1 GB of tables)")
-        .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
+    for (const cutover of cutovers) addCutoverOptions(cutover);
     for (const command of migrationCommand.commands.filter((each) =>
       ["check", "start", "switch"].includes(each.name()),
     ))
@@ -104,6 +100,13 @@ export function registerMigration(parts: MigrationParts): RegisterCommand {
     add("end", "end the migration after the cutover; no rollback is possible afterwards", runFinish("end"));
     add("cancel", "cancel the migration and restore the settings of the source", runFinish("cancel"));
   };
+}
+
+function addCutoverOptions(command: Command): void {
+  command
+    .option("--deadline <duration>", "cancel the cutover if writes are blocked for longer than this", "5s")
+    .option("--no-verify", "do not compare the rows first (default: compare up to 1 GB of tables)")
+    .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
 }
 
 function fail(parts: MigrationParts, error: unknown): never {
