@@ -146,7 +146,7 @@ export class Witness implements PostgresPort {
   }
 
   private requireWal(): WalStore {
-    if (this.wal === null) throw new Error("this witness has no WAL yet");
+    if (this.wal === null) throw new Error("this witness has not yet received WAL from a leader");
     return this.wal;
   }
 

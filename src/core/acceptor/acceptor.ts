@@ -111,10 +111,15 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   takeOverAdoptedData(ctx);
   ctx.set({ following: null });
   cancelClone(ctx);
-  ctx.logEvent("info", "promised", `promised term ${request.term} to coordinator ${request.attempt.node}`, {
-    term: Number(request.term),
-    coordinator: request.attempt.node,
-  });
+  ctx.logEvent(
+    "info",
+    "promised",
+    `promised term ${request.term} to ${request.attempt.node}, which runs the leader election`,
+    {
+      term: Number(request.term),
+      coordinator: request.attempt.node,
+    },
+  );
   enqueue(ctx, call, request);
 }
 

@@ -143,7 +143,7 @@ function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
   const { by } = ctx.durable.pause;
   const blocked: Blocked = {
     code: "paused",
-    reason: `${reason.cause}, but elections are paused (requested on ${by})`,
+    reason: `${reason.cause}, but elections are paused (requested through node ${by})`,
     missing: [],
     nextStep: "run quorate resume to enable elections, or quorate failover to hold a single election",
   };

@@ -25,12 +25,17 @@ function applyPause(ctx: StepContext, pause: Pause): void {
   ctx.promise({ pause });
   if (pause.paused === before.paused) return;
   if (pause.paused)
-    ctx.logEvent("warn", "paused", `elections paused (requested on ${pause.by}): automatic failover is disabled`, {
-      by: pause.by,
-      number: pause.number,
-    });
+    ctx.logEvent(
+      "warn",
+      "paused",
+      `elections paused (requested through node ${pause.by}): automatic failover is disabled`,
+      {
+        by: pause.by,
+        number: pause.number,
+      },
+    );
   else
-    ctx.logEvent("info", "resumed", `elections resumed (requested on ${pause.by})`, {
+    ctx.logEvent("info", "resumed", `elections resumed (requested through node ${pause.by})`, {
       by: pause.by,
       number: pause.number,
     });

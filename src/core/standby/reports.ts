@@ -136,7 +136,8 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
     ctx.logEvent(
       "error",
       "rulesets_dropped",
-      "the ruleset table is empty or missing. Hint: check whether the schema quorate was dropped.",
+      "the table that stores the cluster membership is empty or missing, so this node cannot vote. Hint: check whether " +
+        "the schema quorate was dropped; a running leader restores it.",
       {},
     );
   const position = hadData || hasRuleset ? report.position : POSITION_EMPTY;

@@ -53,7 +53,10 @@ export async function takeOver(options: TakeOverOptions): Promise<void> {
   if (await isUnmanagedServerRunning(start)) {
     await requireValidFirstRecord(options);
     await prepare(options).catch((error: unknown) =>
-      warn(`could not prepare the adopted PostgreSQL server for shutdown: ${errorMessage(error)}`, error),
+      warn(
+        `could not prepare the adopted PostgreSQL server for shutdown: ${errorMessage(error)}. Adoption continues.`,
+        error,
+      ),
     );
     const startedMs = performance.now();
     await stop(dataDir);

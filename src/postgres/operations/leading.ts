@@ -93,7 +93,7 @@ export class Leading {
       if (comparePositions(restartedPosition, position) !== 0)
         throw new Error(
           `could not promote: the WAL position after a restart is ${formatPosition(restartedPosition)}, expected ` +
-            `${formatPosition(position)}`,
+            `${formatPosition(position)}. This node stays a standby, and the election is repeated.`,
         );
       outcome = await this.tryPromote(action, position, permitted);
     }

@@ -225,6 +225,7 @@ async function readState({ config, node }: LeaveRequest, directory: string, data
   const { systemIdentifier } = await readControlData(dataDir);
   if (read.value.systemIdentifier === String(systemIdentifier) && read.value.hadData) return read.value;
   throw new Error(
-    `state file of ${node.id} does not match the data in ${dataDir}: no sidecar has managed that PostgreSQL instance`,
+    `state file of ${node.id} does not match the data in ${dataDir}: no sidecar has managed that PostgreSQL instance. ` +
+      "Hint: check data_dir in the configuration, and that the correct disk is mounted.",
   );
 }
