@@ -30,7 +30,7 @@ const SCRIPT_POLL_MS = 50;
 /** PgBouncer's default: it reuses a recently used server connection without checking it. */
 const UNCHECKED = "server_check_delay = 30\n";
 
-/** Starts only the methods whose names contain `part`, because the others would compete for CPU time. */
+/** Starts only the methods whose names contain `filter`, because the others would compete for CPU time. */
 export async function startConnectionMethods(
   cluster: LocalCluster,
   dir: string,

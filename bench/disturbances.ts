@@ -41,7 +41,7 @@ export interface DisturbanceContext {
   readonly megabytes: number;
 }
 
-/** Runs the disturbance until `over` aborts. */
+/** Runs the disturbance until `stopSignal` aborts. */
 export async function disturb(kind: Disturbance, context: DisturbanceContext, stopSignal: AbortSignal): Promise<void> {
   if (kind === "none") return;
   if (kind === "busy") return saturateCpus(stopSignal);

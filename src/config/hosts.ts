@@ -68,7 +68,7 @@ export function sameMachine(a: string, b: string): boolean {
   return sameAddress(a, b) || (isLoopback(a) && isLoopback(b));
 }
 
-/** Whether a node's host is this machine. `own` holds the names and addresses of this machine. */
+/** Whether a node's host is this machine. `localNames` holds the names and addresses of this machine. */
 export function isOnThisHost(host: string, localNames: readonly string[]): boolean {
   return isLoopback(host) || localNames.some((name) => canonical(name) === canonical(host));
 }

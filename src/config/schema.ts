@@ -25,8 +25,8 @@ import {
 export type KeyDefault = { readonly value: string | number | boolean } | { readonly text: string } | "required";
 
 /**
- * An optional key with its entry in docs/reference/configuration.md. This is `describe()` without the copy of the type, which
- * every command would pay for at startup. resolve.ts applies the defaults.
+ * An optional key with its entry in docs/reference/configuration.md. This is `describe()` without the copy of the type,
+ * which every command would pay for at startup. resolve.ts applies the defaults.
  */
 function key<T extends z.ZodType>(type: T, description: string, keyDefault?: KeyDefault) {
   const optional = type.optional();

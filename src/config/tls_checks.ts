@@ -35,7 +35,9 @@ export interface CertificateCheckResult {
   readonly warnings: readonly Problem[];
 }
 
-/** Verifies local certificates as a peer would: those of `node`, or else of every node whose host is in `localHosts`. */
+/**
+ * Verifies local certificates as a peer would: those of `node`, or else of every node whose host is in `localHosts`.
+ */
 export async function checkCertificates(
   { source, file, nodes }: CheckInput,
   node: string | undefined,

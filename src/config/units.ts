@@ -37,7 +37,7 @@ export function formatKilobytes(kb: number): string {
   return `${kb / UNIT_KB[unit]}${unit}`;
 }
 
-/** Lenient parsers for scalar values. Each returns undefined for ambiguous input. */
+// The parsers below accept several spellings of a scalar value, and return undefined for ambiguous input.
 
 const TRUE = new Set(["true", "yes", "on"]);
 const FALSE = new Set(["false", "no", "off"]);

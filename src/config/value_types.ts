@@ -12,7 +12,9 @@ export type ValueForm =
   | { readonly kind: "log_level"; readonly levels: readonly string[] }
   | { readonly kind: "boolean" | "host" | "name" | "label" | "hba" | "node" | "policy" };
 
-/** Records the form of a type for the generated reference and JSON Schema. Unlike `meta()`, it does not copy the type. */
+/**
+ * Records the form of a type for the generated reference and JSON Schema. Unlike `meta()`, it does not copy the type.
+ */
 export function withForm<T extends z.ZodType>(form: ValueForm, type: T): T {
   z.globalRegistry.add(type, { form });
   return type;

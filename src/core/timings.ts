@@ -60,8 +60,8 @@ export interface Timings extends LeaseTimings {
    */
   readonly walHeartbeatIntervalMs: number;
   /**
-   * A primary that does not respond, accepts no connection or flushes no WAL for this long is unhealthy. A stall of 2 s is
-   * tolerated with any `detect`.
+   * A primary that does not respond, accepts no connection or flushes no WAL for this long is unhealthy. A stall of 2 s
+   * is tolerated with any `detect`.
    */
   readonly stallMs: number;
   /** After stepping down because the quorum LSN stalled, a leader does not do so again within this time. */

@@ -27,7 +27,7 @@ const HEALTHY_TIMEOUT_MS = 90_000;
 const WRITE_BEFORE_MS = 2_000;
 const WRITE_AFTER_MS = 1_500;
 
-/** Returns an empty report. `play` fills it in step by step, so that it shows how far a failed demo got. */
+/** Returns an empty report. `runScenario` fills it in step by step, so that it shows how far a failed demo got. */
 export function emptyReport({ home, plan }: Pick<ScenarioContext, "home" | "plan">): DemoReport {
   return {
     schema: "quorate.demo/1",

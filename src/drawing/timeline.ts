@@ -66,7 +66,9 @@ export function recentSpan(toMs: number, longestMs: number, firstMs: number | un
   return { fromMs: Math.max(toMs - longestMs, Math.min(firstMs ?? toMs, toMs - MIN_SPAN_MS)), toMs };
 }
 
-/** The time of the oldest data, if any. A witness has no terms, and neither has a node that cannot query PostgreSQL yet. */
+/**
+ * The time of the oldest data, if any. A witness has no terms, and neither has a node that cannot query PostgreSQL yet.
+ */
 export function earliestMs([term]: readonly ReportedTerm[], [sample]: readonly StatusSample[]): number | undefined {
   return term === undefined ? sample?.at_ms : Math.min(Date.parse(term.at), sample?.at_ms ?? Number.POSITIVE_INFINITY);
 }

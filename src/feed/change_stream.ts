@@ -24,7 +24,9 @@ const WAL_HEADER_BYTES = 25;
  */
 const NOT_IN_PREREQUISITE_STATE = "55000";
 
-/** Since PostgreSQL 17, this function warns with the same code while decoding waits for a standby. No change is skipped. */
+/**
+ * Since PostgreSQL 17, this function warns with the same code while decoding waits for a standby. No change is skipped.
+ */
 const WAITS_FOR_STANDBY = "StandbySlotsHaveCaughtup";
 
 /** Methods that `pg` implements but omits from its type declarations. */

@@ -100,11 +100,6 @@ export async function* beginWithSnapshot(
   }
 }
 
-/**
- * The initial snapshot may take hours and is useful only while PostgreSQL retains the WAL that follows it. The
- * temporary slot that retains this WAL belongs to an idle connection and is dropped when that connection ends.
- */
-
 /** A user or the checkpointer terminated the session. PostgreSQL uses the same SQLSTATE for both. */
 const ADMIN_SHUTDOWN = "57P01";
 
@@ -114,7 +109,12 @@ export interface HeldSlot {
   release(): void;
 }
 
-/** Disconnects from the leader when the temporary slot is lost, because the snapshot is then useless. */
+/**
+ * Disconnects from the leader when the temporary slot is lost, because the snapshot is then useless.
+ *
+ * The initial snapshot may take hours and is useful only while PostgreSQL retains the WAL that follows it. The
+ * temporary slot that retains this WAL belongs to an idle connection and is dropped when that connection ends.
+ */
 function holdSlot(leader: Leader, feed: AbortSignal): HeldSlot {
   const { walsender } = leader;
   const gone = new AbortController();

@@ -1,9 +1,9 @@
 /**
  * One HTTP client: a stream between its socket and node:http that limits how fast requests are parsed.
  *
- * Given a socket, node:http parses all pipelined requests of a 64 KiB read in one call, even if the first of them closes the
- * connection. A hundred clients can then block the event loop for longer than the leader's lease lasts. This stream passes
- * the input on in small slices, and only while no response is outstanding. The rest waits in the kernel.
+ * Given a socket, node:http parses all pipelined requests of a 64 KiB read in one call, even if the first of them
+ * closes the connection. A hundred clients can then block the event loop for longer than the leader's lease lasts. This
+ * stream passes the input on in small slices, and only while no response is outstanding. The rest waits in the kernel.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";

@@ -25,7 +25,7 @@ export class LocalCluster {
   #last: LocalStatus | null = null;
   readonly #sidecars = new Map<string, Sidecar>();
 
-  /** @param program the built `main.js` of another Quorate version. Defaults to this version. */
+  /** @param entryPoint the built `main.js` of another Quorate version. Defaults to this version. */
   constructor(paths: ClusterPaths, plan: ClusterPlan, signal: AbortSignal, entryPoint?: string) {
     this.paths = paths;
     this.plan = plan;

@@ -26,7 +26,7 @@ export function clusterPathsAt(dir: string): ClusterPaths {
   };
 }
 
-/** Creates the cluster directory: `wanted`, which must be empty or not exist, or else a temporary one. */
+/** Creates the cluster directory: `requestedDir`, which must be empty or not exist, or else a temporary one. */
 export async function createClusterDir(requestedDir: string | undefined): Promise<ClusterPaths> {
   const dir = await realpath(requestedDir === undefined ? await createTempDir() : await createEmptyDir(requestedDir));
   const paths = clusterPathsAt(dir);

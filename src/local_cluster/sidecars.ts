@@ -31,7 +31,7 @@ export function logFile(paths: ClusterPaths, id: string): string {
 /**
  * Starts `quorate run` in a new session. Ctrl-C then reaches only the parent, which stops the sidecars cleanly, and
  * with --keep the sidecars outlive it.
- * @param program the command to run. Upgrade tests pass another version.
+ * @param entryPoint the command to run. Upgrade tests pass another version.
  */
 export function startSidecar(
   paths: ClusterPaths,

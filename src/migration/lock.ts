@@ -1,6 +1,6 @@
 /**
- * Advisory locks of migration commands. Of two concurrent cutovers the later one proceeds: the earlier one may hang or its host may
- * be down, and it must not touch slots and sequences once the later one has decided.
+ * Advisory locks of migration commands. Of two concurrent cutovers the later one proceeds: the earlier one may hang or
+ * its host may be down, and it must not touch slots and sequences once the later one has decided.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -46,7 +46,10 @@ async function acquire(client: Client, onRetry: () => Promise<unknown>): Promise
 /** "quor" and "strt". It is shared, and excludes nothing. */
 const START_KEY = [0x71756f72, 0x73747274];
 
-/** Shows `quorate move status` that a start is running, for as long as the session lasts. @param state in the target's state database. */
+/**
+ * Shows `quorate move status` that a start is running, for as long as the session lasts.
+ * @param state in the target's state database.
+ */
 export async function announceStart(state: Client): Promise<void> {
   await state.query("select pg_catalog.pg_advisory_lock_shared($1::int, $2::int)", START_KEY);
 }

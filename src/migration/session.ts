@@ -16,7 +16,10 @@ const APPLICATION_NAME = "quorate_move";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
 
-/** A command opens about a hundred sessions. The host that was the primary last time is tried first, which spares the standbys. */
+/**
+ * A command opens about a hundred sessions. The host that was the primary last time is tried first, which spares the
+ * standbys.
+ */
 const lastPrimary = new Map<string, string>();
 /** After this time the other hosts are tried as well, because that one may be down. */
 const HEAD_START_MS = 500;
@@ -97,8 +100,8 @@ async function findPrimary(
 }
 
 /**
- * Why this role cannot open a replication connection; null if it can. Managed services grant replication by other means than the
- * role attribute, so only an attempt shows it.
+ * Why this role cannot open a replication connection; null if it can. Managed services grant replication by other means
+ * than the role attribute, so only an attempt shows it.
  */
 export async function replicationLoginError({ uri, logins }: Endpoint, database: string): Promise<string | null> {
   const attempts = addressesOf(uriWithDatabase(uri, database)).map(async (address) => {
@@ -126,8 +129,9 @@ export async function withSession<T>(
 }
 
 /**
- * A session with the settings that `role` gets when it logs in, except for timeouts. Its privileges remain those of the migration:
- * use it for commands that switch to the object's owner themselves, such as REFRESH MATERIALIZED VIEW, and qualify every name.
+ * A session with the settings that `role` gets when it logs in, except for timeouts. Its privileges remain those of the
+ * migration: use it for commands that switch to the object's owner themselves, such as REFRESH MATERIALIZED VIEW, and
+ * qualify every name.
  * @param role unquoted.
  */
 export function withApplicationSession<T>(
@@ -159,7 +163,9 @@ export async function firstValue(client: Client, sql: string, values: readonly u
   return row === undefined ? null : (Object.values(row)[0] ?? null);
 }
 
-/** After the cutover the source admits only superusers. A managed service has none, so it gets no reverse replication. */
+/**
+ * After the cutover the source admits only superusers. A managed service has none, so it gets no reverse replication.
+ */
 export async function isSuperuser(endpoint: Endpoint): Promise<boolean> {
   const sql = "select rolsuper::text from pg_catalog.pg_roles where rolname = current_user";
   return (await withSession(endpoint, STATE_DATABASE, (client) => firstValue(client, sql))) === "true";

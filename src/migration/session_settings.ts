@@ -1,14 +1,15 @@
 /**
- * The settings of every connection that a migration opens. The owner of a database or a role can change their defaults with
- * ALTER DATABASE and ALTER ROLE, so whatever the migration depends on is set here.
+ * The settings of every connection that a migration opens. The owner of a database or a role can change their defaults
+ * with ALTER DATABASE and ALTER ROLE, so whatever the migration depends on is set here.
  */
 
 type Settings = Readonly<Record<string, string>>;
 
 /**
  * - `migration`: fixed output formats and an empty search path, so that both clusters print a value in the same way.
- * - `application`: the time zone, search path and formats that the application has. Use it only to evaluate the application's
- *   objects. Any unqualified name, including an operator or a type, may resolve to a user's object in such a session.
+ * - `application`: the time zone, search path and formats that the application has. Use it only to evaluate the
+ *   application's objects. Any unqualified name, including an operator or a type, may resolve to a user's object in
+ *   such a session.
  */
 export type SessionKind = "migration" | "application";
 
@@ -84,14 +85,17 @@ export const CLIENT_BINARY_OPTIONS = asOptions({
   standard_conforming_strings: "on",
 });
 
-/** For the connections that a subscription opens. PostgreSQL sets their output formats. @param major of the publisher. */
+/**
+ * For the connections that a subscription opens. PostgreSQL sets their output formats. @param major of the publisher.
+ */
 export const walsenderSettings = (major: number): Settings => ({ ...noTimeouts(major), ...NO_POLICIES, role: "none" });
 
 export const walsenderOptions = (major: number): string => asOptions(walsenderSettings(major));
 
 /**
- * For apply and table synchronization workers. They evaluate generated columns, constraints and index expressions, so they keep
- * the time zone and the other settings of the database. PostgreSQL empties their search path. @param major of the subscriber.
+ * For apply and table synchronization workers. They evaluate generated columns, constraints and index expressions, so
+ * they keep the time zone and the other settings of the database. PostgreSQL empties their search path.
+ * @param major of the subscriber.
  */
 export const workerSettings = (major: number): Settings => ({
   ...noTimeouts(major),
@@ -109,7 +113,10 @@ const STORED = `
     from pg_catalog.pg_db_role_setting, pg_catalog.pg_options_to_table(setconfig)
    where setdatabase ${IS} 0::pg_catalog.oid or setdatabase ${IS} ${THIS_DATABASE}`;
 
-/** Undoes ALTER DATABASE SET role. The default role of the login itself stays: managed services grant privileges through it. */
+/**
+ * Undoes ALTER DATABASE SET role. The default role of the login itself stays: managed services grant privileges through
+ * it.
+ */
 const LOGIN_ROLE = `
   select pg_catalog.set_config('role', coalesce((
            select value from (${STORED}) as own where name ${IS} 'role' and setrole ${IS} ${roleNamed("session_user")}
@@ -117,9 +124,9 @@ const LOGIN_ROLE = `
     from (${STORED}) as stored where name ${IS} 'role' and setrole ${IS} 0::pg_catalog.oid`;
 
 /**
- * The DDL of a migration must not fire the application's event triggers. On the subscriber they would add rows that the publisher
- * does not have, and on either cluster they would run with the privileges of this session. A role that may not change the
- * setting never writes to a subscriber.
+ * The DDL of a migration must not fire the application's event triggers. On the subscriber they would add rows that the
+ * publisher does not have, and on either cluster they would run with the privileges of this session. A role that may
+ * not change the setting never writes to a subscriber.
  */
 const NO_TRIGGERS = `
   select pg_catalog.set_config('session_replication_role', 'replica', false)
@@ -141,7 +148,10 @@ export const SETTINGS_OF_ROLE = `
        and not name ${IS} any ('{${NEVER_FROM_A_ROLE.join(",")}}'::pg_catalog.text[])
      order by name, setdatabase desc) as chosen`;
 
-/** Keeps statements and their parameters out of the server log, `pg_stat_activity` and `pg_stat_statements`. Needs a superuser. */
+/**
+ * Keeps statements and their parameters out of the server log, `pg_stat_activity` and `pg_stat_statements`. Needs a
+ * superuser.
+ */
 export const UNLOGGED = Object.entries({
   log_statement: "none",
   log_min_error_statement: "panic",

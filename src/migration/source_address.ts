@@ -1,6 +1,7 @@
 /**
- * The operator gives the address of the source once, and the target stores it. Members of `pg_read_all_data` can read every table,
- * so the password is encrypted with a key derived from the password of the target's superuser, which each command has.
+ * The operator gives the address of the source once, and the target stores it. Members of `pg_read_all_data` can read
+ * every table, so the password is encrypted with a key derived from the password of the target's superuser, which each
+ * command has.
  */
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync } from "node:crypto";
 import { type Client, escapeLiteral } from "pg";
@@ -95,7 +96,10 @@ export async function systemIdentifierOf(endpoint: Endpoint): Promise<string> {
   return (await withSession(endpoint, "template1", (client) => firstValue(client, sql))) ?? "";
 }
 
-/** @param state of `endpoint`. @throws MigrationRefused if its migration is not with `other`: two migrations would mix their rows. */
+/**
+ * @param state of `endpoint`.
+ * @throws MigrationRefused if its migration is not with `other`: two migrations would mix their rows.
+ */
 export async function requireSameMigration(
   endpoint: Endpoint,
   state: MigrationState | null,

@@ -1,6 +1,6 @@
 /**
- * Starts or resumes a migration: copies roles and schemas, and creates the subscriptions that copy the rows and replicate changes.
- * It can be repeated at any time, and then applies what has changed.
+ * Starts or resumes a migration: copies roles and schemas, and creates the subscriptions that copy the rows and
+ * replicate changes. It can be repeated at any time, and then applies what has changed.
  */
 
 import { type Client, escapeIdentifier } from "pg";
@@ -72,7 +72,8 @@ export async function planStart(from: Endpoint, to: Endpoint) {
   await requireSameMigration(to, targetState, from);
   await requireSameMigration(from, sourceState, to);
   requireNoCutover(sourceState, targetState);
-  // Slot names differ between targets: an abandoned target that comes back must not consume the changes of the current one.
+  // Slot names differ between targets: an abandoned target that comes back must not consume the changes of the current
+  // one.
   const system = await systemIdentifierOf(to);
   const migrated = (await databasesToMigrate(from)).map(({ name, id }) => ({ name, id: id + system }));
   if (migrated.length === 0)
@@ -257,7 +258,10 @@ async function isSubscribed(to: Endpoint, database: MigratedDatabase): Promise<b
   return exists !== null;
 }
 
-/** Applies the schema changes since the last start, repairs what a worker cannot get past, and verifies that changes arrive. */
+/**
+ * Applies the schema changes since the last start, repairs what a worker cannot get past, and verifies that changes
+ * arrive.
+ */
 async function resume(work: Work, database: MigratedDatabase): Promise<void> {
   const report = (line: string) => work.report(`${database.name}: ${line}`);
   await withSession(work.source, database.name, (from) =>

@@ -1,6 +1,6 @@
 /**
- * The state that a migration stores on each cluster, in a database of its own: whether the cluster accepts writes, and what has to
- * be restored at the end. A command that resumes an interrupted one reads it.
+ * The state that a migration stores on each cluster, in a database of its own: whether the cluster accepts writes, and
+ * what has to be restored at the end. A command that resumes an interrupted one reads it.
  */
 
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
@@ -140,7 +140,9 @@ export async function createState(endpoint: Endpoint, state: "open" | "follows",
   });
 }
 
-/** Records a database with the settings that the migration changes. They are the owner's only while the cluster serves. */
+/**
+ * Records a database with the settings that the migration changes. They are the owner's only while the cluster serves.
+ */
 export async function recordDatabase(client: Client, { name, id }: MigratedDatabase): Promise<void> {
   await client.query(
     `insert into quorate_move.databases values (
@@ -201,7 +203,10 @@ async function inTransaction(client: Client, use: () => Promise<void>): Promise<
 /** Writes WAL, so that the commit has to wait for the quorum. */
 const QUORUM_BARRIER = "select pg_catalog.pg_logical_emit_message(true, 'quorate_move', '')";
 
-/** A commit whose session was ended can be read before a quorum has it. After this call, no failover loses what was read. */
+/**
+ * A commit whose session was ended can be read before a quorum has it. After this call, no failover loses what was
+ * read.
+ */
 export function awaitQuorum(client: Client): Promise<void> {
   return commitDurably(client, QUORUM_BARRIER);
 }

@@ -1,4 +1,7 @@
-/** Corrects a running migration that was started with a password in its subscriptions, or with superuser rights for table owners. */
+/**
+ * Corrects a running migration that was started with a password in its subscriptions, or with superuser rights for
+ * table owners.
+ */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { escapeLiteral } from "pg";

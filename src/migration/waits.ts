@@ -1,4 +1,7 @@
-/** Names what a migration command waits for. It observes both clusters from outside, so it covers every statement and every step. */
+/**
+ * Names what a migration command waits for. It observes both clusters from outside, so it covers every statement and
+ * every step.
+ */
 
 import type { Client } from "pg";
 import { destroyClient } from "../feed/sessions.js";
@@ -10,8 +13,8 @@ import { connectPrimary, type Row, rowsOf } from "./session.js";
 export const VERIFY_LOCK_HOLDER = "quorate_move_verify";
 
 /**
- * The sessions of a command, of its pg_dump and pg_restore, and of the subscriptions on both ends. Only the leading keywords of a
- * statement are shown, since the rest may hold a password. A prepared transaction blocks as pid 0.
+ * The sessions of a command, of its pg_dump and pg_restore, and of the subscriptions on both ends. Only the leading
+ * keywords of a statement are shown, since the rest may hold a password. A prepared transaction blocks as pid 0.
  */
 const WAITS = `
   select a.datname as database, a.backend_type as type, a.wait_event as event, b.pid::text, b.usename as role,
@@ -75,7 +78,10 @@ const CHECK_EVERY_MS = 500;
 const REPEAT_MS = 10_000;
 const MAX_LINES = 5;
 
-/** Reports whenever a command has printed nothing for two seconds: the blocking sessions if there are any, otherwise the step. */
+/**
+ * Reports whenever a command has printed nothing for two seconds: the blocking sessions if there are any, otherwise the
+ * step.
+ */
 export class WaitReporter {
   private readonly endpoints = new Map<Endpoint["kind"], Endpoint>();
   private readonly checking = new Set<Endpoint["kind"]>();

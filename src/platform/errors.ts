@@ -19,7 +19,10 @@ export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Like `explain`, for connection errors: a host with several addresses fails with an AggregateError that has no message. */
+/**
+ * Like `errorMessage`, for connection errors: a host with several addresses fails with an AggregateError that has no
+ * message.
+ */
 export function connectionErrorMessage(error: unknown): string {
   return error instanceof AggregateError ? error.errors.map(connectionErrorMessage).join(", ") : errorMessage(error);
 }

@@ -26,7 +26,10 @@ function readMountinfo(pid: number | "self"): string {
   return readFileSync(`/proc/${pid}/mountinfo`, "utf8");
 }
 
-/** Whether no mount in `theirs` exposes `path`. @param own the mountinfo through which this process accesses `path`. */
+/**
+ * Whether no mount in `theirMountinfo` exposes `path`.
+ * @param ownMountinfo the mountinfo through which this process accesses `path`.
+ */
 export function isMissingFromMounts(theirMountinfo: string, ownMountinfo: string, path: string): boolean {
   const [theirMounts, ownMounts] = [parse(theirMountinfo), parse(ownMountinfo)];
   const ids = new Set(ownMounts.map(({ id }) => id));
@@ -47,7 +50,7 @@ export function isMissingFromMounts(theirMountinfo: string, ownMountinfo: string
   );
 }
 
-/** Returns `path` relative to `folder`, or null if it is outside. */
+/** Returns `path` relative to `directory`, or null if it is outside. */
 function relativeWithin(directory: string, path: string): string | null {
   const relativePath = relative(directory, path);
   return relativePath === ".." || relativePath.startsWith("../") ? null : relativePath;

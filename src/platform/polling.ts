@@ -14,7 +14,8 @@ export function deadlineAfter(ms: number): Deadline {
 }
 
 /**
- * Calls `ask` at once, then `intervalMs` after each call, until it returns a value. The last call ends after the deadline.
+ * Calls `check` at once, then `intervalMs` after each call, until it returns a value. The last call ends after the
+ * deadline.
  * @param signal rejects the wait between two calls.
  * @returns undefined if the deadline passed first.
  */

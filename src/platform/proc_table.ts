@@ -196,8 +196,8 @@ interface CachedDirectory {
 const directoryCache = new Map<string, CachedDirectory>();
 
 /**
- * XFS fails every `stat` with EIO once it has shut down, but the kernel still reports the path of a working directory. The
- * same path in another container is a different directory, and is recognized by being accessible.
+ * XFS fails every `stat` with EIO once it has shut down, but the kernel still reports the path of a working directory.
+ * The same path in another container is a different directory, and is recognized by being accessible.
  */
 function listOnFailedDisk({ path, uid }: CachedDirectory): DataDirProcess[] {
   return pids().flatMap((pid) => {

@@ -6,7 +6,7 @@ export class SerialQueue<T> {
   /** Resolves when all queued items have been processed. */
   idle: Promise<void> = Promise.resolve();
 
-  /** @param carryOut must handle its own errors and never reject. */
+  /** @param handler must handle its own errors and never reject. */
   constructor(handler: (item: T) => Promise<void>) {
     this.handler = handler;
   }

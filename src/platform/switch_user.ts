@@ -5,8 +5,8 @@ import type { OsUser } from "./os_user.js";
 type UserIds = Pick<OsUser, "name" | "uid" | "gid">;
 
 /**
- * Calls `look` with the privileges of this user, then switches back to root. `look` must be synchronous and no other
- * work may be in progress, because credentials apply to all threads of the process.
+ * Calls `action` with the privileges of this user, then switches back to root. `action` must be synchronous and no
+ * other work may be in progress, because credentials apply to all threads of the process.
  */
 export function asUser<T>({ name, uid, gid }: UserIds, action: () => T): T {
   const groups = process.getgroups?.() ?? [];

@@ -67,8 +67,8 @@ export interface ConfiguredDatabases {
 }
 
 /**
- * SHOW DATABASES does not list the fallback, and shows no difference between a database that the fallback created and a line with
- * the same address. Only the configuration has that information.
+ * SHOW DATABASES does not list the fallback, and shows no difference between a database that the fallback created and a
+ * line with the same address. Only the configuration has that information.
  * @param pid of PgBouncer, which resolves relative paths in its working directory.
  * @throws if a file cannot be read.
  */

@@ -25,7 +25,9 @@ export interface ReadName {
  */
 export const migratedLine = ({ host, port }: HostPort): string => `; the databases of ${host}:${port} have moved`;
 
-/** A database line that no client uses. SHOW DATABASES shows whether PgBouncer has read the file up to this last line. */
+/**
+ * A database line that no client uses. SHOW DATABASES shows whether PgBouncer has read the file up to this last line.
+ */
 export const MARKER = "quorate_route";
 
 /** Precedes the copy of a line of `--databases`, for an agent that starts while that file is invalid. */

@@ -197,7 +197,10 @@ export class Pause {
     this.options.drained();
   }
 
-  /** The servers that PgBouncer releases at the end of a transaction. SHOW POOLS has the mode in effect for a database and role. */
+  /**
+   * The servers that PgBouncer releases at the end of a transaction. SHOW POOLS has the mode in effect for a database
+   * and role.
+   */
   private async transactions(): Promise<readonly Row[]> {
     const { console, scope } = this.options;
     const servers = await serversInUse(console, scope);
@@ -245,12 +248,6 @@ export async function resumeLeftovers(console: Console, scope: Scope, paused: Se
   await resumeDatabases(console, paused);
 }
 
-/**
- * PgBouncer caches a failed server login, including one interrupted by PAUSE. Until the next login succeeds, it rejects
- * every client that begins a transaction, and it attempts no login while paused. Under SUSPEND it logs in for the
- * waiting clients and does not read from the others.
- */
-
 /** Well below `suspend_timeout`, after which PgBouncer disconnects clients. */
 export const FIRST_LOGINS_MS = 1_000;
 /** SUSPEND also delays the databases on other servers. */
@@ -267,6 +264,10 @@ async function hasPoolWithoutServers(console: Console, paused: (database: string
 
 /**
  * Call immediately after RESUME, and issue RESUME again afterwards. @param spare sends SUSPEND, which may never return.
+ *
+ * PgBouncer caches a failed server login, including one interrupted by PAUSE. Until the next login succeeds, it rejects
+ * every client that begins a transaction, and it attempts no login while paused. Under SUSPEND it logs in for the
+ * waiting clients and does not read from the others.
  */
 async function awaitFirstLogins(spare: Console, needsLogin: () => Promise<boolean>, withinMs: number): Promise<void> {
   // If PgBouncer rejects SUSPEND, it just keeps running.

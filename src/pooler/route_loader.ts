@@ -14,7 +14,9 @@ import { copiedLines, hostsText, MARKER, markerLine, type ReadName, type Targets
 export class RouteLoader {
   /** The lines of `--databases`; null: that file is invalid. */
   lines: readonly DatabaseLine[] | null = [];
-  /** The lines that PgBouncer has accepted last. A bad line must not keep the other databases from following the leader. */
+  /**
+   * The lines that PgBouncer has accepted last. A bad line must not keep the other databases from following the leader.
+   */
   private accepted: readonly DatabaseLine[];
   private rejected: readonly DatabaseLine[] | null = null;
   /** The last attempt; null: PgBouncer's state is unknown. */

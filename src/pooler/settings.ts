@@ -64,8 +64,8 @@ export function checkSettings(
 }
 
 /**
- * The agent detects a crash some milliseconds late, and a frozen leader after seconds. Clients that begin meanwhile wait only if
- * PgBouncer tests each connection before it assigns it.
+ * The agent detects a crash some milliseconds late, and a frozen leader after seconds. Clients that begin meanwhile
+ * wait only if PgBouncer tests each connection before it assigns it.
  */
 function checkServerCheck(config: ReadonlyMap<string, unknown>): readonly Finding[] {
   const consequence =

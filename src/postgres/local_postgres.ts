@@ -64,7 +64,7 @@ export class LocalPostgres implements PostgresPort {
     Promise.all([this.fencing, this.lifecycle.adopting]).then(execute),
   );
   /**
-   * Turns fencing into a clean stop. The core always fences at shutdown, because it cannot tell how much time is
+   * Turns fencing into a clean stop. The core always fences at shutdown, because it cannot determine how much time is
    * available.
    */
   private cleanly = false;

@@ -1,4 +1,7 @@
-/** The replay lag of each node and the expected failover time, for `status` and metrics: docs/operations/monitoring.md#replication-lag-and-expected-failover-time */
+/**
+ * The replay lag of each node and the expected failover time, for `status` and metrics:
+ * docs/operations/monitoring.md#replication-lag-and-expected-failover-time
+ */
 
 import type { NodeStatus } from "../core/messages/nodes.js";
 import { LSN_ZERO, type Lsn, maxLsn } from "../core/wal/lsn.js";
@@ -35,8 +38,8 @@ export interface FailoverFacts {
 }
 
 /**
- * A failover waits for the failure detection timeout, and until the node that has replayed most has replayed the newest flushed
- * WAL. Null without a candidate, and during an election that waits for no replay.
+ * A failover waits for the failure detection timeout, and until the node that has replayed most has replayed the newest
+ * flushed WAL. Null without a candidate, and during an election that waits for no replay.
  */
 export function failoverEstimateJson({ voters, established, detectMs }: FailoverFacts, rates: ReplayRates) {
   const newest = voters.map(({ flushLsn }) => flushLsn).reduce(maxLsn, LSN_ZERO);

@@ -30,7 +30,7 @@ export function nodeSetsToUnblock({ blocked, rulesets, leader, available }: Requ
 
 /**
  * Returns the maximal sets of followers that the leader can lose without losing its quorum or delaying commits.
- * @param full nodes that are out of disk space; see `tolerableFailures`.
+ * @param diskFull nodes that are out of disk space; see `tolerableFailures`.
  */
 export function spareFollowers(
   rulesets: EffectiveRulesets,
@@ -49,9 +49,9 @@ export function spareFollowers(
 /**
  * Returns the maximal sets of nodes that the cluster can lose and still recover automatically.
  * @param alive the members that vote and have all writes.
- * @param stays true for a node that no other node would replace.
- * @param full nodes that are out of disk space. Their writes can fail at any time, so they do not count toward a quorum
- * and can be lost in addition to any set.
+ * @param isIrreplaceable true for a node that no other node would replace.
+ * @param diskFull nodes that are out of disk space. Their writes can fail at any time, so they do not count toward a
+ * quorum and can be lost in addition to any set.
  */
 export function tolerableFailures(
   rulesets: readonly Ruleset[],

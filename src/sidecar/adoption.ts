@@ -25,7 +25,7 @@ interface Wiring {
   readonly takenOver: () => Promise<void>;
 }
 
-/** @param isUnknown true if the state file has no record of the data directory. */
+/** @param isUnknownData true if the state file has no record of the data directory. */
 export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boolean): Promise<AdoptedPostgres> {
   const { config, node, environment, link, log, behind, takenOver } = wiring;
   const start = buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries });

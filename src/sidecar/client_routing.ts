@@ -9,7 +9,7 @@ import type { State } from "../core/state/state.js";
 import { type Route, routeDuringMigration, routeOf } from "../core/view/route.js";
 import { TERM_NONE } from "../core/wal/position.js";
 
-/** The value that tells the cutover command that it may block writes. */
+/** The value that notifies the cutover command that it may block writes. */
 const HELD = "held";
 
 export class ClientRouting {

@@ -111,7 +111,8 @@ export class Endpoints {
 
   /**
    * Call before PostgreSQL is left running or fenced. Fencing can take longer than the systemd watchdog timeout.
-   * @param again true if this process continues with a new sidecar. systemd would kill a process that reports STOPPING.
+   * @param isReload true if this process continues with a new sidecar. systemd would kill a process that reports
+   * STOPPING.
    */
   async stopping(how: "fence" | "leave", isReload = false): Promise<void> {
     this.watchdog.stop();

@@ -1,6 +1,7 @@
 /**
- * Decides, before a sidecar restart, whether and for how long PostgreSQL may keep running
- * (docs/development/protocol.md#sidecar-restarts).
+ * Prepares the exit of a sidecar. Before a sidecar restart, it decides whether and for how long PostgreSQL may keep
+ * running (docs/development/protocol.md#sidecar-restarts). A leader that shuts down together with PostgreSQL switches
+ * over first, so that no commit has an unknown outcome.
  */
 
 import { randomUUID } from "node:crypto";
@@ -56,8 +57,6 @@ export async function prepareRestart({ loop, clock, watchdog, environment, warn 
   return true;
 }
 
-/** A leader that shuts down together with PostgreSQL switches over first, so that no commit has an unknown outcome. */
-
 /**
  * How long the target may take to receive all WAL. After that, PostgreSQL is fenced and the other nodes hold an
  * election.
@@ -67,8 +66,9 @@ const POLL_INTERVAL_MS = 5;
 /** How long the former primary may take to restart as a standby. After being killed, it has WAL to replay. */
 const STANDBY_START_TIMEOUT_MS = 5_000;
 /**
- * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes are being
- * stopped, as with `docker compose stop`. Polls are counted instead of time, because a stalled process receives no heartbeats.
+ * After this many consecutive polls without a possible successor (about 300 ms), the sidecar stops waiting: all nodes
+ * are being stopped, as with `docker compose stop`. Polls are counted instead of time, because a stalled process
+ * receives no heartbeats.
  */
 const NO_SUCCESSOR_POLLS = 60;
 

@@ -151,8 +151,8 @@ export class StateFile<T> {
 }
 
 /**
- * Syncs all parents on the same file system. Any of them may have been created moments ago, also by another process, and a power
- * failure would then remove the directory together with the first promise.
+ * Syncs all parents on the same file system. Any of them may have been created moments ago, also by another process,
+ * and a power failure would then remove the directory together with the first promise.
  */
 async function syncParents(directory: string): Promise<void> {
   const { dev } = await stat(directory);

@@ -1,3 +1,12 @@
+/**
+ * A state file consists of a header line and a body:
+ *
+ *   QUORATE-STATE <format> <bytes of the body> <sha256 of the format and the body>\n
+ *   {"cluster":"shop","node":"n1","incarnation":"...","system_identifier":"7301..."}\n
+ *   <payload>
+ *
+ * The header is sufficient to verify the body. The file is text so that it can be read in an emergency.
+ */
 import { createHash } from "node:crypto";
 import { lookUp } from "../core/lookup.js";
 import { errorMessage } from "../platform/errors.js";
@@ -11,16 +20,6 @@ export interface StateIdentity {
   /** PostgreSQL's system identifier. Null until this node has data. */
   readonly system_identifier: bigint | null;
 }
-
-/**
- * A state file consists of a header line and a body:
- *
- *   QUORATE-STATE <format> <bytes of the body> <sha256 of the format and the body>\n
- *   {"cluster":"shop","node":"n1","incarnation":"...","system_identifier":"7301..."}\n
- *   <payload>
- *
- * The header is sufficient to verify the body. The file is text so that it can be read in an emergency.
- */
 
 /**
  * An older version must reject a newer format, because it would ignore the additions. Format 2 adds the recent promises

@@ -26,7 +26,7 @@ export class PrivilegedTlsFiles implements TlsFiles {
 
   /**
    * Must be called while this process is root.
-   * @param ofRoot the paths that only root can redirect. The sidecar reads the others itself.
+   * @param rootControlledPaths the paths that only root can redirect. The sidecar reads the others itself.
    */
   constructor(paths: TlsPaths, rootControlledPaths: ReadonlySet<string>) {
     this.paths = paths;

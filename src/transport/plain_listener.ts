@@ -11,7 +11,7 @@ const UNKNOWN = "unknown";
 
 /**
  * Returns an error if the client is limited to queries, and may neither act as a node nor run administrative commands.
- * @param peer the client address reported by grpc-js, as set by `label`.
+ * @param peer the client address reported by grpc-js, as set by `labelWithUserCheck`.
  */
 export function checkPeerLabel(peer = UNKNOWN): string | undefined {
   if (peer === TRUSTED) return undefined;

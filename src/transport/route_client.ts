@@ -23,7 +23,7 @@ export interface RouteClientOptions extends SidecarLocation {
   /** Identifies this agent. */
   readonly pooler: PoolerIdentity;
   readonly onRoute: (route: Route) => void;
-  /** Called when the subscription fails. `news` is null if the same failure has already been reported. */
+  /** Called when the subscription fails. `newFailure` is null if the same failure has already been reported. */
   readonly lost: (newFailure: string | null) => void;
 }
 

@@ -92,7 +92,7 @@ export class Watchers {
     return true;
   }
 
-  /** @param newsFor the only node that needs this status, or null if all do. */
+  /** @param recipient the only node that needs this status, or null if all do. */
   publish(bytes: Buffer, recipient: NodeId | null = null): void {
     this.newest = bytes;
     for (const watcher of this.watchers.values()) {

@@ -16,7 +16,8 @@ export function frame(messageType: string, body: Buffer = Buffer.alloc(0)): Buff
 }
 
 /**
- * Calls back for each complete message, in order. Messages have no type byte until `endStartup` is called after startup.
+ * Calls back for each complete message, in order. Messages have no type byte until `endStartup` is called after
+ * startup.
  */
 export class FrameReader {
   private rest = Buffer.alloc(0);

@@ -41,8 +41,8 @@ export class Retention {
 
   /**
    * Never rejects.
-   * @param grows whether a leader is sending WAL. If not, the leader may be lost, and this WAL may be the only copy of
-   * acknowledged commits.
+   * @param isReceiving whether a leader is sending WAL. If not, the leader may be lost, and this WAL may be the only
+   * copy of acknowledged commits.
    */
   async enforce(wal: WalStore, isReceiving: boolean): Promise<void> {
     const nowMs = performance.now();

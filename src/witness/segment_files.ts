@@ -7,16 +7,15 @@ import type { Term } from "../core/wal/position.js";
 import { syncDirectory } from "../platform/durable_files.js";
 import { parseSegmentName, type Segment, segmentName } from "../postgres/data_directory/segment_name.js";
 
-/**
- * A round trip through Node's thread pool takes as long as a write to a fast disk, and a commit waits for both. A
- * blocking write avoids the round trip, but a stalled disk then makes the whole witness unresponsive.
- */
-
 /** On a slower disk, the thread pool overhead is negligible. */
 const FAST_WRITE_MS = 2;
 /** Larger than the WAL of a few commits. */
 const SMALL_WRITE_BYTES = 2 ** 16;
 
+/**
+ * A round trip through Node's thread pool takes as long as a write to a fast disk, and a commit waits for both. A
+ * blocking write avoids the round trip, but a stalled disk then makes the whole witness unresponsive.
+ */
 export class AdaptiveWriter {
   /** Whether another node renews the leader's lease, so that an unresponsive witness does not affect the leader. */
   mayBlock = false;

@@ -229,8 +229,8 @@ export class WalStore {
     const from = await this.segmentOfRecord(before < last ? before : last);
     if (from <= this.from) return;
     this.startLsn = from;
-    // Remove the files first, because the metadata cannot be written on a full disk. Until it is, `chain` skips missing
-    // segments.
+    // Remove the files first, because the metadata cannot be written on a full disk. Until it is, `contiguousSegments`
+    // skips missing segments.
     const all = await this.files.list();
     await this.files.remove(all.filter((segment) => this.files.startOf(segment) < from));
     await this.updateMetadata({ from: String(from) });

@@ -22,11 +22,10 @@ import {
 } from "./frames.js";
 import type { WalStore } from "./wal_store.js";
 
-/** The server side of SCRAM-SHA-256 for a single role with a known password. RFC 5802, RFC 7677 */
-
 const ITERATIONS = 4096;
 const NONCE_BYTES = 18;
 
+/** The server side of SCRAM-SHA-256 for a single role with a known password. RFC 5802, RFC 7677 */
 class ScramServer {
   private readonly storedKey: Buffer;
   private readonly serverKey: Buffer;
@@ -103,8 +102,8 @@ export class Walsender {
   }
 
   /**
-   * Closes the oldest unauthenticated connection of the address that has the most. To refuse the new one instead would let idle
-   * clients lock a candidate out.
+   * Closes the oldest unauthenticated connection of the address that has the most. To refuse the new one instead would
+   * let idle clients lock a candidate out.
    */
   private evict(): void {
     const waiting = [...this.connections]

@@ -256,8 +256,8 @@ export class Witness implements PostgresPort {
   }
 
   /**
-   * These rulesets are only reported to peers, so an unreadable newer format must not stop the sidecar. `stopReplication`
-   * rejects it.
+   * These rulesets are only reported to peers, so an unreadable newer format must not stop the sidecar.
+   * `stopReplication` rejects it.
    */
   private readRulesets(wal: WalStore): readonly RulesetRecord[] | null {
     if (wal.storedRulesets.text === "") return null;

@@ -134,7 +134,7 @@ export class ContainerCluster {
     }
   }
 
-  /** Waits until there is a leader, all nodes are running, nothing is blocked, and `also` is true. */
+  /** Waits until there is a leader, all nodes are running, nothing is blocked, and `extraCondition` is true. */
   async healthy(extraCondition: (status: Status) => boolean = () => true): Promise<{ readonly leader: string }> {
     return this.until("a healthy cluster", (status) => status.nodes.every(isServing) && extraCondition(status));
   }

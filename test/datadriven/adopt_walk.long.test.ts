@@ -33,7 +33,7 @@ const command = fc.oneof(
   { weight: 2, arbitrary: fc.nat(400).map((k) => `replay ${k}`) },
 );
 
-/** @param second the command that sets up n3, as another standby or as an empty node. */
+/** @param setUpN3 the command that sets up n3, as another standby or as an empty node. */
 function walk(
   setUpN3: string,
   commands: readonly string[],

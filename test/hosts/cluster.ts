@@ -82,7 +82,7 @@ export class HostCluster {
     return this.app;
   }
 
-  /** Writes through PgBouncer while `act` runs. @throws if a client sees an error. */
+  /** Writes through PgBouncer while `operation` runs. @throws if a client sees an error. */
   async expectNoClientErrors(operation: () => Promise<unknown>): Promise<void> {
     const insert = "insert into orders select 1";
     const address = `postgresql://${SHOP}:${SHOP}@127.0.0.1:6432/${SHOP}`;
@@ -134,8 +134,8 @@ export class HostCluster {
   }
 
   /**
-   * Waits until all hosts are running, nothing is blocked, and `also` is true. Ignores removed nodes that are still
-   * configured.
+   * Waits until all hosts are running, nothing is blocked, and `extraCondition` is true. Ignores removed nodes that are
+   * still configured.
    */
   async healthy(what = "a healthy cluster", extraCondition: (status: Status) => boolean = () => true): Promise<Status> {
     return this.until(what, (status) => {

@@ -115,7 +115,7 @@ function findViolation({ old, new: fresh, written }: ModelState): string | null 
   return null;
 }
 
-/** @param enough a violation at which the search stops. @returns all violations found, and the number of states. */
+/** @param stopAt a violation at which the search stops. @returns all violations found, and the number of states. */
 function explore(directions: readonly ClusterName[], rules: Rules, stopAt = "") {
   const reads = { at: "reads", knows: { turn: 0, attempt: "" }, seen: null } as const;
   const first: ModelState = {
@@ -160,7 +160,7 @@ const [DATA_LOSS, SPLIT_BRAIN] = [
   "both clusters accept writes",
 ];
 
-/** @param blind alters the actual state or the command's attempt so that the precondition of the step holds. */
+/** @param bypass alters the actual state or the command's attempt so that the precondition of the step holds. */
 function withFaultyStep(
   name: StepName,
   bypass: (writeBlock: Access, knows: Attempt) => readonly [Access, Attempt],

@@ -108,7 +108,7 @@ describe("a process or node is killed under load", () => {
     await rm(`${pgdata}.damaged`, { recursive: true });
   });
 
-  // Whether PostgreSQL is still running depends on when the fencing watchdog expires. test/pg/cluster_restart covers
+  // Whether PostgreSQL is still running depends on when the fencing watchdog expires. cluster_restart.pg.test.ts covers
   // that with a longer timeout.
   test("follower's sidecar: commits continue, and after a restart it follows the same leader", async ({ expect }) => {
     const cluster = shared();

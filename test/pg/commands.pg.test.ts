@@ -1,4 +1,7 @@
-/** @module-tag gate */
+/**
+ * Runs the smaller commands on a real cluster.
+ * @module-tag gate
+ */
 import { execFile } from "node:child_process";
 import { appendFile, chmod, mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -14,8 +17,6 @@ import { startCluster } from "../../src/testing/index.js";
 import { errorCode } from "../cli/cli_run.js";
 import { testingPostgres } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
-
-/** Runs the smaller commands on a real cluster. */
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 

@@ -1,9 +1,8 @@
 /**
+ * An ordinary role creates an object under a name that Quorate uses. Quorate must not run its code or trust its rows.
  * @module-tag gate
  * @module-tag gate-newest
  */
-/** An ordinary role creates an object under a name that Quorate uses. Quorate must not run its code or trust its rows. */
-
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";

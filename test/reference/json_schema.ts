@@ -1,4 +1,6 @@
-/** docs/reference/quorate.schema.json: the zod schema, widened to every spelling that the configuration reader accepts. */
+/**
+ * docs/reference/quorate.schema.json: the zod schema, widened to every spelling that the configuration reader accepts.
+ */
 import * as z from "zod";
 import { fileSchema, type KeyDefault } from "../../src/config/schema.js";
 import type { ValueForm } from "../../src/config/value_types.js";
@@ -82,7 +84,7 @@ function ruleSchema(): Json {
   };
 }
 
-/** @param own the schema that zod generates for the type. */
+/** @param base the schema that zod generates for the type. */
 function spellingsOf(form: ValueForm, base: Json): readonly Json[] {
   switch (form.kind) {
     case "integer":

@@ -9,7 +9,7 @@ export interface Source {
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Returns the TypeScript files under `folder`, excluding generated code. A missing directory has none. */
+/** Returns the TypeScript files under `dir`, excluding generated code. A missing directory has none. */
 export function sourcesBelow(dir: string): readonly Source[] {
   if (!existsSync(`${ROOT}${dir}`)) return [];
   return readdirSync(`${ROOT}${dir}`, { recursive: true, encoding: "utf8" })

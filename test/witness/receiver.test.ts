@@ -10,7 +10,7 @@ import { tempDir } from "../temp_dir.js";
 
 const CURRENT_USER: OsUser = { name: "tester", uid: 0, gid: 0, drop: false };
 
-/** A fake leader that accepts any login and responds only to the commands in `answers`, keyed by first word. */
+/** A fake leader that accepts any login and responds only to the commands in `responses`, keyed by first word. */
 async function fakeLeader(responses: Readonly<Record<string, Buffer>>) {
   const commands: string[] = [];
   const server = createServer((socket: Socket) => {

@@ -16,7 +16,7 @@ export type Outcome =
   | { readonly kind: "refused"; readonly reason: string }
   | { readonly kind: "failed"; readonly reason: string; readonly logs: string };
 
-/** Runs a world whose parts are valid. @param plain the behavior of the same world without Quorate. */
+/** Runs a world whose parts are valid. @param baseline the behavior of the same world without Quorate. */
 export async function runWorld(parts: readonly Part[], baseline: Behavior): Promise<Outcome> {
   const world = compose(parts);
   const cluster = await WorldCluster.create(world);

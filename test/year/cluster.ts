@@ -185,7 +185,7 @@ export class YearCluster {
     return this.sql(id, ADMINISTRATOR, (client) => runStatements(client, statements));
   }
 
-  /** Like `ask`, on the leader. */
+  /** Like `queryNode`, on the leader. */
   async queryLeader(...statements: readonly string[]): Promise<string | null> {
     const { leader, text } = await this.status();
     if (leader === null) throw new Error(`could not run statements because there is no leader: ${singleLine(text)}`);

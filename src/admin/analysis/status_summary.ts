@@ -4,8 +4,10 @@ import type { StatusJson } from "../../api/schemas.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 
-/** Describes which nodes hold the data. Returns null if the cluster has no witness. */
-/** A witness counts for commits and elections like any member, so it is easily mistaken for a copy of the data. */
+/**
+ * Describes which nodes hold the data; null if the cluster has no witness. A witness counts for commits and elections
+ * like any member, so it is easily mistaken for a copy of the data.
+ */
 export function describeDataCopies(status: StatusJson): string | null {
   // A node that was removed, or has not joined yet, receives no WAL.
   const nodes = status.nodes.filter(({ member, streaming }) => member !== false || streaming === true);

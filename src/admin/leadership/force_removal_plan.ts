@@ -39,7 +39,7 @@ export interface PlanInput {
   readonly observers: readonly NodeId[];
 }
 
-/** @param answers from all configured nodes. At least one node that is not being removed must have responded. */
+/** @param responses from all configured nodes. At least one node that is not being removed must have responded. */
 export function planForceRemoval(
   responses: readonly StatusResponse[],
   { nodes, policy, configured, observers }: PlanInput,

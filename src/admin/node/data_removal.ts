@@ -75,7 +75,7 @@ export type RemovalResult =
  * Removes the data and state while holding the lock that keeps sidecars from starting. `pgdata` is renamed first, so
  * that PostgreSQL never starts on a partial directory. The state is removed last: a sidecar that finds state without
  * data changes nothing, and the command can be repeated.
- * @param stillUnsafe repeats the safety check once all processes of the node have exited.
+ * @param recheckSafety repeats the safety check once all processes of the node have exited.
  */
 export async function removeData(
   { data_dir, witness }: NodeConfig,

@@ -127,7 +127,7 @@ export interface RestartedSidecar {
 /**
  * Waits until the restarted sidecar is back in service and has checked for parameters with a pending restart.
  * @param before the status before the restart.
- * @param isNext whether a status comes from the new sidecar process.
+ * @param isNewProcess whether a status comes from the new sidecar process.
  */
 export async function waitForSidecarRestart(
   config: ClusterConfig,

@@ -39,8 +39,8 @@ export async function requireClientTls(
 }
 
 /**
- * Like `requireClientTls`, but validates `--node` first. If that node does not exist, the request must not go to another
- * one.
+ * Like `requireClientTls`, but validates `--node` first. If that node does not exist, the request must not go to
+ * another one.
  */
 export async function requireClientTlsForNode(
   context: AdminContext,

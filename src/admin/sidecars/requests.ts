@@ -37,7 +37,7 @@ export function refusalJson({ code, reason, missing, nextStep }: AdminRefusal): 
   return { code, reason, missing: [...missing], next_step: nextStep };
 }
 
-/** @param untouched states that the cluster is unchanged. */
+/** @param unchanged states that the cluster is unchanged. */
 export function formatRefusal({ reason, next_step }: Refusal, unchanged = "nothing was changed"): string {
   return `request refused, ${unchanged}: ${reason}. Hint: ${next_step}`;
 }

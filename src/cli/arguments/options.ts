@@ -103,7 +103,7 @@ export const PASSFILE_LINE = "HOST:PORT:*:USER:PASSWORD";
 
 /**
  * Warns if an option value contains a password. The value is still accepted, because scripts rely on it.
- * @param instead advice on where to put the password.
+ * @param hint advice on where to put the password.
  */
 export function warnAboutPassword({ stderr }: CliContext, option: string, value: string, hint: string): void {
   if (redactText(value) === value) return;

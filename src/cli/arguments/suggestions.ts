@@ -45,7 +45,10 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["move stat|move progress|move show", "move status"],
   ["v", "version"],
 ];
-/** Options of other tools that name the new leader (`NEW_LEADER_OPTIONS`) and the current leader (`CURRENT_LEADER_OPTIONS`). */
+/**
+ * Options of other tools that name the new leader (`NEW_LEADER_OPTIONS`) and the current leader
+ * (`CURRENT_LEADER_OPTIONS`).
+ */
 const NEW_LEADER_OPTIONS = new Set(["candidate", "target", "new-leader", "new-primary", "master-candidate"]);
 const CURRENT_LEADER_OPTIONS = new Set(["master", "leader", "primary", "from", "current-leader"]);
 /** Options of other tools, with their equivalents. */

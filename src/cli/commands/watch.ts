@@ -84,7 +84,7 @@ function parseCount(text: string | undefined): number {
   return Number(text);
 }
 
-/** An output format. `again` redraws the last frame after the terminal is resized. */
+/** An output format. `redraw` redraws the last frame after the terminal is resized. */
 interface View {
   begin(): void;
   show(answers: readonly StatusResponse[]): void;

@@ -72,7 +72,7 @@ export class FeedReport {
 
 /**
  * Serves `/metrics`.
- * @param where a port on the loopback interface, or ADDRESS:PORT.
+ * @param address a port on the loopback interface, or ADDRESS:PORT.
  */
 export async function serveMetrics(context: CliContext, report: FeedReport, address: string): Promise<Server> {
   const [, host = "127.0.0.1", port = ""] = /^(?:(.+):)?(\d{1,5})$/.exec(address) ?? [];

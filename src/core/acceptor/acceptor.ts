@@ -361,11 +361,12 @@ function takeOverAdoptedData(ctx: StepContext): void {
   );
 }
 
-// A force-removed node that runs again is notified by the members
-// (docs/development/protocol.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
-// continued without it, and its data may be the only copy of lost commits.
-
-/** @param status A member's status. The removal is in the WAL of every node that has followed a leader since. */
+/**
+ * A force-removed node that runs again is notified by the members
+ * (docs/development/protocol.md#force-removing-lost-nodes). It then stops replication permanently: the cluster has
+ * continued without it, and its data may be the only copy of lost commits.
+ * @param status A member's status. The removal is in the WAL of every node that has followed a leader since.
+ */
 export function handleForceRemoval(ctx: StepContext, status: NodeStatus): void {
   const { durable, self } = ctx;
   if (durable.givenUp === true) return;

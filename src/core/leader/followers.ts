@@ -36,8 +36,8 @@ function activeObservers(ctx: StepContext, { invited }: Leading): readonly NodeI
 }
 
 /**
- * The last result of `memberFollowers` for each list of rulesets in effect. The list keeps its identity until the rulesets
- * change.
+ * The last result of `memberFollowers` for each list of rulesets in effect. The list keeps its identity until the
+ * rulesets change.
  */
 const memberFollowersCache = new WeakMap<
   Leading["effectiveRulesets"],

@@ -322,11 +322,11 @@ export function watchMembers(ctx: StepContext): void {
   updateLeading(ctx, { refusedSinceMs: refusing ? ctx.nowMs : null });
 }
 
-// Rulesets are stored in a table, so a superuser can delete them or load those of another cluster. An election would
-// then find no ruleset, or require the other cluster's nodes. The leader therefore checks its records and rewrites
-// them.
-
 /**
+ * Rulesets are stored in a table, so a superuser can delete them or load those of another cluster. An election would
+ * then find no ruleset, or require the other cluster's nodes. The leader therefore checks its records and rewrites
+ * them.
+ *
  * Checks the records only once the marker is durable: no older ruleset applies then, so the proposal and its marker are
  * all that is needed. Repeating them has no effect on a node that still has both. On a node that lost all records, the
  * proposal is the first one and thus counts as decided. A leader that has been replaced writes only WAL that no quorum

@@ -228,7 +228,9 @@ export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void
   } else if (error !== null && error !== before.error) setFailure(ctx, probe, { ...before, error });
 }
 
-/** Confirms a failure that has outlasted a tolerated stall, and drops the results of a server that is no longer probed. */
+/**
+ * Confirms a failure that has outlasted a tolerated stall, and drops the results of a server that is no longer probed.
+ */
 export function watchProbes(ctx: StepContext): void {
   for (const probe of PROBE_KINDS) {
     const failure = ctx.volatile.progress.probes[probe];

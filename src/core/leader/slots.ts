@@ -74,7 +74,7 @@ export function reconcileSlots(ctx: StepContext): void {
   ctx.operate({ kind: "set_followers", followers }, leading.term);
 }
 
-/** The slots requested by `serve` are in place, and those of other followers are dropped. */
+/** The slots requested by `reconcileSlots` are in place, and those of other followers are dropped. */
 export function onFollowersSet(ctx: StepContext): void {
   const { leading } = ctx.volatile;
   if (leading === null) return;

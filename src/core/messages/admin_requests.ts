@@ -242,8 +242,8 @@ export type ReloadResult =
   { readonly kind: "begun" } | { readonly kind: "refused"; readonly refusal: AdminRefusal };
 
 /**
- * Marks the cause of a term that an operator requested. This is a stored format and must not be reworded: the ruleset history
- * has no other record of who started an election, and every version reads the rows of the others.
+ * Marks the cause of a term that an operator requested. This is a stored format and must not be reworded: the ruleset
+ * history has no other record of who started an election, and every version reads the rows of the others.
  */
 const OPERATOR_MARKER = " by an operator: ";
 

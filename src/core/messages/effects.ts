@@ -53,7 +53,7 @@ export type Reply =
 export interface LogEvent {
   readonly kind: "note";
   readonly level: "debug" | "info" | "warn" | "error";
-  /** The stable event name, such as `elected` or `promise_raised`. */
+  /** The stable event name, such as `elected` or `promised`. */
   readonly mark: string;
   readonly text: string;
   readonly data: Readonly<Record<string, string | number | boolean | null | readonly string[]>>;

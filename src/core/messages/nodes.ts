@@ -317,7 +317,9 @@ export interface NodeStatus extends Findings {
   readonly unreached?: readonly NodeId[];
   /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
   readonly receiverBusy?: boolean;
-  /** A health probe of this node's server fails or hangs, however briefly (docs/development/protocol.md#health-probes). */
+  /**
+   * A health probe of this node's server fails or hangs, however briefly (docs/development/protocol.md#health-probes).
+   */
   readonly cannotConnect?: boolean;
   readonly cannotFlush?: boolean;
   readonly facts: NodeFacts;

@@ -148,7 +148,7 @@ export function stepDownGracefully(ctx: StepContext, code: string, cause: string
 
 /**
  * Starts an automatic switchover if one is possible now, and returns whether it started.
- * @param suits Selects the acceptable successors.
+ * @param isAcceptable Selects the acceptable successors.
  */
 export function startAutomaticSwitchover(
   ctx: StepContext,
@@ -350,14 +350,13 @@ function considerElecting(ctx: StepContext, leaderTransfer: LeaderTransfer): voi
   );
 }
 
-// A leader that is low on disk space switches over before PostgreSQL can no longer write.
-
 /**
  * The successor needs this many times the leader's free space. Nodes with equal disks fill up together, and a
  * switchover would only pass the fault back and forth.
  */
 const FREE_SPACE_FACTOR = 4;
 
+/** A leader that is low on disk space switches over before PostgreSQL can no longer write. */
 export function switchOverIfDiskFull(ctx: StepContext): void {
   const { leading, stopping, startedMs } = ctx.volatile;
   const { room } = ctx.postgres;

@@ -52,7 +52,7 @@ const SETS_MAX = 100;
 const COMBINATIONS_MAX = 1024;
 
 /**
- * Returns the smallest or largest sets of these nodes that satisfy `passes`; empty if none does. The predicate must
+ * Returns the smallest or largest sets of these nodes that satisfy `predicate`; empty if none does. The predicate must
  * treat the nodes of a class identically, and be monotone: true for all supersets when searching for the smallest sets,
  * and for all subsets when searching for the largest. If there are too many classes for an exhaustive search, returns a
  * single minimal or maximal set.
@@ -98,7 +98,7 @@ function findOneExtremalSet(
   return [[...set].sort()];
 }
 
-/** Whether any subset of these nodes satisfies `passes`. Also true if there are too many to try. */
+/** Whether any subset of these nodes satisfies `predicate`. Also true if there are too many to try. */
 export function anySubset(
   classes: readonly (readonly NodeId[])[],
   predicate: (set: readonly NodeId[]) => boolean,

@@ -151,7 +151,7 @@ function others(ids: readonly NodeId[], lost: readonly NodeId[]): ReadonlySet<No
 const TRIED_MAX = 1024;
 
 /**
- * The size of the smallest subset of these nodes that satisfies `passes`; the number of nodes plus one if none does.
+ * The size of the smallest subset of these nodes that satisfies `predicate`; the number of nodes plus one if none does.
  * @param least a known lower bound.
  */
 function smallestSetSize(

@@ -14,7 +14,7 @@ interface Setting {
  * exact. If none is exact, returns the best one encountered. The result always implies the rulesets, but may not be
  * optimal.
  *
- * @param kinds the followers by equivalence class. Together they must satisfy the rulesets.
+ * @param classes the followers by equivalence class. Together they must satisfy the rulesets.
  */
 export function greedySetting(
   rulesets: readonly Ruleset[],

@@ -22,8 +22,8 @@ export interface AckBounds {
 }
 
 /**
- * How many of the nodes in `more` must acknowledge, in addition to the leader and `held`, to satisfy every ruleset.
- * Consistent with `satisfiedAll`.
+ * How many of the nodes in `remaining` must acknowledge, in addition to the leader and `acked`, to satisfy every
+ * ruleset. Consistent with `satisfiedAll`.
  */
 export function requiredAcks(
   rulesets: readonly Ruleset[],
@@ -45,8 +45,8 @@ export function requiredAcks(
 }
 
 /**
- * How many of the nodes in `more` are needed, in addition to `held`, for any one of them to have a quorum under every
- * ruleset.
+ * How many of the nodes in `remaining` are needed, in addition to `acked`, for any one of them to have a quorum under
+ * every ruleset.
  */
 export function requiredAcksForAnyLeader(
   rulesets: readonly Ruleset[],
@@ -56,7 +56,7 @@ export function requiredAcksForAnyLeader(
   return boundsForAnyLeader(remaining, acked, (id, rest, others) => requiredAcks(rulesets, id, rest, others));
 }
 
-/** Computes the bounds for one leader, given that it and the nodes in `held` have acknowledged. */
+/** Computes the bounds for one leader, given that it and the nodes in `acked` have acknowledged. */
 type BoundsForLeader = (leader: NodeId, remaining: readonly NodeId[], acked: readonly NodeId[]) => AckBounds;
 
 function boundsForAnyLeader(

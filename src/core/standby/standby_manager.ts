@@ -234,7 +234,7 @@ function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosit
   return replayLsn !== null || (partialRecord && position.timeline !== term);
 }
 
-/** @param begins The LSN at which the leader's timeline begins. */
+/** @param timelineStart The LSN at which the leader's timeline begins. */
 function connectToLeader(ctx: StepContext, following: Following, timelineStart: Lsn | null): void {
   if (!isServed(ctx, following) || recoverFromUnavailableWal(ctx, following)) return;
   const { leader, term } = following;

@@ -48,8 +48,8 @@ export interface Durable {
   /** A member reported that this node was force-removed, so it no longer participates. Absent in older files. */
   readonly givenUp?: boolean;
   /**
-   * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location. `LOCATION_SUPERSEDED`
-   * means that another instance has become the node. Absent in older files.
+   * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location.
+   * `LOCATION_SUPERSEDED` means that another instance has become the node. Absent in older files.
    */
   readonly place?: string | undefined;
   /** The last known relocation of this node, if any. */
@@ -122,8 +122,8 @@ export function withPromise(promises: readonly PromiseRecord[], added: PromiseRe
 }
 
 /**
- * Whether a node that reports these promises has lost `seen`, whose term must not exceed the last of them. Only recent
- * promises are reported, so a `seen` older than all of them proves nothing.
+ * Whether a node that reports these promises has lost `observed`, whose term must not exceed the last of them. Only
+ * recent promises are reported, so an `observed` older than all of them proves nothing.
  */
 export function hasLostPromise(promises: readonly PromiseRecord[], observed: PromiseRecord): boolean {
   const [oldest] = promises;

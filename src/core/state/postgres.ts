@@ -105,7 +105,7 @@ export interface FinalPosition {
   readonly partialRecord: boolean;
   readonly receivedMore: boolean;
   readonly emptyTimelines: readonly Term[];
-  /** A restart to discard that has already been requested. */
+  /** A restart that discards this trailing WAL has already been requested. */
   readonly restarted: boolean;
 }
 

@@ -22,7 +22,10 @@ export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {
   return WARNING_CODES.includes(code);
 }
 
-/** The problems of a pooler that send its clients to a server other than the leader, now or after the next leader change. */
+/**
+ * The problems of a pooler that send its clients to a server other than the leader, now or after the next leader
+ * change.
+ */
 const MISROUTING: readonly unknown[] = ["database_pinned", "route_not_loaded", "not_included", "no_database_follows"];
 
 export function misroutesClients({ code }: { readonly code?: unknown }): boolean {

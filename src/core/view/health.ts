@@ -1,4 +1,7 @@
-/** Which health probes this node runs, and what their results mean for clients: docs/development/protocol.md#health-probes */
+/**
+ * Which health probes this node runs, and what their results mean for clients:
+ * docs/development/protocol.md#health-probes
+ */
 
 import { lookUp } from "../lookup.js";
 import type { NodeStatus } from "../messages/nodes.js";
@@ -11,9 +14,9 @@ import { isSwitchingOver } from "./leadership.js";
 export const PROBE_KINDS: readonly ProbeKind[] = ["connect", "flush"];
 
 /**
- * The role in which the local server is probed; null if it is not. A primary is probed while it accepts clients. A standby is
- * probed while a probe of its primary fails, so that the leader can tell whether a failover would help, and then until its own
- * probes succeed.
+ * The role in which the local server is probed; null if it is not. A primary is probed while it accepts clients. A
+ * standby is probed while a probe of its primary fails, so that the leader can determine whether a failover would help,
+ * and then until its own probes succeed.
  */
 export function probedAs(state: State): "primary" | "standby" | null {
   const { config, volatile } = state;
@@ -41,8 +44,9 @@ export function reportsFailingProbe({ cannotConnect, cannotFlush }: NodeStatus):
 }
 
 /**
- * Whether the server has answered new connections with an error for longer than a tolerated stall. Clients must then not be sent
- * to this node. A probe that hangs is not enough: a proxy would end sessions that may still work, with no other primary to go to.
+ * Whether the server has answered new connections with an error for longer than a tolerated stall. Clients must then
+ * not be sent to this node. A probe that hangs is not enough: a proxy would end sessions that may still work, with no
+ * other primary to go to.
  */
 export function refusesConnections({ volatile }: Pick<State, "volatile">): boolean {
   const { connect } = volatile.progress.probes;

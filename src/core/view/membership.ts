@@ -92,7 +92,7 @@ function isRoot(state: State, id: NodeId): boolean {
   return effectiveRulesetsOf(state.volatile.postgres.rulesets) === undefined && isConfigured(state, id);
 }
 
-/** @param isBelieved selects the nodes that are trusted although they are in no ruleset. */
+/** @param isTrusted selects the nodes that are trusted although they are in no ruleset. */
 function trustedRulesets(
   { volatile: { postgres } }: State,
   reporting: readonly [NodeId, PeerWithStatus][],

@@ -1,4 +1,7 @@
-/** Whether this node runs on a copy of its `data_dir`, and which members have not yet recorded the relocation. */
+/**
+ * Whether this node runs on a copy of its `data_dir`, which members have not yet recorded the relocation, and which
+ * instance is the node afterwards (docs/development/protocol.md#copied-nodes).
+ */
 
 import { lookUp } from "../lookup.js";
 import type { Relocation } from "../messages/nodes.js";
@@ -70,8 +73,6 @@ function hasRecordedRelocation(state: State, id: NodeId): boolean {
     )
   );
 }
-
-// Which instance is the node after a relocation of its `data_dir` (docs/development/protocol.md#copied-nodes).
 
 /**
  * Two instances that relocated independently have the same number. The location breaks the tie, so that all nodes

@@ -3,7 +3,10 @@ import { type Client, escapeLiteral } from "pg";
 import { USER_TABLES_SQL } from "../replication/publication.js";
 import { type Row, rowsOf } from "../session.js";
 
-/** Lost transactions have used values too, which other systems may have stored. A small sequence skips 1 % of its remaining values. */
+/**
+ * Lost transactions have used values too, which other systems may have stored. A small sequence skips 1 % of its
+ * remaining values.
+ */
 const SKIPPED_VALUES = 100_000n;
 
 const SEQUENCES = `
@@ -49,7 +52,9 @@ export async function advanceSequences(client: Client): Promise<void> {
   }
 }
 
-/** Planning the query evaluates the owner's functions in index predicates, so it runs as the owner and is rolled back. */
+/**
+ * Planning the query evaluates the owner's functions in index predicates, so it runs as the owner and is rolled back.
+ */
 async function lastUsed(client: Client, { increment, min, max }: Row, use: Row): Promise<bigint | null> {
   const { table, column, owner, forced } = use;
   const range = [min, max].map((bound) => `${escapeLiteral(bound ?? "")}::bigint`).join(" and ");

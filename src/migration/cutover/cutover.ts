@@ -1,6 +1,7 @@
 /**
- * The cutover: the serving cluster blocks writes, its last changes arrive, and the other cluster starts to accept writes. A rollback
- * is the same procedure with the clusters exchanged. docs/operations/major-upgrade.md#how-the-cutover-works
+ * The cutover: the serving cluster blocks writes, its last changes arrive, and the other cluster starts to accept
+ * writes. A rollback is the same procedure with the clusters exchanged.
+ * docs/operations/major-upgrade.md#how-the-cutover-works
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -90,7 +91,8 @@ async function resumeCutover(
     );
   request.report(`finishing an interrupted cutover to ${request.to.name}`);
   await withSession(request.from, STATE_DATABASE, awaitQuorum);
-  // Clients are waiting, so the cluster opens even without the slots. The result then reports that no rollback is possible.
+  // Clients are waiting, so the cluster opens even without the slots. The result then reports that no rollback is
+  // possible.
   await withTimeLimit(recreateLostSlots(request.to, from.databases), OPEN_LIMIT_MS, "no slot was created").catch(
     (error: unknown) => request.report(`could not prepare reverse replication: ${connectionErrorMessage(error)}`),
   );
@@ -103,7 +105,10 @@ async function resumeCutover(
   return { pausedMs: null, noWayBack: await afterOpening(request, from.databases, from.access.turn) };
 }
 
-/** Applications write to the other cluster by now, so no failure here fails the cutover. @returns why no rollback is possible. */
+/**
+ * Applications write to the other cluster by now, so no failure here fails the cutover.
+ * @returns why no rollback is possible.
+ */
 async function afterOpening(request: CutoverRequest, databases: readonly MigratedDatabase[], turn: number) {
   const { to, report } = request;
   const noRollback = await startReverseReplication(request, databases, turn);
@@ -223,7 +228,9 @@ async function retryUntilReachable<T>(work: () => Promise<T>, onFirstFailure: ()
   }
 }
 
-/** Returns if the cutover was decided despite the error. @throws the error, with the resulting state of the migration. */
+/**
+ * Returns if the cutover was decided despite the error. @throws the error, with the resulting state of the migration.
+ */
 async function cancelUnlessDecided(prepared: PreparedCutover, error: unknown): Promise<void> {
   const { from, state, pairs, sessions, attempt, report } = prepared;
   const cancel = () =>

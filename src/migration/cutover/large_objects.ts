@@ -45,7 +45,10 @@ async function positionOf(client: Client): Promise<LargeObjectPosition> {
   return { xmin: row?.xmin ?? "", counters: row?.counters ?? null };
 }
 
-/** Every write, including lo_truncate, leaves a new row version. A frozen row keeps its xmin, whose age may have wrapped around. */
+/**
+ * Every write, including lo_truncate, leaves a new row version. A frozen row keeps its xmin, whose age may have wrapped
+ * around.
+ */
 const writtenSince = (column: string, catalog: string) =>
   `select ${column} as oid from pg_catalog.${catalog} where pg_catalog.age(xmin) between 0 and pg_catalog.age($1::xid)`;
 const CHANGED_METADATA = writtenSince("oid", "pg_largeobject_metadata");
@@ -56,7 +59,10 @@ async function oidsOf(client: Client, query: string, values: readonly unknown[] 
   return list?.split(" ") ?? [];
 }
 
-/** Only a superuser may read pg_largeobject. Other roles learn from the counters whether any content has changed, but not which. */
+/**
+ * Only a superuser may read pg_largeobject. Other roles learn from the counters whether any content has changed, but
+ * not which.
+ */
 async function changedSince(client: Client, since: LargeObjectPosition, now: LargeObjectPosition) {
   const readable = "select pg_catalog.has_table_privilege('pg_catalog.pg_largeobject', 'select')::text";
   if ((await firstValue(client, readable)) === "true") return oidsOf(client, CHANGED, [since.xmin]);
@@ -66,7 +72,8 @@ async function changedSince(client: Client, since: LargeObjectPosition, now: Lar
 
 /**
  * Gives `to` the large objects of `from`, with their owners and privileges.
- * @param since the result of an earlier call; null: compare all objects. The result is exact once no session writes to `from`.
+ * @param since the result of an earlier call; null: compare all objects. The result is exact once no session writes to
+ * `from`.
  */
 export async function copyLargeObjects(
   { from, to }: { readonly from: Client; readonly to: Client },

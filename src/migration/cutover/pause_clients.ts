@@ -1,6 +1,7 @@
 /**
- * Clients behind `quorate pooler` wait during a cutover and see no error. The command reaches a cluster only by SQL, so it stores a
- * pause request there. The leader's sidecar reads the request, pauses its poolers and stores their progress.
+ * Clients behind `quorate pooler` wait during a cutover and see no error. The command reaches a cluster only by SQL, so
+ * it stores a pause request there. The leader's sidecar reads the request, pauses its poolers and stores their
+ * progress.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
@@ -28,8 +29,8 @@ interface Pause extends Pick<CutoverRequest, "from" | "deadlineMs" | "force"> {
 }
 
 /**
- * @throws MigrationRefused if a transaction behind a pooler runs for longer than half of the deadline; all clients are then resumed.
- * With `force`, the write block ends that transaction instead.
+ * @throws MigrationRefused if a transaction behind a pooler runs for longer than half of the deadline; all clients are
+ * then resumed. With `force`, the write block ends that transaction instead.
  */
 export async function pauseClients({ from, state, attempt, deadlineMs, force }: Pause): Promise<void> {
   const forMs = 2 * deadlineMs + EXPIRY_MS;

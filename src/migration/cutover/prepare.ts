@@ -1,4 +1,7 @@
-/** The checks and the slow work of a cutover. Applications keep writing meanwhile, and a failure here changes nothing for them. */
+/**
+ * The checks and the slow work of a cutover. Applications keep writing meanwhile, and a failure here changes nothing
+ * for them.
+ */
 
 import { randomUUID } from "node:crypto";
 import type { Client } from "pg";

@@ -1,6 +1,7 @@
 /**
- * Opens the target when the source is lost for good. Nothing can fence the source or confirm that its last changes arrived, so this
- * is the one operation that can lose acknowledged rows. docs/operations/major-upgrade.md#if-the-source-is-lost
+ * Opens the target when the source is lost for good. Nothing can fence the source or confirm that its last changes
+ * arrived, so this is the one operation that can lose acknowledged rows.
+ * docs/operations/major-upgrade.md#if-the-source-is-lost
  */
 import { type Client, DatabaseError } from "pg";
 import { addressesOf, destroyClient, hostPortOf, openSession, uriWithDatabase } from "../../feed/sessions.js";
@@ -89,7 +90,10 @@ async function requireSourceDown(source: Endpoint, target: Endpoint, { databases
     );
 }
 
-/** A failed login or TLS handshake shows that a server is running. `pg` gives no code to a timeout or a closed connection. */
+/**
+ * A failed login or TLS handshake shows that a server is running. `pg` gives no code to a timeout or a closed
+ * connection.
+ */
 function isUnreachable(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(isUnreachable);
   if (!(error instanceof Error) || error instanceof DatabaseError) return false;
@@ -141,7 +145,9 @@ async function assess(
   return losses;
 }
 
-/** The commit record of an applied transaction ends at the origin's local LSN, and has the commit time on the source. */
+/**
+ * The commit record of an applied transaction ends at the origin's local LSN, and has the commit time on the source.
+ */
 const COMMIT_TIME = `
   select to_char(substring(description from 'origin: node ' || $1 || ', lsn \\S+, at ([^;]+)')::timestamptz, 'YYYY-MM-DD"T"HH24:MI:SS"Z"')
     from quorate_move.pg_get_wal_records_info($2::pg_lsn - 8192, $2::pg_lsn)

@@ -9,9 +9,9 @@ import { firstValue, rowsOf } from "../session.js";
 const POLL_INTERVAL_MS = 3;
 
 /**
- * A walsender that is connected to a database also runs SQL, so only those that stream the given slots are spared. An autovacuum
- * worker has no user and changes no row. Superusers can always connect to the database `postgres`; sessions that started there
- * after the block are read-only.
+ * A walsender that is connected to a database also runs SQL, so only those that stream the given slots are spared. An
+ * autovacuum worker has no user and changes no row. Superusers can always connect to the database `postgres`; sessions
+ * that started there after the block are read-only.
  */
 const WRITERS = `
   select pid::text, usename, application_name
@@ -20,7 +20,10 @@ const WRITERS = `
      and not exists (select from pg_catalog.pg_replication_slots where active_pid = a.pid and slot_name = any($4))
      and (datname = 'postgres' and backend_start > $3) is not true`;
 
-/** A starting session may have passed the connection check before the block. It holds this lock until pg_stat_activity shows it. */
+/**
+ * A starting session may have passed the connection check before the block. It holds this lock until pg_stat_activity
+ * shows it.
+ */
 const STARTING = `
   select count(*)::text from pg_catalog.pg_locks
    where locktype = 'object' and classid = 'pg_catalog.pg_database'::pg_catalog.regclass and pid <> all($2::int[])

@@ -1,4 +1,6 @@
-/** A frozen or unplugged host neither answers nor closes its connections, so each step of a cutover has a time limit. */
+/**
+ * A frozen or unplugged host neither answers nor closes its connections, so each step of a cutover has a time limit.
+ */
 import { withTimeout } from "../../platform/polling.js";
 import { MigrationRefused } from "../error.js";
 

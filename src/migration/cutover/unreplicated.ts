@@ -1,4 +1,7 @@
-/** What logical replication does not carry: sequences, the rows of materialized views, and statistics. See also large_objects.ts. */
+/**
+ * What logical replication does not carry: sequences, the rows of materialized views, and statistics. See also
+ * large_objects.ts.
+ */
 
 import type { Client } from "pg";
 import { connectionErrorMessage } from "../../platform/errors.js";
@@ -32,8 +35,8 @@ const REPLACED = `
    where ev_class = 'pg_temp.sequences'::regclass and c.oid <> ev_class and relkind <> 'S'`;
 
 /**
- * An owner could give the name of a sequence to a view meanwhile, whose query would run as this superuser. A temporary view resolves
- * each name once and runs nothing, so the relations can be checked before they are read.
+ * An owner could give the name of a sequence to a view meanwhile, whose query would run as this superuser. A temporary
+ * view resolves each name once and runs nothing, so the relations can be checked before they are read.
  */
 export async function nextValues(client: Client, sequences: readonly Row[]): Promise<readonly string[]> {
   const each = sequences.map(({ name }) => `(select last_value from ${name})`).join(", ");
@@ -91,8 +94,9 @@ export async function materializedViews(client: Client, which: "populated" | "al
 }
 
 /**
- * Uses the settings that the view's owner has in that database, since the result may depend on the time zone or the search path.
- * PostgreSQL runs the query as the owner, in a security-restricted operation. A view that does not exist is skipped.
+ * Uses the settings that the view's owner has in that database, since the result may depend on the time zone or the
+ * search path. PostgreSQL runs the query as the owner, in a security-restricted operation. A view that does not exist
+ * is skipped.
  * @param client a session of the migration in that database.
  */
 export async function refreshMaterializedView(endpoint: Endpoint, client: Client, name: string): Promise<void> {
@@ -111,7 +115,10 @@ export async function refreshMaterializedView(endpoint: Endpoint, client: Client
   );
 }
 
-/** The tables were copied with the replica identities that the migration set, so the target has to restore them at the end too. */
+/**
+ * The tables were copied with the replica identities that the migration set, so the target has to restore them at the
+ * end too.
+ */
 export async function copyReplicaIdentities(
   state: Pick<Pair, "from" | "to">,
   { database, from, to }: Omit<Pair, "schemaVersion">,

@@ -1,6 +1,6 @@
 /**
- * Runs the steps of write_block_rules.ts in PostgreSQL. Each is one statement: a command that lost its network in the middle of a
- * transaction would keep the row locked, and no session could lift the write block.
+ * Runs the steps of write_block_rules.ts in PostgreSQL. Each is one statement: a command that lost its network in the
+ * middle of a transaction would keep the row locked, and no session could lift the write block.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,7 +24,10 @@ const RECORDED_SETTINGS = `${RECORDED_LIMIT}
   else ${alter("set default_transaction_read_only = %L", "recorded.read_only")} end if;`;
 const ALLOW = alter("allow_connections true");
 
-/** Sidecars need the database `postgres` and would allow connections again. So it is made read-only and limited to superusers instead. */
+/**
+ * Sidecars need the database `postgres` and would allow connections again. So it is made read-only and limited to
+ * superusers instead.
+ */
 const unlessPostgres = (others: string, postgres: string) =>
   `if recorded.name = 'postgres' then ${postgres} else ${others} end if;`;
 
@@ -34,7 +37,8 @@ function settingsOf(name: StepName, turn: number): string {
   if (name === "unblock") return unlessPostgres(ALLOW, RECORDED_SETTINGS);
   if (name === "enter") return RECORDED_SETTINGS;
   if (name === "end") return "null;";
-  // The target comes first in the applications' connection string. libpq skips a read-only host, but stops at one that rejects it.
+  // The target comes first in the applications' connection string. libpq skips a read-only host, but stops at one that
+  // rejects it.
   const isSource = turn % 2 === 0;
   return ALLOW + READ_ONLY + (isSource ? SUPERUSERS_ONLY : RECORDED_LIMIT);
 }
@@ -62,15 +66,18 @@ function succeeds(work: Promise<unknown>): Promise<boolean> {
   );
 }
 
-/** Runs a step and changes the databases' settings accordingly. False: its precondition failed, and nothing was changed. */
+/**
+ * Runs a step and changes the databases' settings accordingly. False: its precondition failed, and nothing was changed.
+ */
 export function runStep(client: Client, name: StepName, expected: Attempt): Promise<boolean> {
   return succeeds(commitDurably(client, block(body(name, expected))));
 }
 
 /**
- * The statement that blocks writes sleeps inside PostgreSQL, and then lifts the block unless the cutover was decided. That also
- * happens if this process dies or loses its network.
- * @param guard a session that cannot be used afterwards. @returns once writes are blocked; false: the precondition failed.
+ * The statement that blocks writes sleeps inside PostgreSQL, and then lifts the block unless the cutover was decided.
+ * That also happens if this process dies or loses its network.
+ * @param guard a session that cannot be used afterwards.
+ * @returns once writes are blocked; false: the precondition failed.
  */
 export async function blockWritesFor(guard: Client, state: Client, expected: Attempt, forMs: number): Promise<boolean> {
   // Otherwise PostgreSQL cancels the statement when the client disconnects.

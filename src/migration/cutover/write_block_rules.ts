@@ -1,7 +1,7 @@
 /**
- * The state machine that keeps source and target from both accepting writes. Each cluster stores its own state in one row. A step
- * is one conditional update of that row, so only one of two concurrent commands succeeds. The names of the states are stored.
- * docs/operations/major-upgrade.md#how-the-cutover-works
+ * The state machine that keeps source and target from both accepting writes. Each cluster stores its own state in one
+ * row. A step is one conditional update of that row, so only one of two concurrent commands succeeds. The names of the
+ * states are stored. docs/operations/major-upgrade.md#how-the-cutover-works
  */
 
 export type AccessState = "open" | "shut" | "follows" | "ended";
@@ -63,8 +63,8 @@ export function stepSql(name: StepName, turn: string, attempt: string): string {
 }
 
 /**
- * The turn at which the other cluster may enter once this one has left. That cluster's own turn proves nothing: two cutovers may
- * have happened between reading one state and reading the other.
+ * The turn at which the other cluster may enter once this one has left. That cluster's own turn proves nothing: two
+ * cutovers may have happened between reading one state and reading the other.
  */
 export function turnToEnter(left: Access): number {
   return left.turn - 1;

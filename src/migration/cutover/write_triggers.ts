@@ -1,9 +1,10 @@
 /**
- * `default_transaction_read_only` is only a default: BEGIN READ WRITE overrides it. So the cluster that does not serve also has a
- * statement trigger on each table, and an event trigger, which reject writes. Apply workers run as `replica` and fire neither.
+ * `default_transaction_read_only` is only a default: BEGIN READ WRITE overrides it. So the cluster that does not serve
+ * also has a statement trigger on each table, and an event trigger, which reject writes. Apply workers run as `replica`
+ * and fire neither.
  *
- * The triggers reject only while the database has the setting below. It is in a shared catalog, so one commit in the state database
- * switches all of them on or off. They are created before the write pause and dropped after it.
+ * The triggers reject only while the database has the setting below. It is in a shared catalog, so one commit in the
+ * state database switches all of them on or off. They are created before the write pause and dropped after it.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -45,7 +46,9 @@ const EVENT_TRIGGER = `
 const TRIGGERS = `
   select tgrelid, tgenabled from pg_catalog.pg_trigger
    where tgname = '${WRITE_TRIGGER}' and tgfoid = pg_catalog.to_regproc('quorate_move.reject_write')`;
-/** A statement trigger fires only for the table that the statement names, so partitions and their parents each need one. */
+/**
+ * A statement trigger fires only for the table that the statement names, so partitions and their parents each need one.
+ */
 const UNPROTECTED = `
   select name from (${USER_TABLES_SQL}) as t
    where relkind in ('r', 'p') and oid not in (select tgrelid from (${TRIGGERS}) as g where tgenabled = 'O')`;
@@ -78,7 +81,10 @@ export async function createWriteTriggers(client: Client, options: LockRetryOpti
   return forEachTable(client, UNPROTECTED, create, options);
 }
 
-/** For a database of the target before the cutover. The triggers take effect at once. A later call retries locked tables. */
+/**
+ * For a database of the target before the cutover. The triggers take effect at once. A later call retries locked
+ * tables.
+ */
 export async function blockWrites(client: Client, report: LockRetryOptions["report"]): Promise<void> {
   await client.query(`alter database ${escapeIdentifier(client.database ?? "")} ${SET_READ_ONLY}`);
   await createWriteTriggers(client, { retryMs: 0, report });
@@ -101,7 +107,9 @@ export async function dropWriteTriggersAfterCutover(client: Client, report: Lock
     report(`${client.database}: locked tables keep an inactive trigger until quorate move end: ${locked.join(", ")}`);
 }
 
-/** One transaction for each table, so no lock is held while another is awaited, or while a commit waits for a standby. */
+/**
+ * One transaction for each table, so no lock is held while another is awaited, or while a commit waits for a standby.
+ */
 async function forEachTable(
   client: Client,
   pending: string,

@@ -1,4 +1,6 @@
-/** Reports what would stop a migration or its cutover, and what would not be migrated. It changes nothing on the source. */
+/**
+ * Reports what would stop a migration or its cutover, and what would not be migrated. It changes nothing on the source.
+ */
 import type { CheckRequest, CheckResult, Endpoint, Finding } from "../api.js";
 import { databasesToMigrate } from "../replication/publication.js";
 import { objectsNotCopied, settingsNotCopied } from "../schema/postgres_database.js";

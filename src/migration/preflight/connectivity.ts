@@ -19,7 +19,8 @@ export async function connectivityProblems(
   database: string,
 ): Promise<readonly Problem[]> {
   const problems: Problem[] = [];
-  // The source's pg_hba.conf need not admit quorate_move: the target can also subscribe as the role that runs the command.
+  // The source's pg_hba.conf need not admit quorate_move: the target can also subscribe as the role that runs the
+  // command.
   const forward = await connectionError(target, source, database, NO_ANSWER);
   if (forward !== null)
     problems.push({

@@ -1,4 +1,7 @@
-/** Whether the target has the disk space for the databases, and whether the source retains its WAL until they are copied. */
+/**
+ * Whether the target has the disk space for the databases, and whether the source retains its WAL until they are
+ * copied.
+ */
 import { formatMegabytes, MB } from "../../platform/format.js";
 import type { CheckRequest, Endpoint, Finding } from "../api.js";
 import { firstValue, withSession } from "../session.js";

@@ -14,7 +14,7 @@ interface Scope {
   readonly accepted?: readonly string[] | undefined;
 }
 
-/** Reads only the catalogs. @param wanted skips the queries whose result the caller would not use. */
+/** Reads only the catalogs. @param filter skips the queries whose result the caller would not use. */
 export async function findProblems(
   { source, target, databases }: Scope,
   filter: (check: Pick<Problem, "kind" | "blocks">) => boolean = () => true,

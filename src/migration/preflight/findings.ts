@@ -16,9 +16,9 @@ const BY_ALL_COLUMNS = `
   select name, oid from (${USER_TABLES_SQL}) as t
    where relreplident = 'f' and not exists (select from pg_catalog.pg_index where indrelid = t.oid and indisprimary)`;
 /**
- * A row without a key is found by comparing all its columns. An array, a domain or a composite type has the equality of its parts.
- * Any other type needs a default B-tree or hash operator class, of its own or by a binary cast. The catalogs decide: to plan a query
- * would evaluate the owner's index predicates and domain constraints.
+ * A row without a key is found by comparing all its columns. An array, a domain or a composite type has the equality of
+ * its parts. Any other type needs a default B-tree or hash operator class, of its own or by a binary cast. The catalogs
+ * decide: to plan a query would evaluate the owner's index predicates and domain constraints.
  */
 const INCOMPARABLE = `
   with recursive part(name, attname, declared, type) as (

@@ -1,4 +1,7 @@
-/** What would keep the subscriptions from running with the least privileges. docs/security/threat-model.md#online-migration */
+/**
+ * What would keep the subscriptions from running with the least privileges.
+ * docs/security/threat-model.md#online-migration
+ */
 import type { Endpoint } from "../api.js";
 import { APPLY_ROLE, REPLICATION_ROLE, roleNameTaken, roleStatus } from "../replication/migration_roles.js";
 import { USER_TABLES_SQL } from "../replication/publication.js";

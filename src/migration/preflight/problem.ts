@@ -4,8 +4,8 @@ import { MigrationRefused } from "../error.js";
 
 export interface Problem extends Finding {
   /**
-   * When a stop is enforced. `copy`: before the first copy of a database; afterwards it is a note. `cutover`: it may remain until
-   * then. `always`, the default: at both.
+   * When a stop is enforced. `copy`: before the first copy of a database; afterwards it is a note. `cutover`: it may
+   * remain until then. `always`, the default: at both.
    */
   readonly blocks?: "copy" | "cutover" | "always";
   /** The operator may know that it is harmless, and override it with `--accept`. */

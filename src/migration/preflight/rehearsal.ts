@@ -1,4 +1,6 @@
-/** Runs the checks of `quorate move start` and `quorate move switch` themselves, and reports their refusals as findings. */
+/**
+ * Runs the checks of `quorate move start` and `quorate move switch` themselves, and reports their refusals as findings.
+ */
 import type { Client } from "pg";
 import type { CheckRequest, Endpoint } from "../api.js";
 import { requireAllDatabases, requireSameSchema } from "../cutover/completeness.js";
@@ -21,7 +23,8 @@ export async function rehearseStart({ source, target }: Request): Promise<readon
 }
 
 /**
- * It takes no lock, blocks no write and creates no slot. Its only effect is to refresh the materialized views on the target.
+ * It takes no lock, blocks no write and creates no slot. Its only effect is to refresh the materialized views on the
+ * target.
  * @param state of the target, which subscribes to the source.
  */
 export async function rehearseCutover(request: Request, state: MigrationState): Promise<readonly Problem[]> {

@@ -122,7 +122,9 @@ async function replicationLogin(source: Endpoint): Promise<readonly Problem[]> {
   return [{ ...stop("no_replication_login", `could not open a replication connection: ${error}`, next), ...CAPACITY }];
 }
 
-/** A Quorate leader sends a subscriber only what its quorum has, and from PostgreSQL 17 on its followers keep the slots. */
+/**
+ * A Quorate leader sends a subscriber only what its quorum has, and from PostgreSQL 17 on its followers keep the slots.
+ */
 async function standbysOf(source: Endpoint): Promise<readonly Problem[]> {
   const standbys = Number(await withSession(source, "template1", (client) => firstValue(client, STANDBYS)));
   if (standbys === 0) return [];

@@ -30,7 +30,10 @@ export async function catchesUp(work: CatchUp, scope: Scope): Promise<boolean> {
   return (await awaitCatchUp(work, scope)) === null;
 }
 
-/** Verifies that a change arrives and that no initial copy keeps failing. It does not wait for copies that make progress. */
+/**
+ * Verifies that a change arrives and that no initial copy keeps failing. It does not wait for copies that make
+ * progress.
+ */
 export async function replicationFailure(work: CatchUp): Promise<WorkerFailure | null> {
   return (await awaitCatchUp(work, "changes")) ?? awaitRecovery(work);
 }

@@ -1,7 +1,7 @@
 /**
- * A subscription confirms rows before a quorum of its own cluster has them. If another node then becomes leader, these rows are
- * missing for good, without any error. The subscribing cluster must therefore keep one leader. For the publishing cluster, see
- * publisher_failover.ts.
+ * A subscription confirms rows before a quorum of its own cluster has them. If another node then becomes leader, these
+ * rows are missing for good, without any error. The subscribing cluster must therefore keep one leader. For the
+ * publishing cluster, see publisher_failover.ts.
  */
 import type { Endpoint } from "../api.js";
 import type { Access } from "../cutover/write_block_rules.js";
@@ -57,7 +57,10 @@ export async function recordLeader(endpoint: Endpoint, leader: string): Promise<
   await withSession(endpoint, STATE_DATABASE, (client) => client.query(sql, [leader]));
 }
 
-/** Target nodes that this migration has made ineligible as leader. An administrator may have put others into maintenance. */
+/**
+ * Target nodes that this migration has made ineligible as leader. An administrator may have put others into
+ * maintenance.
+ */
 export async function excludedNodes(endpoint: Endpoint): Promise<readonly string[]> {
   if ((await readState(endpoint)) === null) return [];
   const rows = await withSession(endpoint, STATE_DATABASE, (client) =>

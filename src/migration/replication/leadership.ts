@@ -13,8 +13,8 @@ export interface Leadership {
 const TIMELINE = "select pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8)";
 
 /**
- * Any role with the CREATE privilege can take these names, and a view would run its code in this session. No row: the table is
- * not the sidecar's. Otherwise the value shows whether this role may read it.
+ * Any role with the CREATE privilege can take these names, and a view would run its code in this session. No row: the
+ * table is not the sidecar's. Otherwise the value shows whether this role may read it.
  */
 const SIDECAR_TABLE = `
   select (pg_catalog.has_schema_privilege(n.oid, 'usage') and pg_catalog.has_table_privilege(c.oid, 'select'))::text
@@ -48,8 +48,8 @@ export function leadershipOf(endpoint: Endpoint, termTime: string | null = null)
 }
 
 /**
- * Whether a sidecar started the new timeline. A server that was restored from a backup of a Quorate cluster has its tables too, but
- * gains no term when it is promoted.
+ * Whether a sidecar started the new timeline. A server that was restored from a backup of a Quorate cluster has its
+ * tables too, but gains no term when it is promoted.
  */
 export function promotedByQuorate(before: Leadership, now: Leadership): boolean {
   return before.term !== null && now.term !== null && now.term > before.term;

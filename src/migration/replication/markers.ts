@@ -1,4 +1,7 @@
-/** A marker is a row that is committed on the publisher. Once it is visible on the subscriber, all earlier commits have arrived. */
+/**
+ * A marker is a row that is committed on the publisher. Once it is visible on the subscriber, all earlier commits have
+ * arrived.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "pg";
 import type { CutoverRequest } from "../api.js";

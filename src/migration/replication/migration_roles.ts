@@ -18,7 +18,9 @@ const ATTRIBUTES = { [REPLICATION_ROLE]: "replication bypassrls", [APPLY_ROLE]: 
 /** Only a role that already holds these attributes can create one that has them. */
 const HAS_ATTRIBUTES = { [REPLICATION_ROLE]: "rolreplication and rolbypassrls", [APPLY_ROLE]: "rolsuper" };
 
-/** On the source, a role of either name may be a user's, whatever its attributes. This table lists those that are not. */
+/**
+ * On the source, a role of either name may be a user's, whatever its attributes. This table lists those that are not.
+ */
 const CREATED = "quorate_move.roles";
 
 /**
@@ -93,7 +95,10 @@ export function createReplicationRole(
   ]);
 }
 
-/** The privileges of a database are copied with it, and may name the role. It cannot log in to the target before the cutover. */
+/**
+ * The privileges of a database are copied with it, and may name the role. It cannot log in to the target before the
+ * cutover.
+ */
 export function reserveReplicationRole(target: Endpoint): Promise<void> {
   return defineRole(target, REPLICATION_ROLE, async () => []);
 }

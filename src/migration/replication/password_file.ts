@@ -1,6 +1,7 @@
 /**
- * The password of the subscriptions is kept in a file in the subscriber's data directory. In their connection string, every member
- * of `pg_read_all_data` could read it from `pg_subscription`. Standbys need no copy: a subscription does not survive a failover.
+ * The password of the subscriptions is kept in a file in the subscriber's data directory. In their connection string,
+ * every member of `pg_read_all_data` could read it from `pg_subscription`. Standbys need no copy: a subscription does
+ * not survive a failover.
  */
 
 import type { Client } from "pg";
@@ -13,7 +14,10 @@ import { UNLOGGED } from "../session_settings.js";
 /** Relative to the data directory, which is the working directory of every server process. */
 export const PASSWORD_FILE = "quorate_move.pgpass";
 
-/** Parameters of a connection URI. Without the empty password, a PGPASSWORD in the server's environment would take precedence. */
+/**
+ * Parameters of a connection URI. Without the empty password, a PGPASSWORD in the server's environment would take
+ * precedence.
+ */
 export const USE_PASSWORD_FILE = `passfile=${PASSWORD_FILE}&password=`;
 
 /** libpq ignores a password file that others can read, and SQL can create a private file only through a shell. */
@@ -54,7 +58,10 @@ function rewrite(subscriber: Endpoint, change: (lines: readonly string[]) => rea
   });
 }
 
-/** Keeps the passwords of other roles, which running subscriptions may use. @param password null if the login needs none. */
+/**
+ * Keeps the passwords of other roles, which running subscriptions may use.
+ * @param password null if the login needs none.
+ */
 export async function storePassword(subscriber: Endpoint, user: string, password: string | null): Promise<void> {
   if (password === null) return;
   const line = prefixOf(user) + escaped(password);

@@ -11,7 +11,10 @@ import { alterTable } from "./alter_table.js";
 import { announceTruncates, dropTruncateTriggers } from "./truncate.js";
 
 export const PUBLICATION = "quorate_move";
-/** A marker that is visible on the subscriber proves that all earlier commits have arrived. Negative ones announce a TRUNCATE. */
+/**
+ * A marker that is visible on the subscriber proves that all earlier commits have arrived. Negative ones announce a
+ * TRUNCATE.
+ */
 const MARKERS = "quorate_move.mark";
 /** See schema/ddl_capture.ts. */
 export const SHAPES = "quorate_move.shapes";
@@ -69,7 +72,10 @@ export async function databasesToMigrate(
 const OWNS_DATABASE = `
   select 1 from pg_catalog.pg_database where datname = pg_catalog.current_database() and pg_catalog.pg_has_role(datdba, 'usage')`;
 
-/** Objects without rows count only on a source whose role owns the database: a provider or the target's administrator has its own. */
+/**
+ * Objects without rows count only on a source whose role owns the database: a provider or the target's administrator
+ * has its own.
+ */
 function migratesPostgres(endpoint: Endpoint): Promise<boolean> {
   return withSession(endpoint, "postgres", async (client) =>
     endpoint.kind === "source" && (await firstValue(client, OWNS_DATABASE)) !== null
@@ -196,7 +202,10 @@ export async function unpublish(state: Client, client: Client, database: Migrate
   await alterTable(client, "drop schema if exists quorate_move cascade");
 }
 
-/** Random, not sequential: after a restore or a failover, a counter would repeat markers that the subscriber already has. */
+/**
+ * Random, not sequential: after a restore or a failover, a counter would repeat markers that the subscriber already
+ * has.
+ */
 export async function writeMarker(client: Client): Promise<string> {
   const n = `${randomInt(2 ** 48 - 1)}`;
   await client.query(`insert into ${MARKERS} values ($1)`, [n]);

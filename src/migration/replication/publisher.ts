@@ -39,7 +39,10 @@ export interface Link {
 
 const CONNECTION_FAILURE = "08006";
 
-/** Creates the roles and the password file, proves that the login works, and updates the subscriptions that exist. Repeatable. */
+/**
+ * Creates the roles and the password file, proves that the login works, and updates the subscriptions that exist.
+ * Repeatable.
+ */
 export async function preparePublisher(link: Link): Promise<Publisher> {
   const { publisher, subscriber, databases, report } = link;
   const target = publisher.kind === "target" ? publisher : subscriber;
@@ -58,7 +61,10 @@ export async function preparePublisher(link: Link): Promise<Publisher> {
   return prepared;
 }
 
-/** Prefers the migration's own role. A source that cannot have it is read as the role that runs the command. @returns the role. */
+/**
+ * Prefers the migration's own role. A source that cannot have it is read as the role that runs the command.
+ * @returns the role.
+ */
 async function chooseLogin(link: Link, major: number): Promise<string> {
   const { publisher, subscriber, databases, report } = link;
   let reason = publisher.kind === "source" ? await replicationRoleBlocker(publisher) : null;
@@ -103,7 +109,10 @@ function connectionString({ uri }: Endpoint, user: string, major: number): strin
   return `${address}?${parameters.toString().replaceAll("+", "%20")}&${USE_PASSWORD_FILE}`;
 }
 
-/** Connects from the subscriber's server to each database, as the workers will: pg_hba.conf may distinguish hosts and databases. */
+/**
+ * Connects from the subscriber's server to each database, as the workers will: pg_hba.conf may distinguish hosts and
+ * databases.
+ */
 function loginError({ subscriber, databases }: Link, uri: string): Promise<string | null> {
   return withSession(subscriber, STATE_DATABASE, async (client) => {
     const name = `quorate_move_login_${randomBytes(4).toString("hex")}`;

@@ -1,7 +1,8 @@
 /**
- * After a failover of the publishing cluster, the subscriber may be ahead of the new primary. It then keeps rows that the publisher
- * has lost, and PostgreSQL skips the new primary's changes up to the subscriber's LSN, without any error. Afterwards neither cluster
- * shows whether that happened, so every failover counts unless Quorate performed it. docs/development/postgres.md#subscriptions
+ * After a failover of the publishing cluster, the subscriber may be ahead of the new primary. It then keeps rows that
+ * the publisher has lost, and PostgreSQL skips the new primary's changes up to the subscriber's LSN, without any error.
+ * Afterwards neither cluster shows whether that happened, so every failover counts unless Quorate performed it.
+ * docs/development/postgres.md#subscriptions
  */
 import type { Client } from "pg";
 import { addressesOf, destroyClient, openSession, uriWithDatabase } from "../../feed/sessions.js";
@@ -128,7 +129,10 @@ async function timelineHistory(
 
 const lsnValue = (lsn: string) => lsn.split("/").reduce((value, half) => (value << 32n) + BigInt(`0x${half}`), 0n);
 
-/** Each line of a history file has an ancestor timeline and the LSN at which it ended. Null: the LSN is after all of them. */
+/**
+ * Each line of a history file has an ancestor timeline and the LSN at which it ended. Null: the LSN is after all of
+ * them.
+ */
 function timelineAt(history: string, lsn: string): number | null {
   for (const [, timeline, end = ""] of history.matchAll(/^(\d+)\t([0-9A-F]+\/[0-9A-F]+)/gm))
     if (lsnValue(lsn) <= lsnValue(end)) return Number(timeline);

@@ -1,4 +1,6 @@
-/** Reverse replication: after a cutover, the cluster that stopped serving subscribes, so that a rollback loses nothing. */
+/**
+ * Reverse replication: after a cutover, the cluster that stopped serving subscribes, so that a rollback loses nothing.
+ */
 
 import { connectionErrorMessage } from "../../platform/errors.js";
 import type { CutoverRequest, Endpoint } from "../api.js";
@@ -13,7 +15,8 @@ import { recordPublisher } from "./publisher_failover.js";
 import { createSlot, dropSlot, hasSlot, isSubscriptionEnabled, subscribe, unsubscribe } from "./subscription.js";
 
 /**
- * Clients already write to the other cluster, whatever fails here. Its slots retain the changes, so the next command can continue.
+ * Clients already write to the other cluster, whatever fails here. Its slots retain the changes, so the next command
+ * can continue.
  * @param turn of both clusters, after the cutover. @returns why no rollback is possible; null if it is.
  */
 export async function startReverseReplication(
@@ -65,7 +68,9 @@ async function reverseReplicationBlocker(
   return null;
 }
 
-/** A failover loses slots that the standbys do not have yet. Until the cluster accepts writes, new slots miss nothing. */
+/**
+ * A failover loses slots that the standbys do not have yet. Until the cluster accepts writes, new slots miss nothing.
+ */
 export async function recreateLostSlots(endpoint: Endpoint, databases: readonly MigratedDatabase[]): Promise<void> {
   const stillFollows = async () => (await readState(endpoint))?.access.state === "follows";
   for (const database of databases)

@@ -1,4 +1,7 @@
-/** Reads the end of a server's log over SQL, so that it works from any host. It needs a superuser, and a log that is a file. */
+/**
+ * Reads the end of a server's log over SQL, so that it works from any host. It needs a superuser, and a log that is a
+ * file.
+ */
 import { type Client, DatabaseError } from "pg";
 import { firstValue, rowsOf } from "../session.js";
 
@@ -22,8 +25,8 @@ const TAIL_BYTES = 1024 ** 2;
 const STANDARD_ERROR = "/proc/self/fd/2";
 
 /**
- * The files of the logging collector; else the file of a Quorate sidecar (see `serverPaths`); else, on Linux, the file that `pg_ctl -l`
- * or `pg_ctlcluster` made the standard error of the server.
+ * The files of the logging collector; else the file of a Quorate sidecar (see `serverPaths`); else, on Linux, the file
+ * that `pg_ctl -l` or `pg_ctlcluster` made the standard error of the server.
  */
 const FILES = `
   select format, path from (values
@@ -34,7 +37,9 @@ const FILES = `
     (5, 'stderr', '${STANDARD_ERROR}')) as candidate(rank, format, path)
    where path is not null order by rank`;
 
-/** A pipe, a socket and a terminal have size 0 and are never opened: reading them would take lines from their consumer. */
+/**
+ * A pipe, a socket and a terminal have size 0 and are never opened: reading them would take lines from their consumer.
+ */
 const TAIL = `
   select pg_catalog.encode(pg_catalog.pg_read_binary_file($1, greatest(0, size - ${TAIL_BYTES}), ${TAIL_BYTES}), 'base64')
     from pg_catalog.pg_stat_file($1, true) where size > 0`;
@@ -82,7 +87,9 @@ function prefixPattern(prefix: string): string {
   return pattern;
 }
 
-/** Lines of client sessions may be left out. With `log_error_verbosity = verbose` a message begins with its SQLSTATE. */
+/**
+ * Lines of client sessions may be left out. With `log_error_verbosity = verbose` a message begins with its SQLSTATE.
+ */
 export function parseTextLog(text: string, prefix: string): readonly LogEntry[] {
   const format = new RegExp(`^${prefixPattern(prefix)}$`);
   const entries: LogEntry[] = [];

@@ -30,7 +30,10 @@ export interface Publisher {
 
 export interface Subscribe {
   readonly publisher: Publisher;
-  /** Null: all rows are copied first. Otherwise the slot exists, and the subscriber has everything up to this LSN of the publisher. */
+  /**
+   * Null: all rows are copied first. Otherwise the slot exists, and the subscriber has everything up to this LSN of the
+   * publisher.
+   */
   readonly after: string | null;
 }
 
@@ -64,7 +67,9 @@ export async function subscribe(
   await client.query(`alter subscription ${name} enable`);
 }
 
-/** Alters only what differs, since each change restarts the workers. Does nothing if the subscription does not exist. */
+/**
+ * Alters only what differs, since each change restarts the workers. Does nothing if the subscription does not exist.
+ */
 export async function reconfigureSubscription(
   client: Client,
   database: MigratedDatabase,
@@ -105,7 +110,10 @@ export async function errorsOf(client: Client, database: MigratedDatabase, copie
 
 const copySlots = (system: string) => `^pg_[0-9]+_sync_[0-9]+_${system}$`;
 
-/** Whether a table was copied and can never catch up: its synchronization slot does not survive a failover of the source. */
+/**
+ * Whether a table was copied and can never catch up: its synchronization slot does not survive a failover of the
+ * source.
+ */
 export async function hasLostCopySlot({ from, to }: { readonly from: Client; readonly to: Client }): Promise<boolean> {
   const needed = `select format('pg_%s_sync_%s_%s', srsubid, srrelid, system_identifier) as name
     from pg_catalog.pg_subscription_rel, pg_catalog.pg_control_system() where srsubstate = 'f'`;
@@ -118,7 +126,10 @@ export async function hasLostCopySlot({ from, to }: { readonly from: Client; rea
   return before.some(({ name }) => !existing.includes(name) && stillNeeded.includes(name));
 }
 
-/** Drops the synchronization slots and origins of dropped tables. Call it while no table of the database is being copied. */
+/**
+ * Drops the synchronization slots and origins of dropped tables. Call it while no table of the database is being
+ * copied.
+ */
 export async function dropCopySlots(
   sessions: { readonly from: Client; readonly to: Client },
   { name }: MigratedDatabase,
@@ -153,8 +164,9 @@ export async function unsubscribe(client: Client, database: MigratedDatabase): P
 }
 
 /**
- * Retains WAL for the other cluster from now on. It waits for every writing transaction of the cluster, in any database, so call it
- * before writes are blocked. @param client in the database.
+ * Retains WAL for the other cluster from now on. It waits for every writing transaction of the cluster, in any
+ * database, so call it before writes are blocked.
+ * @param client in the database.
  */
 export async function createSlot(client: Client, database: MigratedDatabase): Promise<void> {
   const failover = (await majorOf(client)) >= KEEPS_SLOTS_FROM ? ", false, true" : "";

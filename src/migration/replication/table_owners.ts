@@ -1,7 +1,7 @@
 /**
- * From PostgreSQL 16 on, a subscription applies each row as the owner of its table, so that the owner's constraints, indexes and
- * generated columns do not run as a superuser. Some owners cannot write their own table. The operator may then decide to trust all
- * table owners of that database, and its rows are applied as a superuser.
+ * From PostgreSQL 16 on, a subscription applies each row as the owner of its table, so that the owner's constraints,
+ * indexes and generated columns do not run as a superuser. Some owners cannot write their own table. The operator may
+ * then decide to trust all table owners of that database, and its rows are applied as a superuser.
  */
 import type { Client } from "pg";
 import type { Endpoint } from "../api.js";
@@ -41,7 +41,9 @@ async function withUnwritableTables(endpoint: Endpoint, databases: readonly stri
   return affected;
 }
 
-/** A migration that began without this record applied all rows as a superuser. It continues to do so only where it must. */
+/**
+ * A migration that began without this record applied all rows as a superuser. It continues to do so only where it must.
+ */
 export async function trustedDatabases(target: Endpoint): Promise<readonly string[]> {
   const state = await readState(target);
   if (state === null) return [];

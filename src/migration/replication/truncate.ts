@@ -1,10 +1,12 @@
 /**
- * Lets a replicated TRUNCATE pass foreign keys. The subscriber refuses to truncate a table unless every table that references it is
- * part of the same message, and a partitioned, unlogged or extension table never is. docs/development/postgres.md#truncate-during-a-migration
+ * Lets a replicated TRUNCATE pass foreign keys. The subscriber refuses to truncate a table unless every table that
+ * references it is part of the same message, and a partitioned, unlogged or extension table never is.
+ * docs/development/postgres.md#truncate-during-a-migration
  *
- * A trigger on such a table writes a negative marker, which arrives just before the TRUNCATE. On that marker the apply worker clears
- * `relhastriggers` of the referenced tables, by which PostgreSQL skips the check, and sets it again before it commits. No other
- * session ever sees the cleared flag, so the foreign keys of both clusters are complete at all times.
+ * A trigger on such a table writes a negative marker, which arrives just before the TRUNCATE. On that marker the apply
+ * worker clears `relhastriggers` of the referenced tables, by which PostgreSQL skips the check, and sets it again
+ * before it commits. No other session ever sees the cleared flag, so the foreign keys of both clusters are complete at
+ * all times.
  */
 import type { Client } from "pg";
 import { firstValue, rowsOf } from "../session.js";
@@ -30,7 +32,8 @@ const FUNCTIONS = [
     `insert into quorate_move.mark values (-pg_current_xact_id()::text::bigint);
      delete from quorate_move.mark where n = -pg_current_xact_id()::text::bigint;`,
   ),
-  // A table without the flag counts as left out of the TRUNCATE, so the tables that it references lose the flag as well.
+  // A table without the flag counts as left out of the TRUNCATE, so the tables that it references lose the flag as
+  // well.
   triggerFunction(
     "suspend_key_check",
     `${ONLY_IN_WORKER}
@@ -97,8 +100,8 @@ const BLOCKING_KEYS = `
    where contype = 'f' and conparentid = 0 and not (${isReady("conrelid")} and ${isReady("confrelid")}) and not ${IN_EXTENSION}`;
 
 /**
- * For a TRUNCATE that was not announced, or that includes a table whose initial copy is not finished. Only on the target: the next
- * schema synchronization creates the keys again, and until then the changed schema prevents a cutover.
+ * For a TRUNCATE that was not announced, or that includes a table whose initial copy is not finished. Only on the
+ * target: the next schema synchronization creates the keys again, and until then the changed schema prevents a cutover.
  */
 export async function dropBlockingForeignKeys(client: Client): Promise<boolean> {
   const statements = (await rowsOf(client, BLOCKING_KEYS)).map(({ statement }) => statement);

@@ -10,7 +10,10 @@ import type { MigratedDatabase } from "../state.js";
 import { type LogEntry, readServerLog } from "./server_log.js";
 import { slotOf } from "./subscription.js";
 
-/** Only the target has the table of DDL replication. `settled`: the apply worker has outlived a failed login or a first change. */
+/**
+ * Only the target has the table of DDL replication. `settled`: the apply worker has outlived a failed login or a first
+ * change.
+ */
 const STATE = `
   select s.subenabled::text as enabled, 'pg_' || s.oid as origin, apply_error_count::text as apply_errors,
          sync_error_count::text as sync_errors, w.pid::text, w.received_lsn::text as received, (a.backend_start < pg_catalog.now() - interval '1 s')::text as settled,
@@ -57,7 +60,10 @@ export interface Attempt {
 const STARTED =
   /^logical replication (?:apply|table synchronization) worker for subscription "(\w+)"(?:, table "(.*)")? has started$/s;
 
-/** An error belongs to the worker with its pid. Without one, the replication origin in its context identifies the apply worker. */
+/**
+ * An error belongs to the worker with its pid. Without one, the replication origin in its context identifies the apply
+ * worker.
+ */
 export function attemptsIn(entries: readonly LogEntry[], subscription: string, origin: string): readonly Attempt[] {
   const attempts: Attempt[] = [];
   const byPid = new Map<string, Attempt>();
@@ -108,7 +114,10 @@ const RECOPY = "quorate move start --resync";
 const WRITABLE =
   "as a superuser, after set default_transaction_read_only = off and set session_replication_role = replica";
 
-/** By the text of the error: the log has no SQLSTATE by default. Each has its remedy for the target, then for the source. */
+/**
+ * By the text of the error: the log has no SQLSTATE by default. Each has its remedy for the target, then for the
+ * source.
+ */
 const CAUSES: readonly (readonly [WorkerFailure["cause"], RegExp, string, string?])[] = [
   [
     "truncate",

@@ -1,6 +1,7 @@
 /**
- * Reads the table of contents of a `pg_dump --format=custom` archive. Each field is stored with its length, so no name or comment
- * can move the bounds of an entry. `pg_restore --list` is no substitute: it omits the SQL, and its names and owners are ambiguous.
+ * Reads the table of contents of a `pg_dump --format=custom` archive. Each field is stored with its length, so no name
+ * or comment can move the bounds of an entry. `pg_restore --list` is no substitute: it omits the SQL, and its names and
+ * owners are ambiguous.
  */
 import { MigrationRefused } from "../error.js";
 
@@ -28,7 +29,9 @@ const [OLDEST, COMPRESSION_AS_BYTE, WITH_RELKIND, NEWEST] = [14, 15, 16, 16];
 const CUSTOM_FORMAT = 1;
 const TIMESTAMP_FIELDS = 7;
 
-/** @throws MigrationRefused unless the whole archive was understood: an unread entry must not count as an absent one. */
+/**
+ * @throws MigrationRefused unless the whole archive was understood: an unread entry must not count as an absent one.
+ */
 export function readArchive(archive: Buffer): readonly ArchiveEntry[] {
   let position = 0;
   const bytes = (length: number): Buffer => {

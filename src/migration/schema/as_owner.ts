@@ -1,9 +1,10 @@
 /**
  * Runs DDL with the privileges of an object's owner, from a superuser's session.
  *
- * SET ROLE is no boundary, since the owner's code can reset it, and a SECURITY DEFINER function can leave a deferred trigger that
- * fires at commit. REFRESH MATERIALIZED VIEW runs as the view's owner in a security-restricted operation, which permits neither and
- * reverts changed settings. So the DDL runs in the query of a view that exists for one transaction.
+ * SET ROLE is no boundary, since the owner's code can reset it, and a SECURITY DEFINER function can leave a deferred
+ * trigger that fires at commit. REFRESH MATERIALIZED VIEW runs as the view's owner in a security-restricted operation,
+ * which permits neither and reverts changed settings. So the DDL runs in the query of a view that exists for one
+ * transaction.
  */
 
 import { randomBytes } from "node:crypto";
@@ -16,8 +17,8 @@ export interface OwnerStatement {
   readonly sql: string;
   readonly owner: string;
   /**
-   * Privileges that the statement may need and the owner may lack, such as `create on schema app`: grants are restored last, and an
-   * object can be given to a role that could not have created it. They are lent for the one transaction.
+   * Privileges that the statement may need and the owner may lack, such as `create on schema app`: grants are restored
+   * last, and an object can be given to a role that could not have created it. They are lent for the one transaction.
    */
   readonly privileges: () => readonly string[];
   /** Other tables that the statement may read, such as the one that a foreign key references. */

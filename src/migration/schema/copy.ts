@@ -126,8 +126,9 @@ const NO_SUCH_ROLE = /^role ".*" does not exist$/s;
 const DENIED = "42501";
 
 /**
- * Restores a schema into the empty database `trial`, for `quorate move check`. The source's roles are not on the target yet, so one
- * role of the same name as the database stands in for all that are not superusers. `dropTrial` removes both.
+ * Restores a schema into the empty database `trial`, for `quorate move check`. The source's roles are not on the target
+ * yet, so one role of the same name as the database stands in for all that are not superusers. `dropTrial` removes
+ * both.
  */
 export async function restoreTrial(copy: SchemaCopy, name: string, trial: string): Promise<readonly SqlError[]> {
   const { objects } = await dumpSchema(copy.binDir, copy.from, name);

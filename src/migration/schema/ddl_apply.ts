@@ -1,7 +1,8 @@
 /**
- * The target applies the table shapes that the source captures, inside the worker that applies the rows. It keeps the rows of a
- * table only through changes that are known to preserve them. After any other change an empty *stand-in* takes the place of
- * the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it again.
+ * The target applies the table shapes that the source captures, inside the worker that applies the rows. It keeps the
+ * rows of a table only through changes that are known to preserve them. After any other change an empty *stand-in*
+ * takes the place of the table: rows for it are skipped, all others go on, and the next `quorate move start` copies it
+ * again.
  */
 import type { Client } from "pg";
 import { createMigrationSchema, RESTRICT_TO_READ_ONLY, SHAPES } from "../replication/publication.js";
@@ -35,9 +36,10 @@ const RUN = routine(
 );
 
 /**
- * For every statement that may evaluate a user's expression: a domain constraint, a cast, a check constraint, or an index predicate
- * that the planner folds. The worker is a superuser, and code can undo SET ROLE. REFRESH MATERIALIZED VIEW switches to the view's
- * owner in a security-restricted operation, which also reverts settings and forbids work that is deferred to the commit.
+ * For every statement that may evaluate a user's expression: a domain constraint, a cast, a check constraint, or an
+ * index predicate that the planner folds. The worker is a superuser, and code can undo SET ROLE. REFRESH MATERIALIZED
+ * VIEW switches to the view's owner in a security-restricted operation, which also reverts settings and forbids work
+ * that is deferred to the commit.
  */
 const AS_OWNER = routine(
   "as_owner(copy regclass, statement text) returns bigint",
@@ -249,7 +251,10 @@ export async function recordSynchronized(client: Client, shapes: string): Promis
   );
 }
 
-/** Applies shapes that are queued behind a row which needs them. A start that was interrupted may have left a table missing. */
+/**
+ * Applies shapes that are queued behind a row which needs them. A start that was interrupted may have left a table
+ * missing.
+ */
 export async function applyTableShapes(client: Client, shapes: string): Promise<void> {
   await client.query(`select quorate_move.follow(told) from ${CAPTURED}`, [shapes]);
   await client.query(`
@@ -257,7 +262,10 @@ export async function applyTableShapes(client: Client, shapes: string): Promise<
      where not ${namesIn("shape")} <@ ${namesOf(`to_regclass(${nameIn("shape")})`)}`);
 }
 
-/** Drops tables whose rows may be wrong: those without a recorded shape, and those whose changes the source has not published. */
+/**
+ * Drops tables whose rows may be wrong: those without a recorded shape, and those whose changes the source has not
+ * published.
+ */
 export async function dropUnverifiedTables(
   client: Client,
   shapes: string,
@@ -284,7 +292,10 @@ export async function abandonTableSyncs(client: Client): Promise<boolean> {
   return rowCount !== 0;
 }
 
-/** The next start copies these tables again. @param changed objects that changed on the target only, as `fingerprints.ts` names it. */
+/**
+ * The next start copies these tables again.
+ * @param changed objects that changed on the target only, as `fingerprints.ts` names it.
+ */
 export async function markForResync(client: Client, changed: readonly string[]): Promise<void> {
   await client.query(
     `update quorate_move.held set version = 0, aligned = false, shape = shape || '{"frame": "unknown"}'

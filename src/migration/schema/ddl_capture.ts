@@ -1,7 +1,8 @@
 /**
- * The source captures the shapes of its tables and enums: what the target needs to apply a row. PostgreSQL finds the table and
- * the columns of a row by their names, so a new shape has to arrive in order with the rows. An event trigger writes it into
- * a published table, in the transaction that makes it. docs/development/postgres.md#ddl-during-a-migration
+ * The source captures the shapes of its tables and enums: what the target needs to apply a row. PostgreSQL finds the
+ * table and the columns of a row by their names, so a new shape has to arrive in order with the rows. An event trigger
+ * writes it into a published table, in the transaction that makes it.
+ * docs/development/postgres.md#ddl-during-a-migration
  */
 
 import type { Client } from "pg";
@@ -9,7 +10,10 @@ import { hasCode } from "../../platform/errors.js";
 import { EVENT_TRIGGERS, RESTRICT_TO_READ_ONLY, SHAPES, USER_TABLES_SQL } from "../replication/publication.js";
 import { firstValue } from "../session.js";
 
-/** On both clusters. *Stepwise:* a single command led from the previous version to this one. A dropped object has a null shape. */
+/**
+ * On both clusters. *Stepwise:* a single command led from the previous version to this one. A dropped object has a null
+ * shape.
+ */
 export const SHAPES_TABLE = `
   create table if not exists ${SHAPES} (
     id oid primary key, version int not null, stepwise boolean not null, depth int not null, shape jsonb)`;
@@ -71,7 +75,10 @@ const USES = `
       join pg_depend d on d.classid = caller.catalog and d.objid = caller.id and d.refclassid = 'pg_proc'::regclass
       join pg_proc p on p.oid = d.refobjid) as each(id, print)`;
 
-/** The frame describes how a row is found, and where it may be. A table that is renamed gets a new row type, so a new stamp. */
+/**
+ * The frame describes how a row is found, and where it may be. A table that is renamed gets a new row type, so a new
+ * stamp.
+ */
 const TABLES = `
   select t.oid as id, jsonb_build_object(
            'schema', t.relnamespace::regnamespace, 'name', quote_ident(t.relname), 'file', t.relfilenode, 'width', t.relnatts,
@@ -99,7 +106,10 @@ const EVERYTHING = `array(
   select oid from pg_catalog.pg_class where relkind in ('r', 'p') and oid >= 16384
   union select oid from pg_catalog.pg_type where typtype = 'e' union select id from ${SHAPES})`;
 
-/** Enums come before tables, and parents before their children. A capture by `quorate move` yields to a concurrent DDL command. */
+/**
+ * Enums come before tables, and parents before their children. A capture by `quorate move` yields to a concurrent DDL
+ * command.
+ */
 const CAPTURE = `
   create or replace function quorate_move.tell(touched oid[], by_command boolean) returns void language sql ${FIXED_SETTINGS} set jit = off as $body$
     insert into ${SHAPES} as s
@@ -113,7 +123,10 @@ const CAPTURE = `
      where by_command or s.version < excluded.version
   $body$`;
 
-/** Runs in the sessions of applications as the role of the migration, so it reads only catalogs and evaluates no expression of a user. */
+/**
+ * Runs in the sessions of applications as the role of the migration, so it reads only catalogs and evaluates no
+ * expression of a user.
+ */
 const WATCH = `
   create or replace function quorate_move.watch() returns event_trigger security definer language plpgsql ${FIXED_SETTINGS} as $body$
   declare

@@ -23,8 +23,8 @@ const SESSION_SETTINGS = ["ENCODING", "STDSTRINGS", "SEARCHPATH"];
 const ANNOTATIONS = ["ACL", "COMMENT", "SECURITY LABEL"];
 
 /**
- * PostgreSQL 15.20 keeps an internal version of each column in `attoptions`. A pg_dump that predates the option writes it like any
- * other, and no server accepts it.
+ * PostgreSQL 15.20 keeps an internal version of each column in `attoptions`. A pg_dump that predates the option writes
+ * it like any other, and no server accepts it.
  */
 const COLUMN_VERSION =
   /^ALTER .* SET \(pg_attver=\d+\);(\n|$)|(?<= SET \(.*)(pg_attver=\d+, |, pg_attver=\d+(?=\);$))/gm;
@@ -67,8 +67,9 @@ function concerns({ type, name }: ArchiveEntry, kind: string): boolean {
 }
 
 /**
- * As in pg_restore, grants follow the objects and event triggers come last. Grants on schemas and routines are the exception: code
- * that runs during the restore must not find a function executable by PUBLIC that is not so on the source.
+ * As in pg_restore, grants follow the objects and event triggers come last. Grants on schemas and routines are the
+ * exception: code that runs during the restore must not find a function executable by PUBLIC that is not so on the
+ * source.
  */
 function passOf(entry: ArchiveEntry): number {
   if (concerns(entry, "EVENT TRIGGER")) return 2;
@@ -94,8 +95,8 @@ export function ownerStatement(entry: ArchiveEntry): string | null {
 }
 
 /**
- * Equal for entries that mean the same. Grants are listed in the order in which they were given. PostgreSQL 18 names a NOT NULL
- * constraint after the names that its table and column had at that time.
+ * Equal for entries that mean the same. Grants are listed in the order in which they were given. PostgreSQL 18 names a
+ * NOT NULL constraint after the names that its table and column had at that time.
  */
 export function canonicalForm(entry: Entry): string {
   const { type, title, sql } = entry;

@@ -1,14 +1,23 @@
-/** Detects which objects of a database have changed. Every catalog counts, including those of later versions, unless excluded here. */
+/**
+ * Detects which objects of a database have changed. Every catalog counts, including those of later versions, unless
+ * excluded here.
+ */
 
 import type { Client } from "pg";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
 import { firstValue, rowsOf } from "../session.js";
 import type { MigratedDatabase } from "../state.js";
 
-/** The name of the table triggers and the event trigger of cutover/write_triggers.ts, which are no part of the user's schema. */
+/**
+ * The name of the table triggers and the event trigger of cutover/write_triggers.ts, which are no part of the user's
+ * schema.
+ */
 export const WRITE_TRIGGER = "quorate_move_write_block";
 
-/** Excludes large objects, statistics, what is derived from other catalogs, and logical replication, which is not migrated. */
+/**
+ * Excludes large objects, statistics, what is derived from other catalogs, and logical replication, which is not
+ * migrated.
+ */
 const CATALOGS = `
   select relname as name, exists (select from pg_attribute where attrelid = c.oid and attname = 'oid')::text as numbered
     from pg_catalog.pg_class c
@@ -63,7 +72,9 @@ const CONTENT: ReadonlyMap<string, string> = new Map([
 /** The schema `public` is the only built-in object that users change. */
 const PUBLIC = "'pg_namespace'::regclass, 2200::oid";
 
-/** Catalogs refer to roles by OID, which a rename does not change. pg_shdepend also lists grants on built-in objects. */
+/**
+ * Catalogs refer to roles by OID, which a rename does not change. pg_shdepend also lists grants on built-in objects.
+ */
 const ROLES = `
   select classid::regclass, objid, pg_get_userbyid(refobjid)::text from pg_catalog.pg_shdepend
    where dbid = (select oid from pg_catalog.pg_database where datname = current_database()) and refclassid = 'pg_authid'::regclass
@@ -92,7 +103,10 @@ export async function fingerprintsOf(client: Client): Promise<Fingerprints> {
   return new Map(rows.map(({ name, print }) => [name ?? "", print ?? ""]));
 }
 
-/** While this value stays the same, the schema has not changed. It takes milliseconds where the fingerprints of a large schema take a second. */
+/**
+ * While this value stays the same, the schema has not changed. It takes milliseconds where the fingerprints of a large
+ * schema take a second.
+ */
 export async function catalogVersion(client: Client): Promise<string> {
   const sums = (await rowsOf(client, CATALOGS)).map(
     ({ name }) => `(select count(*) || ' ' || sum(xmin::text::bigint) from pg_catalog.${name})`,
@@ -105,7 +119,9 @@ export function differing(before: Fingerprints, now: Fingerprints): readonly str
   return [...new Set([...before.keys(), ...now.keys()])].filter((name) => before.get(name) !== now.get(name)).sort();
 }
 
-/** @param state the state database of the same cluster. @param fingerprints from when both clusters had the same schema. */
+/**
+ * @param state the state database of the same cluster. @param fingerprints from when both clusters had the same schema.
+ */
 export async function recordFingerprints(
   state: Client,
   { name }: MigratedDatabase,

@@ -1,4 +1,7 @@
-/** Database `postgres` and the superuser exist on the target already, and its sidecars use them. This decides what is copied. */
+/**
+ * Database `postgres` and the superuser exist on the target already, and its sidecars use them. This decides what is
+ * copied.
+ */
 import type { Client } from "pg";
 import type { Endpoint, Finding } from "../api.js";
 import { firstValue, rowsOf, withSession } from "../session.js";

@@ -1,4 +1,7 @@
-/** Restores the entries of a dump, as pg_restore does, except that no expression of an ordinary role is evaluated as a superuser. */
+/**
+ * Restores the entries of a dump, as pg_restore does, except that no expression of an ordinary role is evaluated as a
+ * superuser.
+ */
 import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import { MigrationRefused } from "../error.js";
 import { isRejection, runAsOwner, tryBatchAsOwner } from "./as_owner.js";
@@ -15,7 +18,10 @@ export interface SqlError {
 /** These validate rows or plan expressions, which calls immutable functions even on an empty table. */
 const EVALUATING_TYPES = ["CHECK CONSTRAINT", "FK CONSTRAINT", "TABLE ATTACH", "INDEX ATTACH"];
 const PLANNED_CLAUSE = /GENERATED ALWAYS AS \(|^PARTITION BY |^INHERITS /m;
-/** Parsing a constant of an array, composite or range type runs the checks of the domains in it. Built-in types are unqualified. */
+/**
+ * Parsing a constant of an array, composite or range type runs the checks of the domains in it. Built-in types are
+ * unqualified.
+ */
 const CONSTANT_OF_USER_TYPE = new RegExp(`'\\d+'::${NAME}\\.|STYPE = ${NAME}\\..*INITCOND = `, "s");
 
 /** CREATE INDEX is not listed: PostgreSQL itself evaluates index expressions as the table's owner. */

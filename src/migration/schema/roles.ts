@@ -68,8 +68,8 @@ async function settingsOf(copy: SchemaCopy, database: string): Promise<readonly 
 }
 
 /**
- * Runs the statements that are new since the last run, and reverts those that the source no longer has. Changes that were made on
- * the target therefore stay. The stored state contains no password.
+ * Runs the statements that are new since the last run, and reverts those that the source no longer has. Changes that
+ * were made on the target therefore stay. The stored state contains no password.
  */
 async function applyChanges(
   copy: SchemaCopy,

@@ -1,6 +1,6 @@
 /**
- * Separates the SQL that pg_dump generated from the names and values that users chose. A regular expression is applied only to
- * masked text, so nothing inside quotes can match it. Requires `standard_conforming_strings = on`.
+ * Separates the SQL that pg_dump generated from the names and values that users chose. A regular expression is applied
+ * only to masked text, so nothing inside quotes can match it. Requires `standard_conforming_strings = on`.
  */
 
 const LETTER = String.raw`A-Za-z_\u0080-\uffff`;
@@ -65,7 +65,9 @@ function endOfBlockComment(sql: string, start: number): number {
   throw new SyntaxError(`could not parse SQL: unterminated comment at offset ${start}`);
 }
 
-/** For roles, grants and settings. Rules and `BEGIN ATOMIC` bodies contain unquoted semicolons, and must not be split. */
+/**
+ * For roles, grants and settings. Rules and `BEGIN ATOMIC` bodies contain unquoted semicolons, and must not be split.
+ */
 export function statementsOf(script: string): readonly string[] {
   const { text, unmask } = mask(script);
   return [...text.matchAll(/[^\s;][^;]*;?/g)].map(([statement]) => unmask(statement));

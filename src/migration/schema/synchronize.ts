@@ -87,7 +87,10 @@ const TABLE_WITH_ROWS = `
   with recursive family(id) as (select $1::oid union select inhrelid from pg_catalog.pg_inherits join family on inhparent = id)
   select id::regclass::text from family where pg_catalog.pg_relation_size(id) > 0 limit 1`;
 
-/** A replicated table is dropped with its source. So this one was created on the target, and may hold the only copy of its rows. */
+/**
+ * A replicated table is dropped with its source. So this one was created on the target, and may hold the only copy of
+ * its rows.
+ */
 async function requireEmpty(client: Client, { oid }: Entry): Promise<void> {
   const name = await firstValue(client, TABLE_WITH_ROWS, [oid]);
   if (name !== null)

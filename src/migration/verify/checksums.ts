@@ -1,6 +1,6 @@
 /**
- * Compares two copies of a table. The checksum is the sum of a 64-bit hash of each row, so it depends on neither row order nor
- * collation, needs no key, and counts duplicates. A table that differs is read again to find the key ranges.
+ * Compares two copies of a table. The checksum is the sum of a 64-bit hash of each row, so it depends on neither row
+ * order nor collation, needs no key, and counts duplicates. A table that differs is read again to find the key ranges.
  */
 import { escapeIdentifier } from "pg";
 import { lookUp } from "../../core/lookup.js";
@@ -42,7 +42,9 @@ interface Group {
 const differs = ({ rows, difference }: Group) => rows[0] !== rows[1] || difference !== 0n;
 const byFirstKey = (a: Group, b: Group) => (a.first < b.first ? -1 : 1);
 
-/** @param advance receives each fraction of the work. Both copies count: the target may be much slower than the source. */
+/**
+ * @param advance receives each fraction of the work. Both copies count: the target may be much slower than the source.
+ */
 export async function compareCopies(copies: Both<Copy>, advance: (fraction: number) => void): Promise<Comparison> {
   const format = new RowFormat(copies);
   const whole = (await sumGroups(copies, format, { key: "''", group: "''" }, advance)).get("");
@@ -151,7 +153,10 @@ const ENCODING_INDEPENDENT: Readonly<Record<string, (value: string) => string>> 
       from unnest(${value}::tsvector) as entry)`,
 };
 
-/** SQL expressions for a row `t` that give the same result on both servers. `format` calls output functions, and never a cast. */
+/**
+ * SQL expressions for a row `t` that give the same result on both servers. `format` calls output functions, and never a
+ * cast.
+ */
 class RowFormat {
   readonly hash: string;
   /** Hexadecimal. It orders integers by value, and everything else by the bytes of its text. */

@@ -1,9 +1,9 @@
 /**
  * Reads tables in chunks of blocks under one snapshot.
  *
- * Planning a query on a table evaluates functions in its index predicates, index expressions and statistics objects, which its owner
- * chooses. A superuser therefore runs each query inside a SECURITY DEFINER function of that owner. Unlike SET ROLE, that cannot be undone
- * by the code it calls.
+ * Planning a query on a table evaluates functions in its index predicates, index expressions and statistics objects,
+ * which its owner chooses. A superuser therefore runs each query inside a SECURITY DEFINER function of that owner.
+ * Unlike SET ROLE, that cannot be undone by the code it calls.
  */
 import { type Client, escapeLiteral, type QueryResult } from "pg";
 import { USER_TABLES_SQL } from "../replication/publication.js";
@@ -13,7 +13,10 @@ import type { Table } from "./tables.js";
 /** A chunk holds an ACCESS SHARE lock, for which the application's DDL would wait. */
 const CHUNK_BYTES = 32 * 1024 ** 2;
 
-/** With the output formats of the session: the same text for a value on every server, and a TID range scan by one process. */
+/**
+ * With the output formats of the session: the same text for a value on every server, and a TID range scan by one
+ * process.
+ */
 const CHUNK_SETTINGS = Object.entries({
   transaction_read_only: "on",
   lc_monetary: "C",
@@ -30,8 +33,8 @@ const OWNERS = `select distinct relowner::text as oid, relowner::regrole::text a
 const runner = (owner: string) => `pg_temp.quorate_verify_${owner}`;
 
 /**
- * An owner in `pg_read_all_data` can alter a temporary function of another session, but not its body. SECURITY INVOKER would run
- * the query as the superuser, and a SET clause as a role that the called code can reset.
+ * An owner in `pg_read_all_data` can alter a temporary function of another session, but not its body. SECURITY INVOKER
+ * would run the query as the superuser, and a SET clause as a role that the called code can reset.
  */
 const runnerBody = (owner: string, { role, login }: Row) => `
   begin

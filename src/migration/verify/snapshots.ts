@@ -1,9 +1,11 @@
 /**
- * Gives a publisher and its subscriber snapshots that contain exactly the same transactions, without a lock on the publisher.
+ * Gives a publisher and its subscriber snapshots that contain exactly the same transactions, without a lock on the
+ * publisher.
  *
- * A new logical slot exports a snapshot of all commits before an LSN, and its first transaction is the first commit after that LSN.
- * The apply worker is held at an earlier marker meanwhile. It is then released one transaction at a time, by a lock on a table that
- * this first transaction writes. The last snapshot taken before the replication origin passes the LSN is the matching one.
+ * A new logical slot exports a snapshot of all commits before an LSN, and its first transaction is the first commit
+ * after that LSN. The apply worker is held at an earlier marker meanwhile. It is then released one transaction at a
+ * time, by a lock on a table that this first transaction writes. The last snapshot taken before the replication origin
+ * passes the LSN is the matching one.
  *
  * Only session locks hold the worker, so replication resumes as soon as this process dies or stops responding.
  */

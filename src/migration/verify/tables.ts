@@ -24,7 +24,10 @@ export interface Table {
   readonly key: readonly string[];
 }
 
-/** Each partition and each inheritance child is a table of its own. Of an extension's tables, only those that hold user data. */
+/**
+ * Each partition and each inheritance child is a table of its own. Of an extension's tables, only those that hold user
+ * data.
+ */
 const TABLES = `
   with own as (select oid from (${USER_TABLES_SQL}) as t)
   select json_build_object(

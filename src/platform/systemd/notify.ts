@@ -75,7 +75,7 @@ export class SystemdWatchdog {
   private readonly probe: () => Promise<string | null>;
   private readonly warn: (text: string) => void;
 
-  /** @param progress resolves to a one-line node status, or to null if the main loop is unresponsive. */
+  /** @param probe resolves to a one-line node status, or to null if the main loop is unresponsive. */
   constructor(manager: ServiceManager, probe: () => Promise<string | null>, warn: (text: string) => void) {
     this.manager = manager;
     this.probe = probe;

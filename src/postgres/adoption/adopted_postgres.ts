@@ -42,7 +42,7 @@ export class AdoptedPostgres implements PostgresPort {
   private pendingInspection: Promise<void> = Promise.resolve();
   private observe: readonly [OpId, PostgresAction] | null = null;
 
-  /** @param untouched false if there is nothing to adopt, in which case all actions are forwarded. */
+  /** @param isUnmanaged false if there is nothing to adopt, in which case all actions are forwarded. */
   constructor(options: AdoptedPostgresOptions, isUnmanaged: boolean) {
     this.options = options;
     this.isUnmanaged = isUnmanaged;

@@ -43,7 +43,7 @@ export class UnmanagedInspector {
   constructor(private readonly options: AdoptionOptions) {}
 
   /**
-   * @param tries whether a full inspection also validates a leader's first writes. That costs the primary a
+   * @param validate whether a full inspection also validates a leader's first writes. That costs the primary a
    * transaction, so it is done only after an operator has requested the adoption.
    * @throws if the directory is not a readable PostgreSQL data directory.
    */

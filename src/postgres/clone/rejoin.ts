@@ -30,7 +30,8 @@ export interface SwapPaths {
   /** Receives the old data. Must not exist. */
   readonly oldDir: string;
   /**
-   * The subdirectory that receives the old contents of each tablespace and of a linked pg_wal. Defaults to `OLD_SUBDIR`.
+   * The subdirectory that receives the old contents of each tablespace and of a linked pg_wal. Defaults to
+   * `OLD_SUBDIR`.
    */
   readonly oldPart?: string;
 }

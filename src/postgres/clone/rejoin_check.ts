@@ -39,7 +39,7 @@ export class RejoinCheck {
   /** The free disk space at the last measurement. */
   private freeBytes = 0;
 
-  /** @param enoughBytes measuring stops at this size, because the core does not distinguish larger ones. */
+  /** @param limitBytes measuring stops at this size, because the core does not distinguish larger ones. */
   constructor(
     private readonly start: Pick<SafeStartOptions, "binaries" | "dataDir">,
     private readonly limitBytes: number,
@@ -102,8 +102,8 @@ export class RejoinCheck {
 }
 
 /**
- * Returns the total size of the files in a directory tree, stopping at about `enough`. Ignores links and concurrently
- * removed files.
+ * Returns the total size of the files in a directory tree, stopping at about `limitBytes`. Ignores links and
+ * concurrently removed files.
  */
 export async function directorySize(directory: string, limitBytes: number): Promise<number> {
   let total = 0;

@@ -53,8 +53,8 @@ export interface RewindOptions {
 
 const CONNECT_TIMEOUT_S = 5;
 /**
- * While PostgreSQL waits for WAL, the source is checked at this interval. The rewind fails after `MAX_FAILED_SOURCE_CHECKS`
- * consecutive failures.
+ * While PostgreSQL waits for WAL, the source is checked at this interval. The rewind fails after
+ * `MAX_FAILED_SOURCE_CHECKS` consecutive failures.
  */
 const SOURCE_CHECK_INTERVAL_MS = 1_000;
 const MAX_FAILED_SOURCE_CHECKS = 5;

@@ -69,7 +69,7 @@ export class FencingWatchdog {
   /**
    * Starts a watchdog, and only then kills that of an earlier sidecar. If none can be started, it logs a warning and
    * PostgreSQL runs without one.
-   * @param word the initial deadline and restart record.
+   * @param renewal the initial deadline and restart record.
    */
   static async start(options: FencingWatchdogOptions, renewal: WatchdogUpdate): Promise<FencingWatchdog> {
     const watchdog = new FencingWatchdog(options, HAS_PROC ? await bootId() : "", renewal);

@@ -36,8 +36,8 @@ export async function writeRestartRecord(
 /**
  * Reads and removes the record. It describes a single moment, and a running sidecar obtains its own lease grants.
  *
- * @param awaited whether the watchdog may still write the record. It can detect the old sidecar's death slightly later
- * than the new sidecar does.
+ * @param isWriterRunning whether the watchdog may still write the record. It can detect the old sidecar's death
+ * slightly later than the new sidecar does.
  */
 export async function takeRestartRecord(
   stateDir: string,

@@ -44,7 +44,9 @@ export async function connectProbe(instance: Instance): Promise<ConnectProbeResu
   return connector.tryLogins(attempt).catch(() => REJECTED);
 }
 
-/** Whether the server rejects a connection because of its configuration or catalogs, which a failover would not change. */
+/**
+ * Whether the server rejects a connection because of its configuration or catalogs, which a failover would not change.
+ */
 export function isRejection(error: unknown): boolean {
   // The driver itself fails when a password is required, with an error that has no code.
   if (!(error instanceof DatabaseError)) return !hasCode(error, ...NO_SOCKET) && /password/.test(errorMessage(error));

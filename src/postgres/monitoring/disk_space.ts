@@ -36,7 +36,7 @@ export interface DiskSpaceStatus {
   readonly problem: Problem | null;
 }
 
-/** Returns null if no disk reported its free space. @param lackedBefore whether the previous check found a shortage. */
+/** Returns null if no disk reported its free space. @param wasLow whether the previous check found a shortage. */
 export function evaluateDiskSpace(
   disks: readonly Disk[],
   segmentBytes: number,

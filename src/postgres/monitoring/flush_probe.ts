@@ -36,7 +36,8 @@ const PAGE_HEADER_MAX = 40n;
 export async function readWalDemand(session: SqlRunner): Promise<WalDemand> {
   const row = await oneRow<WalDemandRow>(session, WAL_DEMAND);
   const flushLsn = parseLsn(row.flush_lsn);
-  // At a page boundary, as after pg_switch_wal(), the insert LSN is ahead by the next page's header although no record follows.
+  // At a page boundary, as after pg_switch_wal(), the insert LSN is ahead by the next page's header although no record
+  // follows.
   const header = flushLsn % BigInt(row.wal_block_size) === 0n ? PAGE_HEADER_MAX : 0n;
   return {
     flushLsn,

@@ -31,7 +31,7 @@ const PENDING: ProbeResult = { kind: "pending", ms: PROBE_PENDING_MS };
 type Task = ProbeKind | "standing_in";
 type Options = NonNullable<LocalPostgresOptions["health"]> & Pick<LocalPostgresOptions, "warn">;
 
-/** Probes the running server in the role that the core requests, until `ending` aborts. */
+/** Probes the running server in the role that the core requests, until `shutdownSignal` aborts. */
 export function startHealthProbes(options: Options, current: () => Instance | null, shutdownSignal: AbortSignal): void {
   let probes: HealthProbes | null = null;
   const timer = setInterval(() => {

@@ -1,7 +1,7 @@
 /**
- * Polls this cluster's migration state for the poolers subscribed to this node. They route clients to the active
- * cluster and pause them during a cutover. `quorate move` requests the pause through a table row, since it has only SQL
- * access to the source.
+ * Polls this cluster's migration state for `quorate status` and for the poolers subscribed to this node. The poolers
+ * route clients to the active cluster and pause them during a cutover. `quorate move` requests the pause through a
+ * table row, since it has only SQL access to the source.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { MigrationStatus, Problem } from "../../core/messages/postgres_facts.js";
@@ -127,9 +127,8 @@ export class MigrationMonitor {
 
 /**
  * Migration notices for `quorate status`. A cluster that is replicating is reported through its subscriptions instead.
+ * @param headroomS the subscriber outage in seconds that the retained WAL covers, or null if unlimited.
  */
-
-/** @param lastsS the subscriber outage in seconds that the retained WAL covers, or null if unlimited. */
 export function migrationProblems({ state, turn }: MigrationStatus, headroomS: number | null): readonly Problem[] {
   if (state === "left")
     return [

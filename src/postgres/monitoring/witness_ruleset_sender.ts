@@ -15,7 +15,7 @@ export class WitnessRulesetSender {
   private notifiedPids: readonly number[] = [];
   private sending = false;
 
-  /** @param inTurn runs its argument while no ruleset record is being written. */
+  /** @param serialized runs its argument while no ruleset record is being written. */
   constructor(
     private readonly serialized: (run: () => Promise<void>) => Promise<void>,
     private readonly warn: (text: string, cause: unknown) => void,

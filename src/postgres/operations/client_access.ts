@@ -50,7 +50,7 @@ export class ClientAccessManager {
     return this.hba.validate(instance, this.options.start.hba.userLines ?? []);
   }
 
-  /** @param first runs after the state has become open, but before any client can connect. */
+  /** @param beforeOpen runs after the state has become open, but before any client can connect. */
   async open(instance: Instance, userLines: readonly string[], beforeOpen: () => Promise<void>): Promise<void> {
     const common = this.optionsFor(instance);
     this.currentState = "open";

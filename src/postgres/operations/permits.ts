@@ -11,7 +11,7 @@ export class PromotionPermits {
   private readonly waiting = new Map<OpId, Waiting>();
   private readonly shutdownSignal: AbortSignal;
 
-  /** @param ending aborted when the sidecar stops, which a waiting promotion would otherwise block. */
+  /** @param shutdownSignal aborted when the sidecar stops, which a waiting promotion would otherwise block. */
   constructor(shutdownSignal: AbortSignal) {
     this.shutdownSignal = shutdownSignal;
     shutdownSignal.addEventListener("abort", () => {

@@ -1,4 +1,7 @@
-/** Promotes a revoked standby to the timeline of its term, and verifies the result: docs/development/postgres.md#promotion */
+/**
+ * Promotes a revoked standby to the timeline of its term, and verifies the result:
+ * docs/development/postgres.md#promotion
+ */
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeIdentity } from "../../core/ruleset/members.js";

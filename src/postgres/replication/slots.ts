@@ -133,7 +133,7 @@ export async function maintainSlots(
   else if (kept !== null) await maintainStandbySlots(session, kept);
 }
 
-/** Maintains the archive slot on the leader. @param has start of the unarchived WAL, or null if archiving is off. */
+/** Maintains the archive slot on the leader. @param lsn start of the unarchived WAL, or null if archiving is off. */
 export async function maintainArchiveSlot(session: SqlRunner, lsn: Lsn | null): Promise<void> {
   const rows = await session.query<SlotRow>(SIDECAR_SLOTS, [ARCHIVE_SLOT]);
   const obsolete = rows.filter(({ active_pid, lost }) => active_pid === null && (lost || lsn === null));

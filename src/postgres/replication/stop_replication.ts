@@ -20,7 +20,7 @@ export interface StoppedReplication {
   readonly position: Position;
   /** Set if replay has not reached the position. */
   readonly replayLsn?: Lsn;
-  /** `synchronous_standby_names` as shown by a connection opened after `alongside` was loaded. */
+  /** `synchronous_standby_names` as shown by a connection opened after `extraSettings` was loaded. */
   readonly names: string | null;
 }
 

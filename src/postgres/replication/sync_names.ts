@@ -54,7 +54,7 @@ export function isBarrier(names: string): boolean {
  * set to a barrier that no follower satisfies. The new value follows once no walsender counts. After `applied`, no
  * commit is released under the old value.
  *
- * @param options.proven the value known to be in effect, or null. It is restored if a walsender fails to load the
+ * @param options.confirmed the value known to be in effect, or null. It is restored if a walsender fails to load the
  * barrier. If it is null, the barrier stays and commits wait.
  */
 export async function applySyncStandbyNames(
@@ -92,8 +92,8 @@ const WALSENDERS_NAMED = `
  * Changes the value on a standby that is about to be promoted. No commits are waiting, so it is enough that a new
  * connection shows the value: every later walsender starts with it.
  *
- * @param options.proven such a connection was observed before any follower learned of this term, so existing walsenders
- * have the value too. Otherwise they are terminated, and the followers reconnect.
+ * @param options.confirmed such a connection was observed before any follower learned of this term, so existing
+ * walsenders have the value too. Otherwise they are terminated, and the followers reconnect.
  */
 export async function applySyncStandbyNamesBeforePromotion(
   options: SyncNamesOptions & { readonly confirmed: boolean },

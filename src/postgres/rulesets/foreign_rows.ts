@@ -7,7 +7,7 @@ import { compact } from "../../core/ruleset/effective_rulesets.js";
 import { compareNumbers, type RulesetRecord, sameRuleset } from "../../core/ruleset/ruleset.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 
-/** Whether `rows` followed by `ours` yields the same effective rulesets as `ours` alone. */
+/** Whether `rows` followed by `records` yields the same effective rulesets as `records` alone. */
 export function isConsistentWith(rows: readonly RulesetRecord[], records: readonly RulesetRecord[]): boolean {
   const [actual, expected] = [compact([...rows, ...records]), compact(records)];
   return actual.length === expected.length && actual.every((record, i) => isSame(record, expected[i]));

@@ -83,9 +83,9 @@ export async function writeBootstrap(session: SqlRunner, options: BootstrapOptio
  * durable. The caller must not use the session concurrently. A dropped table is recreated, and sessions that lock it
  * are terminated.
  *
- * @param standing the effective rulesets, oldest first. If any of their proposals is missing from the table, all are
- * rewritten first. Otherwise the new row could become the first ruleset, which counts as decided. Rows that contradict
- * them are deleted.
+ * @param effectiveRecords the effective rulesets, oldest first. If any of their proposals is missing from the table,
+ * all are rewritten first. Otherwise the new row could become the first ruleset, which counts as decided. Rows that
+ * contradict them are deleted.
  */
 export async function writeRuleset(
   session: SqlRunner,
@@ -212,10 +212,7 @@ export async function localTransaction(session: SqlRunner, work: () => Promise<v
 /** Timeouts for a dry run, since a user's session may hold a lock and a user's trigger may hang. */
 const DRY_RUN_LIMITS = "set local lock_timeout = '1s'; set local statement_timeout = '3s'";
 
-/**
- * Runs `work` like `localTransaction`, but rolls it back. A rollback waits for no standby.
- * @throws any error that PostgreSQL raises.
- */
+/** Runs `work` like `localTransaction`, but rolls it back, which waits for no standby. @throws any PostgreSQL error. */
 export async function dryRunTransaction(session: SqlRunner, work: () => Promise<void>): Promise<void> {
   try {
     await session.query(`${BEGIN_LOCAL}; ${DRY_RUN_LIMITS}`);
@@ -247,10 +244,7 @@ async function terminateLockHolders(session: SqlRunner): Promise<void> {
   await session.query(TERMINATE_BACKENDS, [holders.map((holder) => holder.pid)]);
 }
 
-/**
- * Far more rows than one term writes. The limit matters because the table only grows and the leader reads it every two
- * seconds.
- */
+/** Far more rows than one term writes. The table only grows, and the leader reads it every two seconds. */
 const ROWS_MAX = 16;
 
 /** The newest rows of `RULESET_SELECT`, in the same order. */

@@ -41,8 +41,8 @@ const LOCK_TIMEOUTS_MS: Readonly<Record<Purpose, number>> = {
 
 /**
  * A running PostgreSQL server with two sidecar sessions, one for operations and one for observation. Emits `gone` once
- * if the server exits unexpectedly. Emits `reachable` with false when it appears to be exiting, a few milliseconds before
- * that is certain, and with true when a session has reconnected.
+ * if the server exits unexpectedly. Emits `reachable` with false when it appears to be exiting, a few milliseconds
+ * before that is certain, and with true when a session has reconnected.
  */
 export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean] }> {
   readonly running: Running;

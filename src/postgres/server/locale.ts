@@ -15,8 +15,8 @@ export const DEFAULT_LOCALE = "C.UTF-8";
 const FALLBACK_LOCALE = "C";
 
 /**
- * First major version whose builtin provider makes C.UTF-8 independent of the host. Version 17 has the provider too, but
- * its full text search converts case with LC_CTYPE of the C library.
+ * First major version whose builtin provider makes C.UTF-8 independent of the host. Version 17 has the provider too,
+ * but its full text search converts case with LC_CTYPE of the C library.
  */
 const BUILTIN_PROVIDER_MIN_MAJOR = 18;
 const TIMEOUT_MS = 10_000;

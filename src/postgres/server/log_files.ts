@@ -2,8 +2,8 @@
  * Rotates the server log, and extracts the errors of a failed start from it.
  *
  * The postmaster and all backends inherit the open file, so it cannot be replaced while they run. A pipe would block
- * them whenever nobody reads it. The sidecar therefore copies the file and truncates it in place, which works because
- * PostgreSQL appends (docs/development/postgres.md#server-log).
+ * them whenever no process reads it. The sidecar therefore copies the file and truncates it in place, which works
+ * because PostgreSQL appends (docs/development/postgres.md#server-log).
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";

@@ -112,7 +112,6 @@ function hash(value: object): string {
  * The postmaster that this process last started or adopted, by data directory. Fencing starts with it and its children,
  * which can be found through /proc alone, whereas access to the data directory can fail or hang.
  */
-
 const postmasters = new Map<string, ProcessId>();
 
 export function rememberPostmaster(dataDir: string, postmaster: ProcessId): void {

@@ -78,7 +78,7 @@ export function commandLine(options: CommandLineOptions): string[] {
   );
   for (const [name, value] of Object.entries(options.userSettings ?? {})) {
     const key = name.toLowerCase();
-    // Values below the minimum are raised below.
+    // The next loop raises values that are below the minimum.
     if (ON_COMMAND_LINE.has(key) && checkSetting(key, value, 0) === undefined) chosen[key] = value;
   }
   for (const [name, floor] of [...Object.entries(MINIMUMS), ...Object.entries(options.floors ?? {})]) {

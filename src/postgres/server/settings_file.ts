@@ -1,7 +1,7 @@
 /**
  * Generates the postgresql.conf with which the server starts: the data directory's postgresql.conf, followed by the
  * user's parameters that need not be on the command line. A restarted sidecar can apply changes to this file with a
- * reload, whereas command line changes require a server restart.
+ * reload, whereas command line changes require a server restart. Also returns the arguments of the last and next start.
  */
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";

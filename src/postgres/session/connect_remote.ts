@@ -10,7 +10,7 @@ export interface Target extends Pick<ClientConfig, "stream"> {
   readonly port: number;
 }
 
-/** @param make creates an unconnected client. */
+/** @param createClient creates an unconnected client. */
 export async function connectRemote<C extends Client>(
   address: ServerAddress,
   createClient: (target: Target) => C,

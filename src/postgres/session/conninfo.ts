@@ -29,7 +29,6 @@ export function conninfo(settings: Readonly<Record<string, string>>): string {
 }
 
 /** Patterns for the password file in a connection string: https://www.postgresql.org/docs/current/libpq-pgpass.html */
-
 const PASSFILE_IN_URI = /[?&]passfile=([^&]*)/;
 const PASSFILE_KEYWORD = /(?:^|\s)passfile\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(\S+))/;
 const GROUP_OR_WORLD_BITS = 0o077;

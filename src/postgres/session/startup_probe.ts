@@ -12,8 +12,8 @@ export interface ProbeTarget {
 }
 
 /**
- * `shut`: rejected by pg_hba.conf (28000). `open`: the server requested a password. `unknown`: anything else, such as a
- * server that is starting up, has too many connections or does not respond.
+ * `closed`: rejected by pg_hba.conf (28000). `open`: the server requested a password. `unknown`: anything else, such as
+ * a server that is starting up, has too many connections or does not respond.
  */
 export type ProbeResponse =
   | { readonly kind: "closed" }

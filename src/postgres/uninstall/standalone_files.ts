@@ -144,7 +144,7 @@ async function openIfNotReplaceable(path: string): Promise<FileHandle | null> {
   );
 }
 
-/** Edits the file in place. The backup is written to the data directory, as `copied` with a timestamp suffix. */
+/** Edits the file in place. The backup is written to the data directory, as `backupBase` with a timestamp suffix. */
 async function editInPlace(
   file: FileHandle,
   backupBase: string,

@@ -62,7 +62,7 @@ export class AcceptedSettings {
    * Validates these settings and the data directory's configuration files. Returns the settings that a running server
    * may reload.
    *
-   * @param again validates even if no known input has changed, since a library may have been removed.
+   * @param force validates even if no known input has changed, since a library may have been removed.
    */
   validate(desired: SafeStartOptions, force = false): Promise<SafeStartOptions> {
     return this.serialized(() => this.validateIfChanged(desired, force));

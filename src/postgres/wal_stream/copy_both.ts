@@ -63,7 +63,7 @@ export class CopyBothQuery implements Submittable {
 
   /**
    * Sends a standby status update with the flush LSN, which commits wait for.
-   * @param asks whether to request a reply from the leader.
+   * @param requestReply whether to request a reply from the leader.
    */
   report(requestReply = false): void {
     const reply = Buffer.alloc(34);

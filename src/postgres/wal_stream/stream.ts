@@ -196,12 +196,6 @@ class Writer {
   }
 }
 
-/**
- * Each socket read allocates a new buffer, and V8 frees them only after about 32 MB of garbage. The process never
- * returns that memory, so a witness would stay twice as large as an idle sidecar. More frequent minor collections
- * prevent this, and take well under a millisecond.
- */
-
 const GC_INTERVAL_BYTES = 2 ** 20;
 
 type Collect = (how: { readonly type: "minor" }) => void;
@@ -209,7 +203,13 @@ type Collect = (how: { readonly type: "minor" }) => void;
 let collect: Collect | null = null;
 let bytesSinceGc = 0;
 
-/** Records that this many bytes of buffers have become garbage. */
+/**
+ * Records that this many bytes of buffers have become garbage.
+ *
+ * Each socket read allocates a new buffer, and V8 frees them only after about 32 MB of garbage. The process never
+ * returns that memory, so a witness would stay twice as large as an idle sidecar. More frequent minor collections
+ * prevent this, and take well under a millisecond.
+ */
 export function trackBufferGarbage(bytes: number): void {
   bytesSinceGc += bytes;
   if (bytesSinceGc < GC_INTERVAL_BYTES) return;

@@ -37,10 +37,9 @@ export function canOpenAs(path: string, flags: number, user: OsUser): boolean {
 }
 
 /**
- * TLS files that the PostgreSQL OS user cannot read. A helper process keeps reading them as root, and would disclose
- * any of root's files if another user could redirect their paths.
+ * A TLS file that the PostgreSQL OS user cannot read. A helper process keeps reading it as root, and would disclose
+ * any of root's files if another user could redirect its path.
  */
-
 export interface UnreadableFile {
   readonly name: keyof TlsPaths;
   /** Why the file cannot safely be read as root, or null if it can. */

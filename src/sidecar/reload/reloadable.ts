@@ -120,9 +120,10 @@ class Reloadable implements Sidecar {
   }
 }
 
-/** The running configuration, which `quorate config diff` compares with the file. */
-
-/** Passwords are omitted when a configuration is serialized. Those embedded in commands or settings are redacted. */
+/**
+ * Serializes the running configuration, which `quorate config diff` compares with the file. Passwords are omitted, and
+ * those embedded in commands or settings are redacted.
+ */
 export async function configurationText(
   config: ClusterConfig,
   node: string,

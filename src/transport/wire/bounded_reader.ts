@@ -5,8 +5,8 @@ import * as consensus from "../gen/quorate/v1/consensus.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { Malformed } from "./malformed.js";
 
-// Generated decoders accept a nested message that ends before or after its declared length, and ts-proto has no option to
-// reject it. They call each other through these objects, so replacing `decode` adds the check at every level.
+// Generated decoders accept a nested message that ends before or after its declared length, and ts-proto has no option
+// to reject it. They call each other through these objects, so replacing `decode` adds the check at every level.
 for (const [name, exported] of [cluster, consensus, admin].flatMap((file) => Object.entries<unknown>(file))) {
   const type = exported as Partial<cluster.MessageFns<unknown>>;
   const { decode } = type;

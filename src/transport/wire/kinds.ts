@@ -22,7 +22,7 @@ export const trueOrAbsent: Kind<boolean | undefined, boolean> = {
   read: (wire) => wire || undefined,
 };
 
-/** @param complaint Returns the error text that follows the field name, or undefined if the value is valid. */
+/** @param validate Returns the error text that follows the field name, or undefined if the value is valid. */
 export function checked<T>(
   { write, read }: Kind<T>,
   validate: (value: T) => string | undefined,

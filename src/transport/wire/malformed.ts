@@ -10,7 +10,7 @@ export class Malformed extends Error {
   /** The path of the field, with the names from proto/: `.status.rulesets[0].state`. */
   path = "";
 
-  /** @param complaint The text after the field name. No space is inserted if it starts with `.` or `:`. */
+  /** @param detail The text after the field name. No space is inserted if it starts with `.` or `:`. */
   constructor(
     detail: string,
     readonly code: MalformedCode = "invalid",

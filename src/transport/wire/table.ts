@@ -1,6 +1,6 @@
 /**
- * Converts between the types of the core and the messages that ts-proto generates from proto/, and validates what is received.
- * A table has one entry for each field. The compiler checks it against both types.
+ * Converts between the types of the core and the messages that ts-proto generates from proto/, and validates what is
+ * received. A table has one entry for each field. The compiler checks it against both types.
  */
 import { snakeCase } from "../../core/snake_case.js";
 import { Malformed, within } from "./malformed.js";
@@ -74,7 +74,7 @@ export function bounded<T>(values: readonly T[], maxLength: number): readonly T[
   throw new Malformed(`has ${values.length} entries, at most ${maxLength} are allowed`, "too_large");
 }
 
-/** @param fault Returns an error if the fields are inconsistent with each other. */
+/** @param validate Returns an error if the fields are inconsistent with each other. */
 export function message<T extends object, W>(
   table: Table<T, W>,
   validate: (value: T) => string | undefined = () => undefined,

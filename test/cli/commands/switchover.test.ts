@@ -22,7 +22,7 @@ interface Cluster {
   readonly requests: string[];
 }
 
-/** Starts two fake sidecars that return `answer` for every request. n1 is the leader unless `leads` is false. */
+/** Starts two fake sidecars that return `response` for every request. n1 is the leader unless `leads` is false. */
 async function cluster(response: HandoverResult | "dies", leads = true): Promise<Cluster> {
   const ports = await freePorts(2);
   const nodes = ports.map(

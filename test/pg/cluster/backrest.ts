@@ -25,7 +25,7 @@ export class Backrest {
     private readonly user: OsUser,
   ) {}
 
-  /** Call this before the cluster is configured. The repository is created in `folder`. */
+  /** Call this before the cluster is configured. The repository is created in `directory`. */
   static async create(binary: string, directory: string): Promise<Backrest> {
     const user = await chooseOsUser({});
     const backrest = new Backrest(binary, directory, user);
@@ -50,7 +50,7 @@ export class Backrest {
     return join(this.directory, "repository");
   }
 
-  /** Makes archiving fail until `open` is called. */
+  /** Makes archiving fail until `unblockArchiving` is called. */
   async blockArchiving(): Promise<void> {
     await writeFile(join(this.directory, "shut"), "");
   }

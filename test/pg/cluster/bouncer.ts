@@ -51,7 +51,7 @@ export class Bouncer {
   }
 
   /**
-   * @param more additional options for `quorate pooler`.
+   * @param extraArgs additional options for `quorate pooler`.
    * @param settings additional lines for pgbouncer.ini.
    */
   static async start(

@@ -23,7 +23,7 @@ export interface DebianPostgres {
   start(): Promise<void>;
 }
 
-/** @param ofRoot the configuration is owned by root, as configuration management tools leave it. */
+/** @param ownedByRoot the configuration is owned by root, as configuration management tools leave it. */
 export async function createDebianServer(
   cluster: TestCluster,
   id: string,

@@ -95,7 +95,7 @@ export class Load {
     await this.stopAndVerifyOn(ruleset?.cohort ?? [], leader);
   }
 
-  /** Like `settle`, for a cluster in which some nodes are permanently down. */
+  /** Like `stopAndVerify`, for a cluster in which some nodes are permanently down. */
   async stopAndVerifyOn(ids: readonly string[], leader: string): Promise<void> {
     const nodes = dataNodes(this.cluster.plan.nodes).filter(({ id }) => ids.includes(id));
     const isRead = () => this.readers.observedOnLeaders.size > 0 && nodes.every(({ id }) => this.readers.reads(id) > 0);

@@ -43,7 +43,7 @@ export class Readers {
     return this.#observed;
   }
 
-  /** Like `seen`, for leaders only. On a standby, a commit can be visible before a quorum has flushed it. */
+  /** Like `observed`, for leaders only. On a standby, a commit can be visible before a quorum has flushed it. */
   get observedOnLeaders(): ReadonlyMap<number, ReadonlySet<string>> {
     return this.#observedOnLeaders;
   }

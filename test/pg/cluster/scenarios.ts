@@ -36,7 +36,7 @@ export function sharedCluster(
   return () => requireCluster(cluster);
 }
 
-/** Starts a load that the test must end with `settle`. If the test fails earlier, the load is abandoned. */
+/** Starts a load that the test must end with `stopAndVerify`. If the test fails earlier, the load is abandoned. */
 export async function loadOn(cluster: TestCluster, rate?: LoadRate): Promise<Load> {
   const load = await Load.start(cluster, rate);
   onTestFinished(() => load.abandon());

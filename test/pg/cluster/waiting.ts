@@ -20,7 +20,7 @@ export async function waitFor(
 
 /**
  * Like `waitFor`, for a condition that returns a value.
- * @param everyMs a fixed polling interval, to catch a short-lived state. By default the interval grows with the
+ * @param intervalMs a fixed polling interval, to catch a short-lived state. By default the interval grows with the
  * duration of the probe.
  */
 export async function waitForValue<T>(

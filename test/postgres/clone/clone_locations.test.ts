@@ -19,7 +19,7 @@ beforeEach(async () => {
   await mkdir(disk);
 });
 
-/** Returns the location chosen for the source's tablespace 7 on a node that currently has it at `own`. */
+/** Returns the location chosen for the source's tablespace 7 on a node that currently has it at `localPath`. */
 async function chosenLocation(sourcePath: string, localPath?: string): Promise<string> {
   const dataDir = join(rootDir, "pgdata");
   const cloneDir = `${dataDir}.clone`;

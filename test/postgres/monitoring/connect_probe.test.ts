@@ -8,7 +8,7 @@ import { LocalConnector } from "../../../src/postgres/session/local_connector.js
 import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { tempDir } from "../../temp_dir.js";
 
-/** Runs one connect probe against a server that handles the startup packet with `answer`. */
+/** Runs one connect probe against a server that handles the startup packet with `respond`. */
 async function runProbe(transport: "socket" | "tcp", respond: (socket: Socket) => void): Promise<ProbeResult[]> {
   const socketDir = await tempDir();
   const server = createServer((socket) => socket.once("data", () => respond(socket)));

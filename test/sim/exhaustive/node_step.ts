@@ -58,7 +58,7 @@ export class NodeStep {
     return this.state.config.self;
   }
 
-  /** @param heed false if the node crashes before it handles its messages to itself. */
+  /** @param handleSelfMessages false if the node crashes before it handles its messages to itself. */
   deliver(event: Event, handleSelfMessages = true): void {
     this.handle(event);
     while (handleSelfMessages && this.selfMessages.length > 0) this.handle(this.selfMessages.shift() as Event);

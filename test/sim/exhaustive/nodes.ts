@@ -219,8 +219,8 @@ export class Nodes {
   }
 
   /**
-   * Starts an attempt as if the node had received promises up to `heard` and won its pre-vote. A leader does so only if
-   * a member has made a higher promise.
+   * Starts an attempt as if the node had received promises up to `highestPromise` and won its pre-vote. A leader does
+   * so only if a member has made a higher promise.
    */
   elect(
     local: NodeState,

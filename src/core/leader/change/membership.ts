@@ -72,9 +72,10 @@ function wasWiped(ctx: StepContext, present: readonly Member[], id: NodeId): boo
   return reported !== undefined && present.some((member) => member.id === id && member.incarnation !== reported);
 }
 
-// Names of joining nodes must be distinct to PostgreSQL, and accepted by the version that each member runs.
-
-/** The refusal if the joining nodes' names cannot be used, or not yet. `members` are the remaining members. */
+/**
+ * The refusal if the joining nodes' names cannot be used, or not yet. They must be distinct to PostgreSQL, and accepted
+ * by the version that each member runs. `members` are the remaining members.
+ */
 function validateJoiningNames(
   ctx: StepContext,
   members: readonly NodeId[],

@@ -19,7 +19,7 @@ export interface ReportedAttributes extends Pick<NodeFacts, "labels" | "lead" | 
 }
 
 /**
- * @param shown The incarnation that the node currently reports; undefined if it is unreachable.
+ * @param reportedIncarnation The incarnation that the node currently reports; undefined if it is unreachable.
  * @param facts The node's configuration, which supplies a new member's labels and eligibility.
  */
 export function buildTargetRuleset(
