@@ -47,7 +47,7 @@ async function loadValidators() {
   return { validateNode, postgresRestartReason };
 }
 
-async function leaveRoot(node: NodeConfig): Promise<void> {
+async function dropRoot(node: NodeConfig): Promise<void> {
   await (await import("./sidecar/privileges/command.js")).dropPrivilegesForNode(node);
 }
 
@@ -124,7 +124,7 @@ process.exitCode = await runCli(
         import("./postgres/data_directory/external_dirs.js"),
       ]);
       return registerReinit({
-        dropRoot: leaveRoot,
+        dropRoot,
         lock: lockDirectory,
         storedSystemIdentifier: readSystemIdentifier,
         findPostmaster,

@@ -104,8 +104,8 @@ export function buildTimeline({ span, terms, samples }: TimelineSources): Leader
  * record.
  */
 function leaderChangeSpan({ at, started_unix_ms: startedMs, phases }: ReportedTerm): Span {
-  const begun = Date.parse(at);
-  if (startedMs === null || phases === null) return { fromMs: begun, toMs: begun };
+  const termStart = Date.parse(at);
+  if (startedMs === null || phases === null) return { fromMs: termStart, toMs: termStart };
   const { detect_ms, recruit_ms, promote_ms, establish_ms } = phases;
   return {
     fromMs: startedMs - (detect_ms ?? 0),
@@ -172,14 +172,14 @@ function eventsOf({ at, term, leader, cause, founding, changes }: ReportedTerm):
   const kind = founding === true ? "bootstrap" : reason === null ? "failover" : "request";
   // A bootstrap with an operator's reason is an adoption, which the core treats as a failover.
   const detail = founding === true && reason !== null ? `adopted: ${reason}` : cause;
-  const begun: TimelineEvent = {
+  const termStart: TimelineEvent = {
     atMs: Date.parse(at),
     kind,
     description: `${leader} became leader in term ${term}: ${detail}`,
   };
   const decided = changes.filter(({ state }) => state === "decided");
   return [
-    begun,
+    termStart,
     ...decided.map(
       (change): TimelineEvent => ({ atMs: Date.parse(change.at), kind: "ruleset", description: change.cause }),
     ),

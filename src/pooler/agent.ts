@@ -69,11 +69,11 @@ export class Agent {
   constructor(private readonly options: AgentOptions) {
     const { from, file } = options;
     this.routing = initialRoutingState({}, from === undefined ? null : loadStandaloneSource(from, file));
-    const led = () => {
+    const onRouted = () => {
       options.onRouted?.();
       void this.monitor.inspect();
     };
-    this.bouncer = new PgBouncerController({ ...options, onRouted: led, onPaused: () => this.respond() });
+    this.bouncer = new PgBouncerController({ ...options, onRouted, onPaused: () => this.respond() });
     this.monitor = new Monitor(this.bouncer, {
       ...options,
       nodes: () => nodesOfClusters(this.clusters, from),

@@ -52,7 +52,7 @@ export interface PauseOptions {
   readonly paused: Set<string>;
   readonly warn: (text: string) => void;
   /** Called when the last transaction has ended. */
-  readonly drained: () => void;
+  readonly onPaused: () => void;
   readonly failed: (reason: string) => void;
 }
 
@@ -92,7 +92,7 @@ export class Pause {
     const fail = (error: unknown) => {
       if (!this.isOver) failed(`PAUSE: ${errorMessage(error)}`);
     };
-    if (this.isGlobal) (await this.take()).query("PAUSE").then(() => this.drained(), fail);
+    if (this.isGlobal) (await this.take()).query("PAUSE").then(() => this.onPaused(), fail);
     else await this.pauseEach(clusterRows);
     this.watching = this.watch().catch(fail);
   }
@@ -186,15 +186,15 @@ export class Pause {
       const isPaused = this.isGlobal
         ? polls > 1
         : await this.pauseEach(clusterDatabases(await console.query("SHOW DATABASES"), scope));
-      if (isPaused && !this.isDrained && (await this.transactions()).length === 0) this.drained();
+      if (isPaused && !this.isDrained && (await this.transactions()).length === 0) this.onPaused();
       await sleep(POLL_EVERY_MS);
     }
   }
 
-  private drained(): void {
+  private onPaused(): void {
     if (this.isOver || this.isDrained) return;
     this.isDrained = true;
-    this.options.drained();
+    this.options.onPaused();
   }
 
   /**

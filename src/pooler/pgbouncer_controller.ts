@@ -252,9 +252,9 @@ export class PgBouncerController {
   private async beginPause(console: Console): Promise<void> {
     if (this.guard?.isRunning === false) await this.setGuard();
     const { spare, guard, scope, pausedDatabases: paused } = this;
-    const { log, onPaused: drained, holdMs } = this.options;
+    const { log, onPaused, holdMs } = this.options;
     const failed = (reason: string) => this.failed(reason);
-    const pause = new Pause({ console, spare, guard, scope, paused, warn: (text) => log.warn(text), drained, failed });
+    const pause = new Pause({ console, spare, guard, scope, paused, warn: (text) => log.warn(text), onPaused, failed });
     this.pause = pause;
     this.changes++;
     guard?.arm(holdMs / 1000);

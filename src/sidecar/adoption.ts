@@ -21,13 +21,13 @@ interface Wiring {
   readonly environment: DataNodeEnvironment;
   readonly link: Link;
   readonly log: Log;
-  readonly behind: PostgresPort;
-  readonly takenOver: () => Promise<void>;
+  readonly adapter: PostgresPort;
+  readonly onTakenOver: () => Promise<void>;
 }
 
 /** @param isUnknownData true if the state file has no record of the data directory. */
 export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boolean): Promise<AdoptedPostgres> {
-  const { config, node, environment, link, log, behind, takenOver } = wiring;
+  const { config, node, environment, link, log, adapter, onTakenOver } = wiring;
   const start = buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries });
   const durable = () => link.loop?.state.durable ?? environment.durable;
   const peers = () => Object.entries(link.loop?.state.volatile.peers ?? {});
@@ -37,8 +37,8 @@ export async function createAdoptedPostgres(wiring: Wiring, isUnknownData: boole
   return new AdoptedPostgres(
     {
       start,
-      adapter: behind,
-      onTakenOver: takenOver,
+      adapter,
+      onTakenOver,
       password: superuser.password,
       replicationPassword: replication.password,
       initialRuleset: () =>

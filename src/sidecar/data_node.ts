@@ -29,7 +29,7 @@ export async function createDataNode(parts: Parts): Promise<LocalNode> {
   const armWatchdog = async (): Promise<void> => {
     if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);
   };
-  const adopted = await createAdoptedPostgres({ ...parts, behind: postgres, takenOver: armWatchdog }, isUnknownData);
+  const adopted = await createAdoptedPostgres({ ...parts, adapter: postgres, onTakenOver: armWatchdog }, isUnknownData);
   const onDisk = adopted.isUnmanaged ? await inspectUnmanaged(adopted, isUnknownData) : await postgres.inspect();
   return {
     port: adopted,

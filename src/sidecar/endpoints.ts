@@ -68,13 +68,13 @@ export class Endpoints {
     this.options = options;
     const { logger, node, config } = options;
     const warn = (text: string) => logger.warn(text);
-    const turns = new RequestScheduler();
+    const scheduler = new RequestScheduler();
     this.source = new LoopSource({
       ...options,
-      turns,
+      turns: scheduler,
       snapshot: (state) => buildSnapshot(state, snapshotOptions(config), options.loop.replay),
     });
-    this.responseCache = new ResponseCache({ scheduler: turns, nowMs: () => options.clock.nowMs() });
+    this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
     this.callbacks = createCallbacks(options);
@@ -86,7 +86,7 @@ export class Endpoints {
             host: httpHost(node),
             port,
             open: options.openPorts.get(port) ?? null,
-            scheduler: turns,
+            scheduler,
             handleRequest: (request) => routeRequest(request, this.routes()),
             log: { warn, info: (text) => logger.info(text) },
           });

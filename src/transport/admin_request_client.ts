@@ -42,9 +42,9 @@ export function sendAdminRequest<Q, A>(
 ): Promise<AdminRequestReply<A>> {
   const local = { cluster, protocol: PROTOCOL };
   const bytes = request.encode({ ...local, sender: null, to: id }, body);
-  const dial = tls === null ? null : { cluster, expected: id, material: tls };
+  const clientTls = tls === null ? null : { cluster, expected: id, material: tls };
   const silenceMs = Math.max(detectMs, SILENCE_MIN_MS);
-  const channel = openChannel({ host, port, tls: dial, silenceMs, ...trustedServerUsers(host, dataDir) });
+  const channel = openChannel({ host, port, tls: clientTls, silenceMs, ...trustedServerUsers(host, dataDir) });
   return new Promise((resolve) => {
     const cancel = () => call.cancel();
     // Pings begin only once the connection is established.

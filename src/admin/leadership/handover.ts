@@ -122,8 +122,8 @@ export async function transferLeadership(
   const outcome = reply.ok ? handoverOutcome(reply.result) : await outcomeFromStatus(config, tls, id, reply);
   const { leader, term } = outcome;
   const known = outcome.ok && leader !== null && term !== null;
-  const unsettled = known ? await waitUntilSettled({ config, tls, before, leader, term }) : null;
-  return { ...head, ...outcome, ...(known ? { under_way: unsettled } : {}) };
+  const inProgress = known ? await waitUntilSettled({ config, tls, before, leader, term }) : null;
+  return { ...head, ...outcome, ...(known ? { under_way: inProgress } : {}) };
 }
 
 /** A switchover is sent to the leader. A failover is sent to another node, preferably the target. */

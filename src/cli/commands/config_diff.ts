@@ -53,11 +53,11 @@ export function addConfigDiff(config: Command, context: CliContext): void {
 function applyCommandFor(
   { hosts }: CliContext,
   { file, nodes }: ClusterConfig,
-  { node, file: theirs, differs }: NodeConfigDiff,
+  { node, file: remoteFile, differs }: NodeConfigDiff,
 ) {
   const host = nodes.find(({ id }) => id === node)?.host;
-  if (differs.length === 0 || host === undefined || theirs === null) return null;
-  const [localPath, remotePath] = [shellQuote(resolve(file)), shellQuote(theirs)];
+  if (differs.length === 0 || host === undefined || remoteFile === null) return null;
+  const [localPath, remotePath] = [shellQuote(resolve(file)), shellQuote(remoteFile)];
   const reload = `sudo quorate reload -c ${remotePath} --node ${node}`;
   if (isOnThisHost(host, hosts))
     return localPath === remotePath ? reload : `sudo cp ${localPath} ${remotePath} && ${reload}`;
@@ -72,11 +72,11 @@ const UPLOAD_FILE = "quorate.yaml.new";
 
 function formatDiff({ ok, file, nodes, next }: ConfigDiffJson): string {
   if (ok) return `the running configuration of ${nodes.map(({ node }) => node).join(", ")} matches ${file}`;
-  const lines = nodes.flatMap(({ node, reason, differs, changed_since, file: theirs }) => {
+  const lines = nodes.flatMap(({ node, reason, differs, changed_since, file: remoteFile }) => {
     if (reason !== null) return [`${node}: ${reason}`];
     if (differs.length === 0) return [`${node} matches the local file`];
     const modifiedNote =
-      changed_since === true ? ` (${theirs} on that host was modified after the sidecar loaded it)` : "";
+      changed_since === true ? ` (${remoteFile} on that host was modified after the sidecar loaded it)` : "";
     const differences = differs.map(
       (difference) =>
         `  ${difference.path}: running ${difference.in_force ?? "(not set)"}, local file ${difference.file ?? "(not set)"}`,

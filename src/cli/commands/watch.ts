@@ -55,13 +55,13 @@ export function registerWatch(terminal: Terminal): RegisterCommand {
       .addHelpText("after", EXAMPLES);
     addCommonOptions(command, ALL_NODES_HELP).action(async (_: unknown, self: Command) => {
       const options = self.opts<WatchOptions>();
-      const everyMs = parseInterval(options.interval);
+      const intervalMs = parseInterval(options.interval);
       const count = parseCount(options.count);
       const config = await requireConfig(context, { config: options.config, secrets: "skip" });
       if (options.node !== undefined) requireNode(context, config, options.node);
       const tls = await requireClientTls(context, config, options.node);
-      const view = viewFor(options.output, { context, terminal, config, tls, everyMs });
-      const reason = await pollStatus({ config, tls, terminal, view, everyMs, count });
+      const view = viewFor(options.output, { context, terminal, config, tls, intervalMs });
+      const reason = await pollStatus({ config, tls, terminal, view, intervalMs, count });
       context.exitWith(reason === "SIGINT" ? EXIT.interrupted : EXIT.done);
     });
   };
@@ -98,7 +98,7 @@ interface PollOptions {
   readonly tls: TlsMaterial | null;
   readonly terminal: Terminal;
   readonly view: View;
-  readonly everyMs: number;
+  readonly intervalMs: number;
   readonly count: number;
 }
 
@@ -107,7 +107,7 @@ async function pollStatus({
   tls,
   terminal,
   view,
-  everyMs,
+  intervalMs,
   count,
 }: PollOptions): Promise<StopReason | "counted"> {
   const stop = new AbortController();
@@ -120,7 +120,7 @@ async function pollStatus({
   const nodes = new Map(config.nodes.map((node) => [node.id, node]));
   const polling = new StatusPoller({
     ids: [...nodes.keys()],
-    intervalMs: everyMs,
+    intervalMs,
     signal: stop.signal,
     fetchNode: async (id, signal) => {
       const node = nodes.get(id);
@@ -138,7 +138,7 @@ async function pollStatus({
         updates += 1;
       }
       if (updates >= count) break;
-      await abortableSleep(everyMs, stop.signal);
+      await abortableSleep(intervalMs, stop.signal);
     }
   } finally {
     stop.abort();
@@ -154,7 +154,7 @@ interface ViewOptions {
   readonly terminal: Terminal;
   readonly config: ClusterConfig;
   readonly tls: TlsMaterial | null;
-  readonly everyMs: number;
+  readonly intervalMs: number;
 }
 
 function viewFor(output: CommonOptions["output"], options: ViewOptions): View {
@@ -190,7 +190,7 @@ function lineView({ context }: ViewOptions): View {
   return { begin: NO_OP, show, redraw: NO_OP, end: NO_OP };
 }
 
-function screenView({ context, terminal, config, tls, everyMs }: ViewOptions): View {
+function screenView({ context, terminal, config, tls, intervalMs }: ViewOptions): View {
   const paint = paintFor(context.env, true);
   let before: StatusJson | null = null;
   let lastFrame: WatchFrame | null = null;
@@ -208,7 +208,7 @@ function screenView({ context, terminal, config, tls, everyMs }: ViewOptions): V
       if (lastFrame !== null) events = [...events, ...changesBetween(before, now).map((text) => `${at}  ${text}`)];
       events = events.slice(-EVENTS_KEPT);
       before = now;
-      lastFrame = { status: statusWithWarnings(config, answers, tls), answers, events, at, everyMs, paint };
+      lastFrame = { status: statusWithWarnings(config, answers, tls), answers, events, at, everyMs: intervalMs, paint };
       draw(lastFrame);
     },
     redraw: () => {

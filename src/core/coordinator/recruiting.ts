@@ -87,19 +87,19 @@ export function advanceRecruiting(ctx: StepContext, previous: Recruiting): void 
 function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
   const state = ctx.state();
   const { term, attempt } = election;
-  const asked = [...election.contacted];
+  const contacted = [...election.contacted];
   const isSelfOptional = canElectWithoutSelf(ctx);
   const { adopting } = ctx.durable;
   const adopts = adopting == null ? {} : { adopts: adopting.systemIdentifier };
   const voters = electorate(ctx, election);
   const serves = mustKeepServing(ctx, election, voters);
   for (const id of voters) {
-    if (asked.includes(id)) continue;
+    if (contacted.includes(id)) continue;
     const peer = lookUp(ctx.volatile.peers, id);
     if (id === ctx.self && serves) continue;
     const isReady = id === ctx.self ? !isSelfOptional : isFresh(state, peer) && isUp(peer.status);
     if (!isReady && !hasPassed(ctx, election.recruitLateAtMs)) continue;
-    asked.push(id);
+    contacted.push(id);
     const request: RecruitRequest = {
       term,
       attempt,
@@ -109,7 +109,7 @@ function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
     };
     ctx.emit({ kind: "send_recruit", to: id, request });
   }
-  return asked.length === election.contacted.length ? election : { ...election, contacted: asked };
+  return contacted.length === election.contacted.length ? election : { ...election, contacted };
 }
 
 export function onRecruitResult(

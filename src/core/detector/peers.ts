@@ -27,10 +27,10 @@ import { TERM_NONE } from "../wal/position.js";
  * follows and promises like a member, but coordinates no election and never counts toward the quorum.
  */
 export function trackMembership(ctx: StepContext): void {
-  const outside = !mayCoordinate(ctx.state(), ctx.self, ctx.durable.incarnation);
-  if (outside === ctx.volatile.notMember) return;
-  ctx.set({ notMember: outside });
-  if (outside && ctx.durable.givenUp !== true) {
+  const notMember = !mayCoordinate(ctx.state(), ctx.self, ctx.durable.incarnation);
+  if (notMember === ctx.volatile.notMember) return;
+  ctx.set({ notMember });
+  if (notMember && ctx.durable.givenUp !== true) {
     const named =
       newestTrustedRulesets(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
     const consequence = named
@@ -38,7 +38,7 @@ export function trackMembership(ctx: StepContext): void {
       : `waiting for \`quorate join ${ctx.self}\``;
     ctx.logEvent("info", "outside", `this node is not a member of the cluster: ${consequence}`, {});
   }
-  if (!outside) ctx.logEvent("info", "inside", "this node is a member of the cluster", {});
+  if (!notMember) ctx.logEvent("info", "inside", "this node is a member of the cluster", {});
 }
 
 /**
@@ -46,9 +46,9 @@ export function trackMembership(ctx: StepContext): void {
  * ruleset proves it; a failed bootstrap has neither.
  */
 export function recordClusterExists(ctx: StepContext, status: NodeStatus): void {
-  const { hadData: held, sawCluster, adopting } = ctx.durable;
+  const { hadData, sawCluster, adopting } = ctx.durable;
   // Adopted data has no ruleset yet, and must not bootstrap a second cluster either.
-  if ((held && adopting == null) || sawCluster === true) return;
+  if ((hadData && adopting == null) || sawCluster === true) return;
   if (!status.established && !status.rulesets.some((record) => record.state === "decided")) return;
   ctx.promise({ sawCluster: true });
   ctx.logEvent(

@@ -60,9 +60,9 @@ export function watchProgress(ctx: StepContext): void {
   const hasPendingWal = leading.flushLsn > leading.quorumLsn;
   const { term, quorumLsn } = leading;
   if (progress.term !== term || quorumLsn > progress.quorumLsn) {
-    const demandedMs = hasPendingWal ? ctx.nowMs : null;
+    const walWaitingSinceMs = hasPendingWal ? ctx.nowMs : null;
     return ctx.set({
-      progress: { ...progress, term, quorumLsn, advancedMs: ctx.nowMs, walWaitingSinceMs: demandedMs },
+      progress: { ...progress, term, quorumLsn, advancedMs: ctx.nowMs, walWaitingSinceMs },
     });
   }
   if (progress.walWaitingSinceMs !== null) {

@@ -37,8 +37,8 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
     refusal: { code, reason, missing, nextStep },
   });
   const members = knownMembers(ctx.state());
-  const gone = members.filter(({ id }) => nodes.includes(id));
-  const unknown = nodes.filter((id) => !gone.some((member) => member.id === id));
+  const removedMembers = members.filter(({ id }) => nodes.includes(id));
+  const unknown = nodes.filter((id) => !removedMembers.some((member) => member.id === id));
   if (unknown.length > 0)
     return refused(
       "target_unknown",
@@ -46,7 +46,7 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
       [],
       "list only members; other nodes cannot be force-removed",
     );
-  const running = gone
+  const running = removedMembers
     .filter(({ id, incarnation }) => reportedIncarnation(ctx, id) === incarnation)
     .map(({ id }) => id);
   if (running.length > 0)
@@ -56,7 +56,7 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
       [],
       "force-remove only nodes that will never run again",
     );
-  const served = streamingFrom(ctx, gone);
+  const served = streamingFrom(ctx, removedMembers);
   if (served !== null)
     return refused(
       "not_gone",
@@ -65,7 +65,7 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
       "check quorate status",
     );
   const outdated = members
-    .filter((member) => !isAmong(gone, member) && member.id !== ctx.self)
+    .filter((member) => !isAmong(removedMembers, member) && member.id !== ctx.self)
     .map(({ id }) => id)
     .filter(
       (id) =>
@@ -79,16 +79,19 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
       [],
       `upgrade Quorate on ${outdated.join(" and ")}, then retry`,
     );
-  return { ok: true, forceRemoval: { members: gone, policy, observers: ctx.config.observers } };
+  return { ok: true, forceRemoval: { members: removedMembers, policy, observers: ctx.config.observers } };
 }
 
 /** A follower that still receives WAL proves that its leader is running, even if this node cannot reach that leader. */
-function streamingFrom(ctx: StepContext, gone: readonly NodeIdentity[]): { follower: NodeId; leader: NodeId } | null {
+function streamingFrom(
+  ctx: StepContext,
+  removedMembers: readonly NodeIdentity[],
+): { follower: NodeId; leader: NodeId } | null {
   const state = ctx.state();
   for (const [follower, peer] of Object.entries(ctx.volatile.peers)) {
     if (!isFresh(state, peer)) continue;
     const { leader, streaming, suspects } = peer.status;
-    if (streaming && suspects === 0n && leader !== null && gone.some(({ id }) => id === leader))
+    if (streaming && suspects === 0n && leader !== null && removedMembers.some(({ id }) => id === leader))
       return { follower, leader };
   }
   return null;

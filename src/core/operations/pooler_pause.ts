@@ -35,12 +35,12 @@ export function pausePoolerClients(ctx: StepContext, transfer: LeaderTransfer): 
   if (poolers.length === 0) return true;
   const { pauseRequestedMs } = transfer;
   if (pauseRequestedMs === undefined) {
-    const firstAskedMs = transfer.firstPauseRequestedMs ?? ctx.nowMs;
+    const firstPauseRequestedMs = transfer.firstPauseRequestedMs ?? ctx.nowMs;
     ctx.set({
       leaderTransfer: {
         ...transfer,
         pauseRequestedMs: ctx.nowMs,
-        firstPauseRequestedMs: firstAskedMs,
+        firstPauseRequestedMs,
         waitsFor: waitsFor(poolers),
       },
     });
@@ -71,17 +71,17 @@ export function drainPoolerReaders(ctx: StepContext, restart: RestartOperation):
   return result.kind === "go";
 }
 
-function evaluatePause(ctx: StepContext, request: PausingRequest, askedMs: number): PauseResult {
-  const { running, unresponsive } = pendingPoolers(ctx.volatile.poolers, askedMs);
-  const isWithinDrainTime = ctx.nowMs < askedMs + drainMs(request, askedMs);
+function evaluatePause(ctx: StepContext, request: PausingRequest, requestedMs: number): PauseResult {
+  const { running, unresponsive } = pendingPoolers(ctx.volatile.poolers, requestedMs);
+  const isWithinDrainTime = ctx.nowMs < requestedMs + drainMs(request, requestedMs);
   if (
     isWithinDrainTime &&
-    (running.length > 0 || unresponsive.some((pooler) => ctx.nowMs < responseDeadlineMs(request, pooler, askedMs)))
+    (running.length > 0 || unresponsive.some((pooler) => ctx.nowMs < responseDeadlineMs(request, pooler, requestedMs)))
   )
     return { kind: "wait", waitsFor: waitsFor([...running, ...unresponsive]) };
   if (running.length > 0 && request.force !== true) {
     const reason =
-      `a transaction is still running after ${Math.round((ctx.nowMs - askedMs) / 100) / 10} s: ` +
+      `a transaction is still running after ${Math.round((ctx.nowMs - requestedMs) / 100) / 10} s: ` +
       `${running.map(describePooler).join("; ")}`;
     const nextStep =
       "retry when the transaction has ended, allow more time with --deadline, or terminate it with --force";

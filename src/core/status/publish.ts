@@ -17,18 +17,18 @@ export function publishIfChanged(ctx: StepContext): void {
   if (isLeaseRenewalDue(ctx.state())) ctx.set({ lease: { ...ctx.volatile.lease, requestedMs: Math.floor(ctx.nowMs) } });
   const current = currentStatus(ctx.state());
   const { status } = current;
-  const standsStill = ctx.postgres.finalPosition !== null;
+  const replicationStopped = ctx.postgres.finalPosition !== null;
   const { published, publishedMs } = ctx.volatile;
   const { heartbeatMs, publishSoonMs } = ctx.config.timings;
   const changed = changedSince(published?.status, current);
   const urgent = changed.acted;
-  const soon = changed.shown || published?.replicationStopped !== standsStill;
+  const publishSoon = changed.shown || published?.replicationStopped !== replicationStopped;
   const paced = changed.paced && hasPassed(ctx, publishedMs, heartbeatMs);
-  if (!urgent && !paced && !(soon && hasPassed(ctx, publishedMs, publishSoonMs))) {
-    if (ctx.volatile.publishSoon !== soon) ctx.set({ publishSoon: soon });
+  if (!urgent && !paced && !(publishSoon && hasPassed(ctx, publishedMs, publishSoonMs))) {
+    if (ctx.volatile.publishSoon !== publishSoon) ctx.set({ publishSoon });
     return;
   }
-  ctx.set({ published: { status, replicationStopped: standsStill }, publishedMs: ctx.nowMs, publishSoon: false });
+  ctx.set({ published: { status, replicationStopped }, publishedMs: ctx.nowMs, publishSoon: false });
   ctx.emit({ kind: "publish", status });
 }
 

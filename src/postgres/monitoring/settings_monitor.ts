@@ -100,8 +100,8 @@ export class SettingsMonitor {
   private async checkInstance(instance: Instance): Promise<void> {
     const revalidate = performance.now() - this.validatedMs > REVALIDATE_INTERVAL_MS;
     if (revalidate) this.validatedMs = performance.now();
-    const { start: wanted, report, reportProblems } = this.options;
-    const start = await this.accepted.validate(wanted, revalidate);
+    const { start: desired, report, reportProblems } = this.options;
+    const start = await this.accepted.validate(desired, revalidate);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
     if (this.last?.instance === instance && this.last.loadedAt === loadedAt) return;
     // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.

@@ -82,10 +82,10 @@ async function inspectInstance(instance: Instance, options: FindOptions): Promis
   const { in_recovery } = await oneRow<InRecoveryRow>(session, IN_RECOVERY);
   if (!in_recovery && access.kind === "open" && !(await hasConfiguredArchiveCommand(instance, options)))
     return "the server is not archiving yet, or uses a different archive_command";
-  const left = await readRestartRecord(options, in_recovery);
+  const restartRecord = await readRestartRecord(options, in_recovery);
   const observed = in_recovery
     ? await inspectStandby(instance, options)
-    : await inspectPrimary(instance, identity, left);
+    : await inspectPrimary(instance, identity, restartRecord);
   if (typeof observed === "string") return observed;
   const { timeline, rulesets, ...rest } = observed;
   const history = await historyOf(options.start.dataDir, timeline);
@@ -99,11 +99,11 @@ async function inspectInstance(instance: Instance, options: FindOptions): Promis
 async function readRestartRecord({ start }: FindOptions, isStandby: boolean): Promise<RestartRecord | null> {
   const isWatchdogRunning = await watchPreviousWatchdog(start.stateDir);
   const deadline = deadlineAfter(RESTART_RECORD_TIMEOUT_MS);
-  const left = await takeRestartRecord(
+  const restartRecord = await takeRestartRecord(
     start.stateDir,
     () => !isStandby && isWatchdogRunning() && !deadline.hasPassed(),
   );
-  return isStandby ? null : left;
+  return isStandby ? null : restartRecord;
 }
 
 /** The effective `archive_command`. Empty if `archive_mode` is off, where PostgreSQL itself would show `(disabled)`. */
@@ -125,7 +125,7 @@ interface RoleState {
 async function inspectPrimary(
   instance: Instance,
   { timeline, names }: Identity,
-  left: RestartRecord | null,
+  restartRecord: RestartRecord | null,
 ): Promise<RoleState | string> {
   const { session } = instance;
   let rulesets: readonly RulesetRecord[] | string = [];
@@ -142,7 +142,7 @@ async function inspectPrimary(
     timeline,
     flushLsn,
     rulesets,
-    as: { kind: "primary", syncStandbyNames: names, senders, restartRecord: left },
+    as: { kind: "primary", syncStandbyNames: names, senders, restartRecord },
   };
 }
 

@@ -97,9 +97,9 @@ export class Following {
   }
 
   /** A failure only makes the first commits wait slightly longer. */
-  private async makeFirstSegment(timeline: Term, begins: Lsn): Promise<void> {
+  private async makeFirstSegment(timeline: Term, switchPoint: Lsn): Promise<void> {
     const { dataDir, user } = this.options.start;
-    await precreateFirstSegment({ dataDir, timeline, switchPoint: begins, user }).catch((error: unknown) =>
+    await precreateFirstSegment({ dataDir, timeline, switchPoint, user }).catch((error: unknown) =>
       this.options.warn(`could not precreate the first WAL segment of timeline ${timeline}`, error),
     );
   }
@@ -204,11 +204,11 @@ export class Following {
     const instance = lifecycle.instance ?? (await lifecycle.start());
     syncNames.setVerified(null);
     this.followed = null;
-    const alongside = requestedNames === null ? {} : { synchronous_standby_names: requestedNames };
+    const extraSettings = requestedNames === null ? {} : { synchronous_standby_names: requestedNames };
     const acceptsUnreplayed = revocation.acceptsUnreplayed === true && !backlog.distrustsFiles;
     const stopping = stopReplication({
       instance,
-      extraSettings: alongside,
+      extraSettings,
       acceptsUnreplayed,
       deadlineMs: REVOKE_DEADLINE_MS,
     }).catch((error: unknown) => {

@@ -121,7 +121,7 @@ export class Leading {
       term,
       position,
       names: syncStandbyNames,
-      namesConfirmed: names.proven === syncStandbyNames,
+      namesConfirmed: names.confirmed === syncStandbyNames,
       followers,
       keepPids: [instance.session.backendPid, instance.observer.backendPid],
       closeClientAccess: async () => {

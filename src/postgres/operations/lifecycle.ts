@@ -26,18 +26,18 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   private readonly options: LocalPostgresOptions;
   private readonly settings: SettingsMonitor;
 
-  constructor(options: LocalPostgresOptions, inTurn: Serializer) {
+  constructor(options: LocalPostgresOptions, serialized: Serializer) {
     super();
     this.options = options;
-    const ending = this.closing.signal;
-    new LogRotator({ ...options, logFile: serverPaths(options.start.stateDir).logFile, shutdownSignal: ending });
+    const shutdownSignal = this.closing.signal;
+    new LogRotator({ ...options, logFile: serverPaths(options.start.stateDir).logFile, shutdownSignal });
     this.settings = new SettingsMonitor(options, {
-      serialized: inTurn,
-      shutdownSignal: ending,
+      serialized,
+      shutdownSignal,
       instance: () => this.running,
     });
     if (options.health !== undefined)
-      startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, ending);
+      startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, shutdownSignal);
   }
 
   /** The running server, or null if none is running or it has just exited. */

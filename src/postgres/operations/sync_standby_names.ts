@@ -23,7 +23,7 @@ export class SyncStandbyNames {
   }
 
   /** The value shown by a connection opened after it was set. Null if a different value may be in effect. */
-  get proven(): string | null {
+  get confirmed(): string | null {
     return this.verifiedNames;
   }
 
@@ -32,7 +32,7 @@ export class SyncStandbyNames {
   }
 
   async set(names: string): Promise<void> {
-    const { lifecycle, verifiedNames: proven } = this;
+    const { lifecycle, verifiedNames: confirmed } = this;
     const instance = lifecycle.requireInstance();
     const { session } = instance;
     this.verifiedNames = null;
@@ -41,7 +41,7 @@ export class SyncStandbyNames {
       session,
       control,
       names,
-      confirmed: proven,
+      confirmed,
       deadlineMs: DEADLINE_MS,
     });
     if (outcome.kind === "failed") throw new Error(outcome.reason);

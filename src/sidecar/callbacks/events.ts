@@ -33,15 +33,15 @@ export function createCallbacks({ config, node, loop, clock, logger }: Callbacks
   const sources = [
     ...(commands.on_role_change === null
       ? []
-      : [{ news: roleChangeNotifications(currentRole), output: "on_role_change.log" }]),
+      : [{ notification: roleChangeNotifications(currentRole), output: "on_role_change.log" }]),
     ...(commands.on_start === null && commands.on_stop === null
       ? []
-      : [{ news: startStopNotifications(currentRole, isRunning), output: "on_start_stop.log" }]),
+      : [{ notification: startStopNotifications(currentRole, isRunning), output: "on_start_stop.log" }]),
   ];
   return sources.map(
-    ({ news, output }) =>
+    ({ notification, output }) =>
       new Callback({
-        notification: news,
+        notification,
         cluster: config.cluster,
         node: node.id,
         environment: process.env,

@@ -45,8 +45,8 @@ export const policy = oneOf<Policy, pb.Policy>(
     atLeast: when(
       message<pb.AtLeast, pb.AtLeast>({ copies }),
       (rule) => {
-        const alone = rule === "majority" ? null : plainCopyCount(rule);
-        return alone === null ? undefined : { copies: alone };
+        const copies = rule === "majority" ? null : plainCopyCount(rule);
+        return copies === null ? undefined : { copies };
       },
       (rule): Policy => ({ at_least: rule.copies }),
     ),

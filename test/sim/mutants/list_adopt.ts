@@ -37,8 +37,8 @@ export const ADOPT_MUTANTS: readonly Mutant[] = [
   {
     name: "adopted-data-bootstraps-twice",
     file: "src/core/detector/peers.ts",
-    find: "if ((held && adopting == null) || sawCluster === true) return;",
-    replace: "if (held || sawCluster === true) return;",
+    find: "if ((hadData && adopting == null) || sawCluster === true) return;",
+    replace: "if (hadData || sawCluster === true) return;",
     why: "Adopted data bootstraps only one cluster (docs/development/protocol.md#bootstrap-from-existing-data)",
     script: "adopted_data_bootstraps_once.txt",
   },

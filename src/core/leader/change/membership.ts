@@ -26,10 +26,10 @@ export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: Ru
   if (fault !== null) return refuseChange(ctx, call, fault);
   const kept = staying.filter((id) => !join.includes(id));
   const again = join.filter((id) => wasWiped(ctx, present, id));
-  const cohort = [...kept, ...join].map((id) =>
+  const targetMembers = [...kept, ...join].map((id) =>
     withRequestedAttributes({ id, readmit: again.includes(id), labels: null, eligible: null, priority: null }, members),
   );
-  const request = { policy, targetMembers: cohort, waitMs, cause };
+  const request = { policy, targetMembers, waitMs, cause };
   if (adminRequest.dryRun) return onDryRun(ctx, call, request);
   requestChange(ctx, call, request);
   const { leading } = ctx.volatile;
