@@ -15,9 +15,7 @@ test("a switchover completes when the ruleset is decided and all previously heal
   expect(describeUnsettled(withoutN3, statusOf(newLeader, { n3: { reachable: false } }))).toBeNull();
 });
 
-/** @module-tag wording */
-
-it("warns about unlogged tables on the old leader only if they contain rows", () => {
+it("warns about unlogged tables on the old leader only if they contain rows", { tags: ["wording"] }, () => {
   const messages: string[] = [];
   const context = { stderr: { write: (text: string) => messages.push(text) } } as never;
   const status = (tables: number | null) => ({ leader: "n1", nodes: [{ id: "n1", unlogged_tables: tables }] }) as never;
