@@ -41,7 +41,7 @@ describe("migration preflight", NEEDS_DUMP, () => {
     await setHbaRules(
       pair.source,
       "local all cron peer",
-      "host all +staff 10.0.0.0/8 ldap ldapserver=localhost ldapprefix=cn=",
+      "host all +staff 10.0.0.0/8 radius radiusservers=127.0.0.1 radiussecrets=x",
       "host all all all md5",
     );
     await setHbaRules(pair.target, "host all all all scram-sha-256", "host all legacy all md5");
@@ -55,7 +55,7 @@ describe("migration preflight", NEEDS_DUMP, () => {
 
     await setHbaRules(
       pair.target,
-      "host shop +staff 10.1.0.0/16 ldap ldapserver=localhost ldapprefix=cn=",
+      "host shop +staff 10.1.0.0/16 radius radiusservers=127.0.0.1 radiussecrets=x",
       "host all legacy all md5",
       "host all all all scram-sha-256",
     );
