@@ -191,7 +191,7 @@ export class LocalPostgres implements PostgresPort {
       this.lifecycle.adopt(runningInstance);
       this.syncStandbyNames.selfAck.update(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
       this.serialized(() => this.clientAccess.refreshHba()).catch((error: unknown) =>
-        this.options.warn("could not apply the changes to postgres.hba", error),
+        this.options.warn("could not apply the changes to postgres.hba; the old rules may still apply", error),
       );
     }
     this.decided();

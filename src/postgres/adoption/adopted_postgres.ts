@@ -75,7 +75,7 @@ export class AdoptedPostgres implements PostgresPort {
           report({
             kind: "failed",
             op,
-            reason: `could not take over PostgreSQL: ${errorMessage(error)}`,
+            reason: `could not take over PostgreSQL for adoption: ${errorMessage(error)}`,
             data: "present",
           }),
       );

@@ -137,7 +137,10 @@ async function isTrustedCopy(copy: string): Promise<boolean> {
   try {
     const info = await lstat(copy);
     if (info.isDirectory() && info.uid === process.geteuid?.() && (info.mode & 0o022) === 0) return true;
-    throw new Error(`${copy} is owned by another user or is writable by others. Hint: remove it.`);
+    throw new Error(
+      `could not use the cached PostgreSQL binaries: ${copy} is owned by another user or is writable by others. ` +
+        "Hint: remove it, so that the binaries are copied again.",
+    );
   } catch (error) {
     if (hasCode(error, "ENOENT")) return false;
     throw error;

@@ -88,7 +88,7 @@ export class DamagedDataMonitor {
       this.options.reportProblems("damaged_data", kept.length === 0 ? [] : [{ code: "damaged_data_kept", text, next }]);
       if (kept.length === 0) return;
     } catch (error) {
-      this.options.warn(`could not check for ${damagedDirOf(this.dataDir)}`, error);
+      this.options.warn(`could not check for old damaged data in ${damagedDirOf(this.dataDir)}`, error);
       return;
     }
     clearTimeout(this.timer);

@@ -40,7 +40,10 @@ const FIRST_RECORD_BYTES_MAX = 64 * 1024;
  */
 export async function normalize(dataDir: string): Promise<NormalizeReport> {
   if (listByDataDir(dataDir).length > 0)
-    throw new Error(`could not normalize ${dataDir}: PostgreSQL is still running and must be fenced first`);
+    throw new Error(
+      `could not remove incomplete timeline files from ${dataDir}: PostgreSQL is still running and must be ` +
+        "fenced first",
+    );
   const control = await readControlData(dataDir);
   const timeline =
     control.checkpointTimeline > control.minRecoveryTimeline ? control.checkpointTimeline : control.minRecoveryTimeline;

@@ -33,8 +33,8 @@ export async function writePlaceholders({ dataDir, held, term, user }: Placehold
   if (gap === 0n) return 0;
   if (gap > GAP_MAX)
     throw new Error(
-      `${gap} terms have passed since timeline ${held}, but a node can skip at most ${GAP_MAX}. Hint: clone this ` +
-        "node again.",
+      `could not promote this standby: ${gap} terms (leader elections) have passed since timeline ${held}, but a ` +
+        `node can skip at most ${GAP_MAX}. Hint: clone this node again.`,
     );
   const wal = join(dataDir, "pg_wal");
   const source = join(wal, SOURCE);

@@ -180,7 +180,11 @@ export class FencingWatchdog {
     // Also list earlier watchdogs that are not yet killed. If this sidecar dies first, the next one kills them all.
     const content = `${JSON.stringify([identity, ...before])}\n`;
     await writeFileDurably({ path: pidFilePath(stateDir), content, user, sync: "none" }).catch((error: unknown) =>
-      warn("could not record the PID of the fencing watchdog; the next sidecar will not find it", error),
+      warn(
+        "could not record the PID of the fencing watchdog, which stops PostgreSQL if this sidecar dies; the next " +
+          "sidecar will not find it",
+        error,
+      ),
     );
   }
 

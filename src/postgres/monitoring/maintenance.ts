@@ -41,7 +41,9 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
   let lastTableProblem = "";
   return async (instance: Instance, role: "leader" | "follower"): Promise<void> => {
     measureDataSize();
-    await disks.check(instance.observer).catch((error: unknown) => warn("could not check the disks", error));
+    await disks
+      .check(instance.observer)
+      .catch((error: unknown) => warn("could not check the disks for misplaced directories and corrupt pages", error));
     await host
       .check(instance, role)
       .catch((error: unknown) => warn("could not check the socket and the PostgreSQL binaries", error));
@@ -60,12 +62,14 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     if (lifetime.instance !== instance) return;
     const problem = "reason" in read ? read.reason : read.kind === "locked" ? "the table was locked by a session" : "";
     if (problem !== lastTableProblem && problem !== "")
-      warn(`could not read quorate.ruleset_history: ${problem}`, problem);
+      warn(`could not read the membership and durability policy from quorate.ruleset_history: ${problem}`, problem);
     lastTableProblem = problem;
     // A damaged table counts as empty, so the leader rewrites its records.
     if (read.kind !== "unreadable" && read.kind !== "locked")
       report({ kind: "records_observed", records: read.kind === "rows" ? read.rows : [] });
     await leaderships.record(instance);
-    await unlogged.check(instance).catch((error: unknown) => warn("could not count unlogged tables", error));
+    await unlogged
+      .check(instance)
+      .catch((error: unknown) => warn("could not count unlogged tables, whose contents a failover would lose", error));
   };
 }

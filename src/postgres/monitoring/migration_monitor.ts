@@ -56,7 +56,8 @@ export class MigrationMonitor {
     this.watch(instance, onMigration)
       .catch((error: unknown) => {
         this.failures += 1;
-        if (this.failures === 3 && !shutdownSignal.aborted) warn("could not read the migration state", error);
+        if (this.failures === 3 && !shutdownSignal.aborted)
+          warn("could not read the migration state (quorate move); its status may be out of date", error);
       })
       .finally(() => {
         this.watching = false;

@@ -44,7 +44,7 @@ export class WitnessRulesetSender {
       });
       this.notifiedPids = pids;
     } catch (error) {
-      this.warn("could not send the rulesets to a new witness", error);
+      this.warn("could not send the rulesets (membership and durability policy) to a new witness; retrying", error);
     } finally {
       this.sending = false;
     }

@@ -100,7 +100,10 @@ export class Following {
   private async makeFirstSegment(timeline: Term, switchPoint: Lsn): Promise<void> {
     const { dataDir, user } = this.options.start;
     await precreateFirstSegment({ dataDir, timeline, switchPoint, user }).catch((error: unknown) =>
-      this.options.warn(`could not precreate the first WAL segment of timeline ${timeline}`, error),
+      this.options.warn(
+        `could not precreate the first WAL segment of timeline ${timeline}; the first commits may be slightly slower`,
+        error,
+      ),
     );
   }
 
@@ -111,7 +114,10 @@ export class Following {
   async updatePassword(): Promise<void> {
     if (this.followed === null) return;
     await this.startWalreceiver(this.followed).catch((error: unknown) =>
-      this.options.warn("could not update the replication password in primary_conninfo", error),
+      this.options.warn(
+        "could not update the replication password in primary_conninfo; this standby may be unable to reconnect",
+        error,
+      ),
     );
   }
 
@@ -126,7 +132,7 @@ export class Following {
       const address = knownAddress ?? this.sources.address(node);
       if (!isDeepStrictEqual(address, this.configuredAddress)) await this.startWalreceiver(followed, address);
     } catch (error) {
-      this.options.warn(`could not update the address of ${node} in primary_conninfo`, error);
+      this.options.warn(`could not update the address of ${node} in primary_conninfo; retrying`, error);
     }
   }
 
@@ -224,7 +230,10 @@ export class Following {
   private async createSlots({ observer }: Instance, followers: readonly NodeIdentity[]): Promise<void> {
     if (followers.length === 0) return;
     await ensureSlots(observer, followers).catch((error: unknown) =>
-      this.options.warn("could not create replication slots for the followers", error),
+      this.options.warn(
+        "could not create replication slots for the followers; a follower cannot stream until its slot exists",
+        error,
+      ),
     );
   }
 }

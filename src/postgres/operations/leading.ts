@@ -149,7 +149,12 @@ export class Leading {
     });
     reportProblems("locale", problems);
     for (const { text } of problems) warn(text, null);
-    if (movedTo !== null) warn(`moved a data directory that this node did not create to ${movedTo}`, null);
+    if (movedTo !== null)
+      warn(
+        `bootstrap moved an existing data directory that this node did not create to ${movedTo}; its data is not ` +
+          "part of the new cluster",
+        null,
+      );
     return (await this.following.revoke()).position;
   }
 

@@ -79,7 +79,10 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     this.promoted = facts.as.kind === "primary";
     this.watch(instance);
     this.hbaUpdate = allowSidecarRole(instance).catch((error: unknown) =>
-      this.options.warn("could not update the hba file written by the previous sidecar", error),
+      this.options.warn(
+        "could not update the hba file written by the previous sidecar; the sidecar's role may be unable to log in",
+        error,
+      ),
     );
     void this.settings.check();
   }

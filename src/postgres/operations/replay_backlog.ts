@@ -54,7 +54,10 @@ export class ReplayBacklog {
       query: (text, values) => (signal.aborted ? Promise.reject(signal.reason) : instance.session.query(text, values)),
     };
     const replayed = replayUntil(session, deadlineAfter(Number.POSITIVE_INFINITY), () => false, POLL_MS)
-      .catch((error: unknown) => isCurrent() && this.options.warn("could not wait for WAL replay", error))
+      .catch(
+        (error: unknown) =>
+          isCurrent() && this.options.warn("could not wait for WAL replay to finish on this standby", error),
+      )
       .then(() => isCurrent() && this.options.report({ kind: "replay_ended" }));
     this.stopped = Promise.all([this.stopped, replayed]);
   }
@@ -72,7 +75,12 @@ export class ReplayBacklog {
       .outcome()
       .catch((error: unknown): InterimOutcome => ({ kind: "failed", reason: errorMessage(error) }))
       .then((outcome) => this.inTurn(() => this.conclude(interim, outcome, handOver)))
-      .catch((error: unknown) => options.warn("could not hand streaming over to the walreceiver", error));
+      .catch((error: unknown) =>
+        options.warn(
+          "could not hand streaming over to the walreceiver after the sidecar received WAL in its place",
+          error,
+        ),
+      );
   }
 
   /** Resolves once no more WAL is written or acknowledged. Returns false if the files may contain unflushed WAL. */

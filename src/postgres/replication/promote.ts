@@ -257,6 +257,6 @@ function refused(code: RefusedCode, reason: string): NotPromoted {
 function failed(detail: string): Extract<PromoteOutcome, { kind: "failed" }> {
   return {
     kind: "failed",
-    reason: `${detail}; PostgreSQL must be fenced, restarted as a standby and promoted in a new term`,
+    reason: `${detail}; PostgreSQL must be fenced, restarted as a standby and promoted in a new term (a new election)`,
   };
 }

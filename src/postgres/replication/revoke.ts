@@ -263,7 +263,8 @@ async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn): Prom
       return replayed;
     case "placeholder":
       throw new RevokeFailed(
-        `history file of replayed timeline ${replayed} is a placeholder. Hint: clone this node again.`,
+        `could not determine this standby's WAL position: the history file of replayed timeline ${replayed} is a ` +
+          "placeholder that lists no parent timeline. Hint: clone this node again.",
       );
     case "refused":
       throw new RevokeFailed(file.reason);

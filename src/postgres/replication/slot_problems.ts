@@ -74,7 +74,7 @@ export function followerSlotProblems(
   if (late.includes(ARCHIVE_SLOT))
     problems.push({
       code: "archive_needs_leader",
-      text: "this follower is missing WAL that has not been archived yet",
+      text: "this follower is missing WAL that has not been archived yet; promoting it could leave an archive gap",
       next:
         "wait for the leader to archive the WAL before a switchover to this node; quorate status reports " +
         "archive_command failures",
@@ -83,7 +83,9 @@ export function followerSlotProblems(
   if (consumers.length > 0)
     problems.push({
       code: "slot_copy_begins_late",
-      text: `this follower is missing WAL that the consumer of slot ${consumers.join(", ")} still needs`,
+      text:
+        `this follower is missing WAL that the consumer of slot ${consumers.join(", ")} still needs, and could ` +
+        "not send that WAL if it were promoted",
       next:
         "wait for the consumer to catch up before a switchover to this node, or drop the slot if it is no longer " +
         "used",

@@ -86,7 +86,10 @@ export async function restrictToFollowers(
     return clients.length === 0 && activeCount === 0 ? true : undefined;
   });
   if (ended === undefined)
-    throw new Error(`could not disconnect a former follower within ${deadlineMs} ms. Hint: kill its walsender.`);
+    throw new Error(
+      `could not disconnect a former follower within ${deadlineMs} ms. Hint: find its walsender in ` +
+        "pg_stat_replication and kill that process.",
+    );
   await ensureSlots(session, liveIncarnations);
 }
 

@@ -41,7 +41,10 @@ export class LeadershipRecorder {
     } catch (error) {
       const failure = errorMessage(error);
       if (failure !== this.failure)
-        this.options.warn(`could not record term ${evidence.term} in the leadership history: ${failure}`, error);
+        this.options.warn(
+          `could not record term ${evidence.term} in the leadership history (informational only; retrying): ${failure}`,
+          error,
+        );
       this.failure = failure;
     }
   }

@@ -72,7 +72,9 @@ export async function writeEvidence(session: SqlRunner, evidence: TermEvidence):
   // An untrusted schema may hold the current rulesets, so only the transaction that rewrites them may replace it.
   const { present, untrusted_owner } = await schemaState(session);
   if (untrusted_owner !== null)
-    throw new Error(`schema quorate is controlled by role ${JSON.stringify(untrusted_owner)}`);
+    throw new Error(
+      `schema quorate is controlled by role ${JSON.stringify(untrusted_owner)}, which is not a superuser`,
+    );
   if (!present) await session.query(SCHEMA_CREATE);
   if (!(await oneRow<{ present: boolean }>(session, LEADERSHIP_PRESENT)).present)
     await session.query(LEADERSHIP_CREATE);

@@ -328,8 +328,8 @@ export async function readRulesets(session: SqlRunner): Promise<RulesetsRead> {
   } catch (cause) {
     if (!hasCode(cause, SQLSTATE_LOCK_NOT_AVAILABLE)) throw cause;
     throw new Error(
-      "could not read the rulesets: quorate.ruleset_history is locked by a transaction that was open when the " +
-        "previous leader failed, and only the next leader can release the lock",
+      "could not read the rulesets (membership and durability policy): quorate.ruleset_history is locked by a " +
+        "transaction that was open when the previous leader failed, and only the next leader can release the lock",
       { cause },
     );
   }
@@ -338,7 +338,7 @@ export async function readRulesets(session: SqlRunner): Promise<RulesetsRead> {
 /** Like `readRulesets`, but returns a list. @throws if the table is damaged. */
 export async function listRulesets(session: SqlRunner): Promise<readonly RulesetRow[]> {
   const read = await readRulesets(session);
-  if (read.kind === "damaged") throw new Error(`ruleset table is damaged: ${read.reason}`);
+  if (read.kind === "damaged") throw new Error(`ruleset table quorate.ruleset_history is damaged: ${read.reason}`);
   return read.kind === "rows" ? read.rows : [];
 }
 

@@ -68,7 +68,8 @@ export function parseRulesetMessage(text: string): readonly RulesetRecord[] {
     const { term, subterm, state, written_by: writtenBy, given_up: forceRemoved } = row;
     const shared = { number: { term: BigInt(term), subterm }, state, writtenBy };
     if (state !== "proposed") return { ...shared, ruleset: null };
-    if (row.ruleset === null) throw new Error("proposed record contains no ruleset");
+    if (row.ruleset === null)
+      throw new Error("invalid ruleset message in the WAL: proposed record contains no ruleset");
     const parsed = parseRuleset(row.ruleset);
     if ("fault" in parsed) throw new Error(parsed.fault);
     return { ...shared, ruleset: parsed.ruleset, ...(forceRemoved === undefined ? {} : { givenUp: forceRemoved }) };

@@ -48,7 +48,8 @@ export class LogRotator {
       this.failure = "";
     } catch (error) {
       const failure = errorMessage(error);
-      if (failure !== this.failure) warn(`could not rotate the PostgreSQL log: ${failure}`, error);
+      if (failure !== this.failure)
+        warn(`could not rotate the PostgreSQL log, so it may keep growing: ${failure}`, error);
       this.failure = failure;
     } finally {
       this.checking = false;

@@ -247,7 +247,10 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
       const probeResult = await probe({ host, port: options.port }, PROBE_TIMEOUT_MS);
       if (probeResult.kind === "closed") return host;
       if (probeResult.kind === "open")
-        throw new Error(`PostgreSQL was stopped because it accepted clients at startup. Hint: check ${paths.hbaFile}.`);
+        throw new Error(
+          "PostgreSQL was stopped because it accepted clients at startup, before the sidecar allowed client " +
+            `connections. Hint: check ${paths.hbaFile}.`,
+        );
       lastState = probeResult.reason;
     }
     if (deadline.hasPassed()) {

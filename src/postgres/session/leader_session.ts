@@ -31,7 +31,8 @@ export class LeaderSession {
     try {
       const { rows } = await client.query<Row>(text, [...values]);
       const [row] = rows;
-      if (row === undefined) throw new Error("query on the leader returned no row");
+      if (row === undefined)
+        throw new Error("could not check the leader from this follower: the monitoring query returned no row");
       return row;
     } catch (error) {
       await this.close();

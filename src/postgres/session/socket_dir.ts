@@ -88,7 +88,8 @@ async function makeLink(address: string, dir: string, user: OsUser): Promise<voi
     if (info.uid !== user.uid && info.uid !== process.geteuid?.())
       throw new CodedError(
         "socket_link_not_owned",
-        `${address} is owned by another user, but must be a symbolic link to ${dir} owned by ${user.name}. ` +
+        `could not set up the PostgreSQL socket: ${address} is owned by another user, but must be a symbolic link ` +
+          `to ${dir} owned by ${user.name}. ` +
           "Hint: remove it.",
       );
     if (info.isSymbolicLink() && (await readlink(address)) === dir) return;

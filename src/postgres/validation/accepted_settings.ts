@@ -182,7 +182,11 @@ export class AcceptedSettings {
       return await this.applyOutcome(desired, { digest, accepted: kept, refused, worked });
     } catch (error) {
       if (error instanceof BaselineStartFailed) this.reportProblems([wouldNotStartProblem(error.message)]);
-      else this.options.warn(`could not validate the PostgreSQL settings: ${errorMessage(error)}`, error);
+      else
+        this.options.warn(
+          `could not validate the PostgreSQL settings with a test start: ${errorMessage(error)}`,
+          error,
+        );
       this.inconclusiveDigest = digest;
       return known;
     }

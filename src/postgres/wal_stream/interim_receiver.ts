@@ -54,7 +54,7 @@ export class InterimReceiver {
       lastError = error;
       if (!signal.aborted) await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
-    await sink.close().catch((error: unknown) => warn("could not close a WAL segment", error));
+    await sink.close().catch((error: unknown) => warn("could not close a WAL segment received from the leader", error));
   }
 
   /**
@@ -68,7 +68,10 @@ export class InterimReceiver {
     try {
       const leaderIdentifier = String((await queryReplicationRow(client, "IDENTIFY_SYSTEM")).systemid);
       if (leaderIdentifier !== systemIdentifier)
-        throw new Error(`the leader's system identifier is ${leaderIdentifier}, expected ${systemIdentifier}`);
+        throw new Error(
+          `the leader's system identifier is ${leaderIdentifier}, expected ${systemIdentifier}: its data belongs ` +
+            "to a different PostgreSQL cluster",
+        );
       const began = () => {
         this.streaming = !wasRemoved;
       };

@@ -36,7 +36,7 @@ export async function connectToLeader(
     throw new Error(`no address is known for node ${leader}. Hint: add the node to the configuration.`);
   const password = options.password();
   if (password === null)
-    throw new Error("the replication password is not known yet; the leader sends it with its next Follow request");
+    throw new Error("the replication password is not known yet; the leader's sidecar sends it automatically");
   const { client } = await connectRemote(address, (target) => {
     signal.throwIfAborted();
     const newClient = replicationClient({
