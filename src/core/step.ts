@@ -186,7 +186,7 @@ function dispatch(ctx: StepContext, event: Event): void {
     case "shutdown":
       ctx.set({ stopping: true, following: null, pending: null });
       stepDown(ctx, "stopping", "the sidecar is shutting down");
-      ctx.logEvent("info", "stopping", "shutting down: fencing PostgreSQL", {});
+      ctx.logEvent("info", "stopping", "sidecar is shutting down: fencing PostgreSQL", {});
       return;
     case "leave":
       return onDetach(ctx, event.backWithinMs);

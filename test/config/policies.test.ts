@@ -72,7 +72,7 @@ const REFUSED: readonly (readonly [written: string, location: string, message: s
   [
     "{ any: [majority, { at_least: 1, of: [n1, n2] }] }",
     "9:29 policy.any.1.at_least",
-    "as leader, n1 alone satisfies the policy, so its failure would lose commits; use 2 or more, or select nodes other than the leader",
+    "the policy is not allowed: as leader, n1 alone satisfies the policy, so its failure would lose commits; use 2 or more, or select nodes other than the leader",
   ],
   [
     "{ at_least: 3, of: { zone: b } }",
@@ -92,7 +92,7 @@ const REFUSED: readonly (readonly [written: string, location: string, message: s
   [
     "{ weight: { n1: 3, n2: 1 }, at_least: 3 }",
     "9:37 policy.at_least",
-    "n1 alone satisfies the policy with its weight of 3, so its failure would lose commits; set at_least higher than the weight of any single node",
+    "the policy is not allowed: n1 alone satisfies the policy with its weight of 3, so its failure would lose commits; set at_least higher than the weight of any single node",
   ],
   [
     "{ leaders: { n1: { at_least: 1 } } }",
@@ -139,7 +139,7 @@ const REFUSED: readonly (readonly [written: string, location: string, message: s
   [
     "{ at_least: 1, of: [n2] }",
     "9:11 policy.at_least",
-    "as leader, n2 alone satisfies the policy, so its failure would lose commits; use { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }",
+    "the policy is not allowed: as leader, n2 alone satisfies the policy, so its failure would lose commits; use { all: [{ at_least: 2 }, { at_least: 1, of: [n2] }] }",
   ],
   [
     "{ at_least: 2, of: [n2] }",

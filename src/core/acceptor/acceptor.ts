@@ -114,7 +114,8 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   ctx.logEvent(
     "info",
     "promised",
-    `promised term ${request.term} to ${request.attempt.node}, which runs the leader election`,
+    `promised term ${request.term} to ${request.attempt.node}, which runs the leader election; ` +
+      "this node no longer follows leaders of older terms",
     {
       term: Number(request.term),
       coordinator: request.attempt.node,
@@ -176,8 +177,8 @@ export function replyToPendingRecruits(ctx: StepContext): void {
   ctx.logEvent(
     "info",
     "recruited",
-    `reported WAL position ${formatPosition(local.position)} to coordinator ${pending.attempt.node} for term ` +
-      `${pending.term}`,
+    `voted in the leader election for term ${pending.term}: reported WAL position ${formatPosition(local.position)} ` +
+      `to coordinator ${pending.attempt.node}, which compares the positions to choose the leader`,
     {
       term: Number(pending.term),
       position: formatPosition(local.position),

@@ -105,10 +105,15 @@ export function advanceCatchUp(ctx: StepContext): void {
   const op = ctx.operate({ kind: "catch_up", source, term, position }, term);
   ctx.set({ catchUp: { ...catchUp, op } });
   ctx.setPostgres({ finalPosition: null });
-  ctx.logEvent("info", "catching_up", `catching up: streaming WAL from ${source} up to ${formatPosition(position)}`, {
-    term: Number(term),
-    source,
-  });
+  ctx.logEvent(
+    "info",
+    "catching_up",
+    `catching up: streaming WAL from ${source} up to ${formatPosition(position)}, so that this node can be promoted`,
+    {
+      term: Number(term),
+      source,
+    },
+  );
 }
 
 /** Replies once replication has stopped. The catch-up succeeds only at exactly the requested position. */
@@ -133,7 +138,7 @@ export function replyToCatchUp(ctx: StepContext): void {
   ctx.logEvent(
     "info",
     "caught_up",
-    `caught up with ${request.source} at WAL position ${formatPosition(local.position)}`,
+    `leader election: caught up with ${request.source} at WAL position ${formatPosition(local.position)}`,
     {
       term: Number(request.term),
       source: request.source,

@@ -47,7 +47,7 @@ export function awaitReplay(ctx: StepContext, election: Recruiting, candidate: N
   const { awaitsReplaySinceMs: sinceMs, term } = election;
   if (sinceMs === null) {
     ctx.set({ election: { ...election, awaitsReplaySinceMs: ctx.nowMs }, blocked: null });
-    ctx.logEvent("info", "awaits_replay", `waiting for candidate ${candidate} to replay its WAL`, {
+    ctx.logEvent("info", "awaits_replay", `leader election: waiting for candidate ${candidate} to replay its WAL`, {
       term: Number(term),
       candidate,
     });

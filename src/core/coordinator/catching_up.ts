@@ -44,8 +44,8 @@ export function executeProposal(ctx: StepContext, recruiting: Recruiting, propos
   const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot become leader" : "is not the requested leader";
   const reason = hasReplayed(recruiting, source) ? notLeading : "has replay lag";
   const text =
-    `candidate ${candidate} must first catch up to ${formatPosition(position)} from ${source}, which has the ` +
-    `newest WAL but ${reason}`;
+    `leader election: candidate ${candidate} must first catch up to ${formatPosition(position)} from ${source}, ` +
+    `which has the newest WAL but ${reason}`;
   ctx.logEvent("info", "needs_catch_up", text, { term: Number(term), candidate, source });
   ctx.emit({ kind: "send_catch_up", to: candidate, request });
 }
@@ -96,7 +96,7 @@ function retryAfterFailedCatchUp(
 ): void {
   const failedCatchUps = [...before.failedCatchUps, { candidate, source }];
   const recruiting: Recruiting = { ...before, failedCatchUps };
-  const text = `${candidate} could not catch up from ${source}: ${reason}`;
+  const text = `leader election: candidate ${candidate} could not catch up from ${source}: ${reason}`;
   ctx.logEvent("warn", "catch_up_failed", text, { term: Number(before.term), candidate, source });
   const decision = decideOnReplies(ctx, recruiting);
   if (decision.ok) return executeProposal(ctx, recruiting, decision.proposal);

@@ -56,7 +56,7 @@ export function sendPromote(ctx: StepContext, election: Recruiting, proposal: Pr
   ctx.logEvent(
     "info",
     "chosen",
-    `promoting ${proposal.candidate} in term ${election.term} (recruited nodes: ${proposal.recruited.join(", ")})`,
+    `promoting ${proposal.candidate} in term ${election.term} (nodes that voted: ${proposal.recruited.join(", ")})`,
     {
       term: Number(election.term),
       candidate: proposal.candidate,

@@ -134,7 +134,7 @@ export function onRecruitResult(
     ctx.logEvent(
       "info",
       "recruit_refused",
-      `${peer} refused to promise term ${request.term}: ${result.refusal.reason}`,
+      `${peer} refused to vote in the leader election for term ${request.term}: ${result.refusal.reason}`,
       {
         peer,
         code: result.refusal.code,

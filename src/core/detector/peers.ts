@@ -54,7 +54,8 @@ export function recordClusterExists(ctx: StepContext, status: NodeStatus): void 
   ctx.logEvent(
     "info",
     "saw_cluster",
-    `${status.node} reports that the cluster exists; bootstrap is permanently disabled on this node`,
+    `${status.node} reports that the cluster exists; bootstrap is permanently disabled on this node, ` +
+      "so that it cannot create a second cluster",
     {
       peer: status.node,
     },

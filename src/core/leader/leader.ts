@@ -65,9 +65,15 @@ export function onRecordWritten(ctx: StepContext, lsn: Lsn): void {
   ctx.setPostgres({ rulesets: compact([...ctx.postgres.rulesets, written]) });
   if (written.state === "void") {
     updateLeading(ctx, { voidWritten: true });
-    return ctx.logEvent("warn", "found_voided", "voided a ruleset change that an earlier leader left undecided", {
-      term: Number(leading.term),
-    });
+    return ctx.logEvent(
+      "warn",
+      "found_voided",
+      "voided a ruleset change that an earlier leader left undecided: rolling back that membership or policy change. " +
+        "Hint: repeat the change if it is still needed.",
+      {
+        term: Number(leading.term),
+      },
+    );
   }
   if (leading.stage === "writing") {
     updateLeading(ctx, { stage: "establishing", firstRecord: lsn });
@@ -232,7 +238,12 @@ export function advanceLeader(ctx: StepContext): void {
   ) {
     // Only a durable marker ends the older rulesets (docs/development/protocol.md#the-decided-mark).
     updateLeading(ctx, { decidedMarker: "durable", effectiveRulesets: [leading.ruleset] });
-    ctx.logEvent("info", "decided", `ruleset (${leading.term}, 0) is decided`, { term: Number(leading.term) });
+    ctx.logEvent(
+      "info",
+      "decided",
+      `ruleset (${leading.term}, 0) is decided: a quorum has stored this term's membership and durability policy`,
+      { term: Number(leading.term) },
+    );
   }
   const { checkpoint, establishedMs } = leading;
   if (checkpoint === "due" && hasPassed(ctx, establishedMs ?? ctx.nowMs, ctx.config.timings.checkpointAfterMs))
@@ -343,7 +354,7 @@ export function onRecordsObserved(ctx: StepContext, records: readonly RulesetRec
     "error",
     "records_lost",
     `ruleset (${leading.number.term}, ${leading.number.subterm}) was deleted or replaced in ` +
-      "quorate.ruleset_history; writing it again",
+      "quorate.ruleset_history; writing it again. Hint: do not modify this table, which stores the cluster membership.",
     { term: Number(leading.term) },
   );
 }

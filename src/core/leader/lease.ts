@@ -31,7 +31,8 @@ export function stepDownIfLeaseExpired(ctx: StepContext): void {
   ctx.logEvent(
     "warn",
     "lease_lost",
-    `leader lease expired: no renewal from ${silent.join(" and ")}, so another leader may be elected`,
+    `leader lease expired: no renewal from ${silent.join(" and ")}, so another leader may be elected. ` +
+      "This node steps down and fences PostgreSQL.",
     {
       term: Number(leading.term),
       silent,

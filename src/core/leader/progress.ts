@@ -217,7 +217,7 @@ export function onProbed(ctx: StepContext, { probe, result }: ProbeReport): void
   const before = ctx.volatile.progress.probes[probe];
   if (result.kind === "ok") {
     if (before?.confirmed === true)
-      ctx.logEvent("info", "probe_recovered", `the ${probe} probe succeeds again`, { probe });
+      ctx.logEvent("info", "probe_recovered", `PostgreSQL health check: the ${probe} probe succeeds again`, { probe });
     if (before !== null) setFailure(ctx, probe, null);
     return;
   }

@@ -30,7 +30,7 @@ export function replaceWiped(ctx: StepContext): void {
   ctx.logEvent(
     "info",
     "replaces_wiped",
-    `restoring the membership of ${returned.join(", ")}: wiped earlier, now caught up`,
+    `restoring the membership of ${returned.join(", ")}: wiped earlier (data lost), now caught up with the leader`,
     {
       nodes: returned,
     },

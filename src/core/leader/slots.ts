@@ -39,8 +39,8 @@ export function admitNewIncarnations(ctx: StepContext): void {
     ctx.logEvent(
       "info",
       "seated",
-      `allowing ${id} to stream as incarnation ${reported}; it counts toward the quorum only if a ruleset lists ` +
-        "that incarnation",
+      `allowing ${id} to stream as incarnation ${reported} (the ID of its state file); ` +
+        "it counts toward the quorum only if a ruleset lists that incarnation as a member",
       {
         peer: id,
         term: Number(current.term),

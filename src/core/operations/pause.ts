@@ -28,15 +28,21 @@ function applyPause(ctx: StepContext, pause: Pause): void {
     ctx.logEvent(
       "warn",
       "paused",
-      `elections paused (requested through node ${pause.by}): automatic failover is disabled`,
+      `elections paused (requested through node ${pause.by}): automatic failover is disabled. ` +
+        "Hint: run quorate resume to enable it again.",
       {
         by: pause.by,
         number: pause.number,
       },
     );
   else
-    ctx.logEvent("info", "resumed", `elections resumed (requested through node ${pause.by})`, {
-      by: pause.by,
-      number: pause.number,
-    });
+    ctx.logEvent(
+      "info",
+      "resumed",
+      `elections resumed (requested through node ${pause.by}): automatic failover is enabled`,
+      {
+        by: pause.by,
+        number: pause.number,
+      },
+    );
 }

@@ -259,7 +259,7 @@ function findElectionBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bl
   if (leading.decidedMarker !== "durable")
     return blocker(true, {
       code: "not_decided",
-      reason: `the first ruleset of term ${leading.term} is not decided yet`,
+      reason: `the leader of term ${leading.term} is still committing its membership and durability policy`,
       missing: [],
       nextStep: "retry shortly",
     });

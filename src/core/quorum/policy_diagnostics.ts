@@ -81,8 +81,8 @@ export function describeLeaderOnlyQuorum(context: LeaderContext, rule: Rule, pat
     return {
       ...at,
       reason:
-        `${leader.id} alone satisfies the policy with its weight of ${lookUp(rule.weight, leader.id) ?? 0}, so its ` +
-        "failure would lose commits",
+        `the policy is not allowed: ${leader.id} alone satisfies the policy with its weight of ` +
+        `${lookUp(rule.weight, leader.id) ?? 0}, so its failure would lose commits`,
       nextStep: "set at_least higher than the weight of any single node",
     };
   if (!("spread" in rule) && rule.of !== undefined) {
@@ -90,7 +90,9 @@ export function describeLeaderOnlyQuorum(context: LeaderContext, rule: Rule, pat
     const selected = members.filter((member) => selects(of, member, leader));
     return {
       ...at,
-      reason: `as leader, ${leader.id} alone satisfies the policy, so its failure would lose commits`,
+      reason:
+        `the policy is not allowed: as leader, ${leader.id} alone satisfies the policy, ` +
+        "so its failure would lose commits",
       nextStep:
         selected.length === 1 ? `use ${withSecondCopy(of)}` : "use 2 or more, or select nodes other than the leader",
     };

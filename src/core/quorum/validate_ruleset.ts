@@ -29,7 +29,7 @@ export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
     return {
       code: "invalid_ruleset",
       path: [],
-      reason: "no member is eligible to be leader",
+      reason: "no member is eligible to be leader, so this configuration is not allowed",
       nextStep: "make at least one node eligible",
     };
   const all = new Set(members);

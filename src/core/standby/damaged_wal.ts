@@ -24,7 +24,12 @@ export function recordWalDamage(ctx: StepContext, failed: string | null, damage:
   if (failed !== "revoke" && failed !== "swap") return;
   if (damage === undefined || !isReplaceable(ctx, damage)) return clearWalDamage(ctx);
   if (ctx.postgres.walDamage === null)
-    ctx.logEvent("error", "wal_damaged", `WAL is damaged, so this node cannot vote: ${damage.detail}`, {});
+    ctx.logEvent(
+      "error",
+      "wal_damaged",
+      `WAL is damaged, so this node cannot vote in leader elections: ${damage.detail}`,
+      {},
+    );
   ctx.setPostgres({
     data: "wal_damaged",
     walDamage: damage,

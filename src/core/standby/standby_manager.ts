@@ -302,7 +302,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
       "warn",
       "clone_unfit",
       `discarding the clone at WAL position ${formatPosition(ready.position)}: it cannot safely replace the data ` +
-        `at ${formatPosition(old ?? POSITION_EMPTY)}`,
+        `at ${formatPosition(old ?? POSITION_EMPTY)}. The existing data directory is left unchanged.`,
       {},
     );
     ctx.background({ kind: "cancel_clone" });

@@ -33,8 +33,8 @@ export function replyToChangeOnStepDown(ctx: StepContext, leading: Leading, why:
   const number = `(${change.number.term}, ${change.number.subterm})`;
   const progress =
     change.stage === "voided"
-      ? `the void record for ruleset ${number} was not durable yet`
-      : `ruleset ${number} was in stage ${change.stage}`;
+      ? `the rollback of the membership or policy change to ruleset ${number} was not durable yet`
+      : `the membership or policy change to ruleset ${number} was in stage ${change.stage}`;
   const reason = `${ctx.self} stepped down while ${progress}: ${why}`;
   ctx.logEvent("warn", "change_left_undecided", reason, { term: Number(leading.term), stage: change.stage });
   replyToChange(ctx, change.call, {

@@ -45,7 +45,9 @@ export function startChange(ctx: StepContext, call: string | null, request: Requ
     waitReason: "",
   };
   updateLeading(ctx, { change, invited: invitedWith(ctx.volatile.leading, request) });
-  ctx.logEvent("info", "change_asked", `ruleset change requested: ${request.cause}`, { cause: request.cause });
+  ctx.logEvent("info", "change_asked", `ruleset change (membership or durability policy) requested: ${request.cause}`, {
+    cause: request.cause,
+  });
 }
 
 /** Takes the next step of the current change, unless a PostgreSQL operation is in progress. */
@@ -66,7 +68,7 @@ function refuseAfterDeadline(ctx: StepContext, leading: Leading, change: Waiting
   updateLeading(ctx, { change: null });
   refuseChange(ctx, change.call, {
     code: "change_under_way",
-    reason: `the first ruleset of term ${leading.term} is not decided yet`,
+    reason: `the leader of term ${leading.term} is still committing its membership and durability policy`,
     missing: [],
     nextStep: "retry shortly, or let the request wait",
   });
@@ -211,13 +213,19 @@ export function onChangeRecord(ctx: StepContext, change: Change, lsn: Lsn): void
   if (change.stage === "voiding") return onVoidWritten(ctx, change, lsn);
   if (change.stage === "writing") {
     updateLeading(ctx, { change: { ...change, stage: "proposed", proposedLsn: lsn } });
-    return ctx.logEvent("info", "change_proposed", `ruleset ${number} is proposed, but not decided yet`, data);
+    return ctx.logEvent(
+      "info",
+      "change_proposed",
+      `ruleset ${number} is proposed, but not decided yet: waiting for a quorum to flush the new membership and policy`,
+      data,
+    );
   }
   updateLeading(ctx, { change: { ...change, stage: "marked", markedLsn: lsn } });
   ctx.logEvent(
     "info",
     "change_marked",
-    `ruleset ${number} is durable under the old and new rulesets; wrote its decided marker`,
+    `ruleset ${number} is durable under the old and new rulesets; wrote its decided marker, ` +
+      "which commits the membership or policy change once a quorum has flushed it",
     data,
   );
 }
@@ -281,10 +289,15 @@ function leaveJointConsensus(ctx: StepContext, change: Joint): void {
     ruleset: target,
     number,
   });
-  ctx.logEvent("info", "decided", `ruleset (${number.term}, ${number.subterm}) is decided`, {
-    term: Number(number.term),
-    subterm: number.subterm,
-  });
+  ctx.logEvent(
+    "info",
+    "decided",
+    `ruleset (${number.term}, ${number.subterm}) is decided: the new membership and durability policy are committed`,
+    {
+      term: Number(number.term),
+      subterm: number.subterm,
+    },
+  );
 }
 
 /** Reports success once only the new ruleset is enforced. A leader that is now ineligible steps down. */
