@@ -122,7 +122,9 @@ export class Durability {
     if (this.#warning !== null) {
       this.#cancelled += 1;
       if (this.#cancelled > CANCELLED_MAX)
-        throw new Error(`could not confirm durability: every commit returns a warning: ${this.#warning}`);
+        throw new Error(
+          `could not confirm durability on a quorum: every test commit returns a warning: ${this.#warning}`,
+        );
       await delay(RETRY_DELAY_MS);
       return;
     }

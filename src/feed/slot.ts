@@ -99,9 +99,13 @@ export async function requireResumableSlot(leader: Leader, slot: string, confirm
   if (row.wal_status === "lost" || row.invalid !== null || row.confirmed === null)
     throw slotLostError(slot, `PostgreSQL invalidated the slot (${row.invalid ?? "required WAL was removed"})`, leader);
   if (confirmed !== null && parseLsn(row.confirmed) > confirmed)
-    throw slotLostError(slot, `the slot has advanced to ${row.confirmed}, past the position of this consumer`, leader);
+    throw slotLostError(
+      slot,
+      `the slot has advanced to ${row.confirmed}, past the position of this consumer, so changes could be skipped`,
+      leader,
+    );
   if (!survivesFailover(leader) && parseLsn(row.restart_lsn ?? "0/0") < (await timelineStartLsn(leader)))
-    throw slotLostError(slot, "the slot predates the last leader change", leader);
+    throw slotLostError(slot, "the slot predates the last leader change (failover or switchover)", leader);
   // Retryable: the slot may be held by this consumer's previous connection.
   if (row.active_pid !== null) throw new Error(slotInUseMessage(row, slot));
   if (survivesFailover(leader) && row.failover !== "true") await markForFailover(leader, slot);

@@ -78,7 +78,8 @@ export class HttpServer {
     if (this.retryTimer === null)
       log.warn(
         `could not listen for HTTP on ${host} port ${port}: ${listenError}; retrying every ` +
-          `${this.limits.listenRetryMs / 1000} s. Hint: free the port or set http.port.`,
+          `${this.limits.listenRetryMs / 1000} s. Health checks and metrics are unavailable until then. Hint: free ` +
+          "the port or set http.port.",
       );
     this.retryTimer = setTimeout(() => void this.start(), this.limits.listenRetryMs).unref();
   }

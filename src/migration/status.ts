@@ -60,7 +60,7 @@ export async function migrationProgress(source: Endpoint, target: Endpoint): Pro
   if (missing.length > 0 && sourceState.access.state === "open")
     throw new MigrationRefused(
       `quorate move start has not yet copied the schema of ${missing.join(", ")}`,
-      "repeat it to see what stops it, or run quorate move cancel",
+      "repeat quorate move start to see the error, or run quorate move cancel",
       "start_incomplete",
     );
   const serves = SERVING.has(sourceState.access.state) ? "old" : SERVING.has(targetState.access.state) ? "new" : null;

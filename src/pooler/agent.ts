@@ -117,7 +117,10 @@ export class Agent {
   private connectTo({ id, address }: SidecarEndpoint): RouteClient {
     const onRoute = (route: Route) => this.handleEvent({ kind: "route", node: id, route });
     const lost = (reason: string | null) => {
-      if (reason !== null) this.options.log.warn(`no connection to the sidecar of ${id}: ${reason}`);
+      if (reason !== null)
+        this.options.log.warn(
+          `no connection to the sidecar of ${id}, so that node cannot report leader changes: ${reason}`,
+        );
       this.handleEvent({ kind: "lost", node: id });
     };
     const client = new RouteClient({ ...address, pooler: this.pooler, onRoute, lost });

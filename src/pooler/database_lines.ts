@@ -78,7 +78,8 @@ export async function readConfiguredDatabases(conffile: string, pid: number | nu
   let section = "";
   const read = async (path: string, depth: number): Promise<void> => {
     if (depth > MAX_INCLUDE_DEPTH) throw new Error(`%include is nested too deeply at ${path}`);
-    if (!isAbsolute(path) && pid === null) throw new Error(`the path "${path}" is relative to an unknown directory`);
+    if (!isAbsolute(path) && pid === null)
+      throw new Error(`the path "${path}" is relative to PgBouncer's working directory, which is unknown`);
     const file = await realpath(isAbsolute(path) ? path : `/proc/${pid}/cwd/${path}`);
     if (section === "databases") includes.push(file);
     for (const raw of (await readFile(file, "utf8")).split("\n")) {

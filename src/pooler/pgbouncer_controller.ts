@@ -312,7 +312,10 @@ export class PgBouncerController {
     this.spare.close();
     if (this.closed) return;
     if (reason !== this.down?.reason)
-      this.options.log.warn(`could not control PgBouncer: ${reason}. Hint: run quorate pooler --check.`);
+      this.options.log.warn(
+        `could not control PgBouncer: ${reason}. Clients may not be redirected after a leader change. Hint: run ` +
+          "quorate pooler --check.",
+      );
     this.down = { sinceMs: this.down?.sinceMs ?? performance.now(), reason };
     setTimeout(() => void this.reconcile(), RECONNECT_MS);
   }

@@ -45,7 +45,12 @@ export function postgresReserve(options: ReserveOptions): NonNullable<LocalPostg
   return {
     hold: () =>
       void hold().catch((error: unknown) => {
-        if (!warned) options.warn("could not reserve emergency disk space", error);
+        if (!warned)
+          options.warn(
+            "could not reserve emergency disk space; if the disk fills up, this node may be unable to vote in a " +
+              "leader election or to start PostgreSQL. Hint: check the free space and permissions of data_dir.",
+            error,
+          );
         warned = true;
       }),
     free: async (all) => {

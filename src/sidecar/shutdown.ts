@@ -51,7 +51,11 @@ export async function prepareRestart({ loop, clock, watchdog, environment, warn 
   loop.end();
   if (restartRecord !== null)
     await writeRestartRecord(environment, restartRecord).catch((err: unknown) =>
-      warn("could not write the restart record; the next sidecar will restart PostgreSQL", err),
+      warn(
+        "could not write the restart record, which lets a restarted sidecar take over the running server; the next " +
+          "sidecar will restart PostgreSQL",
+        err,
+      ),
     );
   watchdog.detach(untilMs - leaseFenceMs);
   return true;

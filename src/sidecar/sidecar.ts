@@ -261,7 +261,9 @@ async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
     // The next sidecar recognizes a leftover lock as stale.
     await environment.lock
       .release()
-      .catch((err: unknown) => log.logger.warn({ err }, "could not remove the lock file"));
+      .catch((err: unknown) =>
+        log.logger.warn({ err }, "could not remove the sidecar's lock file; the next start will ignore it"),
+      );
     log.flush();
   }
 }

@@ -44,12 +44,14 @@ export async function createWitnessNode({ config, node, environment, link, log }
     if (hasCode(error, "EADDRINUSE"))
       throw new StartRefused(
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
-          `candidates: the port is already in use. Hint: set another postgres.port for ${node.id}.`,
+          "candidates, which fetch its WAL in a leader election: the port is already in use. Hint: set another " +
+          `postgres.port for ${node.id}.`,
       );
     if (hasCode(error, "EACCES", "EADDRNOTAVAIL") && (error as NodeJS.ErrnoException).syscall === "listen")
       throw new StartRefused(
         `postgres.port: the witness could not listen on port ${node.postgres.port} for connections from ` +
-          `candidates: ${errorMessage(error)}. Hint: set another postgres.port or host for ${node.id}.`,
+          `candidates, which fetch its WAL in a leader election: ${errorMessage(error)}. Hint: set another ` +
+          `postgres.port or host for ${node.id}.`,
       );
     const log = join(node.data_dir, "wal");
     throw new StartRefused(

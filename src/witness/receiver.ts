@@ -76,7 +76,10 @@ export class Receiver {
       this.reportWriteFailure(failed instanceof WalWriteError ? failed : null);
       const reason = failed === null ? "" : errorMessage(failed);
       if (reason !== lastLogged && reason !== "")
-        this.options.warn(`could not receive WAL from ${this.leader}: ${reason}`, reason);
+        this.options.warn(
+          `could not receive WAL from ${this.leader}: ${reason}; until it reconnects, the witness confirms no commits`,
+          reason,
+        );
       lastLogged = reason;
       await delay(RECONNECT_DELAY_MS, undefined, { ref: false, signal }).catch(() => undefined);
     }

@@ -67,7 +67,7 @@ export class Retention {
       this.reportFreeSpace(await free());
       if (missingSegments <= 0n) await this.options.reserveDiskSpace();
     } catch (error) {
-      this.options.warn("could not remove old WAL on the witness", error);
+      this.options.warn("could not remove old WAL on the witness; its disk may fill up", error);
     }
   }
 

@@ -83,8 +83,8 @@ async function streamUntilComplete(
   if (isComplete()) return;
   if (wal.flushedTo >= end)
     throw new Error(
-      `no ruleset message received in the WAL of leader ${leader}, which runs an older version of Quorate. Hint: ` +
-        "upgrade that node.",
+      `no ruleset message (members and durability policy) received in the WAL of leader ${leader}, which runs an ` +
+        "older version of Quorate. Hint: upgrade that node.",
     );
   throw new Error(`replication connection to ${leader} closed at ${formatLsn(wal.flushedTo)}`);
 }

@@ -298,7 +298,10 @@ export class WalStore {
     }
     // A witness that has lost acknowledged WAL could vote for a node that is missing commits.
     if (this.end === null || this.end < BigInt(this.metadata.rules.at))
-      throw new CodedError("wal_missing", "WAL segment files are missing");
+      throw new CodedError(
+        "wal_missing",
+        "WAL segment files are missing, so the witness may have lost acknowledged commits",
+      );
     // The rulesets are persisted with the next append, so that a full disk does not prevent this node from voting.
     this.resetTo(this.end);
   }

@@ -125,7 +125,9 @@ export class Walsender {
         resolve();
       });
     });
-    this.server.on("error", (error) => this.options.warn("witness could not accept a connection", error));
+    this.server.on("error", (error) =>
+      this.options.warn("witness could not accept a connection on its replication port", error),
+    );
   }
 
   /** Closes all connections, because the WAL is about to change. */
@@ -213,7 +215,8 @@ class Connection {
   private executeCommand(command: string): void {
     const wal = this.options.wal();
     const position = wal?.position ?? null;
-    if (wal === null || position === null) return this.refuse("57P01", "the witness has resumed following a leader");
+    if (wal === null || position === null)
+      return this.refuse("57P01", "the witness has resumed following a leader and no longer serves WAL");
     if (command.startsWith("IDENTIFY_SYSTEM")) {
       const row = [wal.systemIdentifier, String(position.timeline), formatLsn(position.lsn), null];
       this.socket.write(singleRowResult(["systemid", "timeline", "xlogpos", "dbname"], row, "IDENTIFY_SYSTEM"));
@@ -236,7 +239,7 @@ class Connection {
       return;
     }
     this.send(wal, BigInt(timeline), parseLsn(from)).catch((error: unknown) => {
-      this.options.warn("could not send WAL to a candidate", error);
+      this.options.warn("could not send WAL to a candidate in a leader election; the election may be delayed", error);
       this.socket.destroy();
     });
   }

@@ -87,7 +87,7 @@ export class Witness implements PostgresPort {
       case "discard_old":
         return this.queue.push(() =>
           rm(this.directories.old, { recursive: true, force: true }).catch((error: unknown) =>
-            this.options.warn("could not remove the old WAL directory of the witness", error),
+            this.options.warn("could not remove the old WAL directory of the witness; it still uses disk space", error),
           ),
         );
       case "observe":
@@ -216,7 +216,9 @@ export class Witness implements PostgresPort {
       // A swap in progress may still be using the clone.
       .then(() => this.queue.idle)
       .then(() => this.removeCloneDir())
-      .catch((error: unknown) => this.options.warn("could not remove the cancelled WAL clone of the witness", error));
+      .catch((error: unknown) =>
+        this.options.warn("could not remove the cancelled WAL clone of the witness; it still uses disk space", error),
+      );
   }
 
   /** Removes an unused clone to free its disk space. During a swap the clone is the only WAL, and is kept. */
@@ -265,7 +267,11 @@ export class Witness implements PostgresPort {
       return parseStoredRulesets(wal.storedRulesets);
     } catch (error) {
       if (this.unreadableRulesets !== wal.storedRulesets.text)
-        this.options.warn("could not parse the rulesets in the WAL of this witness", error);
+        this.options.warn(
+          "could not parse the rulesets (members and durability policy) in the WAL of this witness, so it cannot " +
+            "take part in a leader election. Hint: upgrade Quorate on this node if the leader runs a newer version.",
+          error,
+        );
       this.unreadableRulesets = wal.storedRulesets.text;
       return null;
     }

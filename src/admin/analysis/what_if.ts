@@ -22,7 +22,7 @@ export function whatIf(status: StatusJson, lost: readonly NodeSelector[]): WhatI
   if (rulesets === null)
     return {
       ok: false,
-      reason: "could not determine the members and durability policy: no responding node has a ruleset",
+      reason: "could not determine the members and durability policy: no responding node has stored them yet",
     };
   const members = rulesets.flatMap(({ cohort: members }) => members);
   const ids = [...new Set(members.map(({ id }) => id))];

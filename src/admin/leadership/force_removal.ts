@@ -121,7 +121,11 @@ async function requireConfirmation(
   );
   const typed = input.split(/[\s,]+/).filter((word) => word !== "");
   if ([...new Set(typed)].sort().join() !== [...new Set(nodes)].sort().join())
-    throw new CommandFailed(EXIT.refused, "not_confirmed", "the node names do not match; nothing was changed");
+    throw new CommandFailed(
+      EXIT.refused,
+      "not_confirmed",
+      "the names that you typed do not match the nodes to force-remove; nothing was changed",
+    );
 }
 
 function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["refusal"]> {

@@ -72,7 +72,7 @@ async function sendPauseRequest(
   throw new CommandFailed(
     EXIT.unreachable,
     "no_sidecar_answered",
-    `no sidecar accepted the request: ${reasons.join("; ")}`,
+    `no sidecar accepted the request to pause or resume automatic failover: ${reasons.join("; ")}`,
   );
 }
 

@@ -30,13 +30,18 @@ export function checkDataRemoval(responses: readonly StatusResponse[], node: str
   if (leader === node) return refuse("leads", `${node} is the leader`, "run quorate switchover first");
   const leaderStatus = responses.find(({ id }) => id === leader)?.status;
   if (leaderStatus?.leader !== leader || leaderStatus.term !== status.term)
-    return refuse("leader_silent", `leader ${leader} did not respond to this command`, "run quorate status", [leader]);
+    return refuse(
+      "leader_silent",
+      `leader ${leader} did not respond to this command, so the data on ${node} may still be needed`,
+      "run quorate status",
+      [leader],
+    );
   const { ruleset } = status;
   if (ruleset === null || !ruleset.decided || status.change != null)
     return refuse(
       "rules_change",
       "a membership or policy change is in progress",
-      "wait until quorate status shows the ruleset as decided",
+      "wait until the change is complete (see quorate status), then try again",
     );
   if (status.paused) return refuse("paused", "automatic failover is paused", "run quorate resume, then try again");
   const others = ruleset.cohort.filter((id) => id !== node);

@@ -77,7 +77,11 @@ export async function restartNode(restartOptions: NodeRestartOptions, node: Node
   await progress;
   const outcome = reply.ok
     ? toJson(reply.result)
-    : { ...EMPTY_OUTCOME, restarted: null, reason: `${node.id} did not report the outcome: ${reply.reason}` };
+    : {
+        ...EMPTY_OUTCOME,
+        restarted: null,
+        reason: `${node.id} did not report the outcome of the restart: ${reply.reason}`,
+      };
   const took_ms = Math.round(performance.now() - startedMs);
   return { schema: "quorate.restart/1", node: node.id, ...outcome, pending, took_ms };
 }

@@ -62,7 +62,9 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
     if (refusal !== null) return result(false, left, { refusal });
     const node = options.config.nodes.find(({ id }) => id === next);
     if (node === undefined)
-      return result(false, left, { reason: `node ${next} is not listed in ${options.config.file}` });
+      return result(false, left, {
+        reason: `node ${next} is not listed in ${options.config.file}. Hint: add it to the file.`,
+      });
     const json = await options.restart(node);
     if (json === null) return result(false, left, { interrupted: true, reason: "interrupted" });
     done.push(json);

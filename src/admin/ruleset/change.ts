@@ -141,7 +141,7 @@ function outcomeOf(reply: AdminRequestReply<ChangeResult>): Omit<Outcome, "asked
   if (!reply.ok)
     return {
       ...EMPTY_CHANGE_OUTCOME,
-      reason: `the leader did not report the outcome: ${reply.reason}. ${CHECK_STATUS_HINT}`,
+      reason: `the leader did not report the outcome of the change: ${reply.reason}. ${CHECK_STATUS_HINT}`,
     };
   return { ...EMPTY_CHANGE_OUTCOME, ...resultOf(reply.result) };
 }

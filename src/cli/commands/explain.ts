@@ -82,7 +82,7 @@ function simulateLoss(status: StatusJson | null, lost: readonly NodeSelector[]):
     throw new CommandFailed(
       EXIT.unreachable,
       "no_sidecar_answered",
-      "could not read the ruleset: no sidecar responded",
+      "could not read the members and durability policy: no sidecar responded",
     );
   const result = whatIf(status, lost);
   if (!result.ok) throw new CommandFailed(EXIT.usage, "invalid_argument", result.reason);

@@ -101,7 +101,11 @@ async function runUntilStopped(
     );
   });
   if ("reason" in end)
-    throw new CommandFailed(EXIT.failed, "sidecar_failed", `the sidecar failed and fenced PostgreSQL: ${end.reason}`);
+    throw new CommandFailed(
+      EXIT.failed,
+      "sidecar_failed",
+      `the sidecar failed and fenced PostgreSQL, so that this node accepts no writes: ${end.reason}`,
+    );
   context.exitWith(end.signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
 }
 

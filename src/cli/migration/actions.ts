@@ -207,7 +207,7 @@ export const runCutover =
       (what === "back" ? excludeOtherNodes : readmitNodes)(invocation, cluster, to).catch((error: unknown) => {
         context.exitWith(EXIT.failed);
         const reason = errorMessage(error);
-        throw new Error(`could not change which nodes of the target cluster may lead: ${reason}`);
+        throw new Error(`could not change which nodes of the target cluster may be elected leader: ${reason}`);
       });
     const binDirs = binDirsOf(config);
     // Stays null if this command only completes a cutover that was already decided.
@@ -267,8 +267,8 @@ async function cancel(invocation: Invocation): Promise<FinishResult> {
   throw new CommandFailed(
     EXIT.unreachable,
     "target_unreachable",
-    "the address of the source is stored on the target. Hint: to clean up only the source, run " +
-      "quorate move cancel ADDRESS",
+    "could not cancel the migration: the address of the source is stored on the unreachable target. Hint: to " +
+      "clean up only the source, run quorate move cancel ADDRESS",
   );
 }
 

@@ -62,7 +62,7 @@ export async function requireSameSchema(
   const missing = await unsubscribed(ends);
   if (missing.length > 0)
     throw new MigrationRefused(
-      `${name} has tables that are not replicated: ${missing.join(", ")}`,
+      `database ${name} has tables that are not replicated: ${missing.join(", ")}`,
       serving.kind === "source"
         ? "quorate move start copies them"
         : `as a superuser on the source: set default_transaction_read_only = off, and create them. On the target: alter publication ${PUBLICATION} add table ${missing.join(", ")}. On the source: alter subscription ${slotOf(database)} refresh publication`,
@@ -71,7 +71,7 @@ export async function requireSameSchema(
   const hidden = await hiddenSequences(from);
   if (hidden.length > 0)
     throw new MigrationRefused(
-      `the migration's role may not read these sequences of ${name}: ${hidden.join(", ")}`,
+      `the migration's role may not read these sequences of database ${name}: ${hidden.join(", ")}`,
       `on ${serving.name}: grant select on all sequences in schema ... to that role`,
       "sequences_unreadable",
     );
@@ -90,7 +90,7 @@ export async function requireSameSchema(
   if (copying > 0) await requireWorkingSubscription({ database, to });
   if (copying > 0)
     throw new MigrationRefused(
-      `${copying} tables of ${name} are still being copied`,
+      `${copying} tables of database ${name} are still being copied`,
       "wait: quorate move status --wait",
       "still_copying",
     );
@@ -103,7 +103,7 @@ export async function requireNoPreparedTransactions({ name }: MigratedDatabase, 
   const open = await firstValue(from, prepared);
   if (open !== "0")
     throw new MigrationRefused(
-      `${open} prepared transactions of ${name} are open`,
+      `${open} prepared transactions of database ${name} are open and block the cutover`,
       "commit prepared, or rollback prepared",
       "prepared_transactions",
     );

@@ -192,7 +192,7 @@ async function drain(prepared: PreparedCutover, untilMs: number): Promise<void> 
   ]);
   if (late.length > 0)
     throw new MigrationRefused(
-      `the last changes of ${late.join(", ")} did not arrive in time`,
+      `the last changes of ${late.join(", ")} were not replicated before the cutover deadline`,
       "repeat the command",
       "deadline_exceeded",
     );

@@ -154,9 +154,17 @@ export async function requireUnbrokenReplication(
 ): Promise<void> {
   const { leader, access } = subscriber;
   if (leader === null)
-    throw new MigrationRefused(`${to.name} is not subscribed yet`, howToFinish(to, access), "not_subscribed_yet");
+    throw new MigrationRefused(
+      `${to.name} is not subscribed yet to the changes of ${from.name}`,
+      howToFinish(to, access),
+      "not_subscribed_yet",
+    );
   if (leader === NO_LEADER)
-    throw new MigrationRefused(`${to.name} is not subscribed`, "see quorate move status", "not_subscribed");
+    throw new MigrationRefused(
+      `${to.name} is not subscribed to the changes of ${from.name}`,
+      "see quorate move status",
+      "not_subscribed",
+    );
   const change = await leaderChangeSince(to, leader);
   if (change !== null)
     throw new MigrationRefused(

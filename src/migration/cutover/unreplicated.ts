@@ -47,7 +47,11 @@ export async function nextValues(client: Client, sequences: readonly Row[]): Pro
     await client.query(`begin; create temporary view sequences as ${query}`);
     const replaced = await firstValue(client, REPLACED);
     if (replaced !== null)
-      throw new MigrationRefused(`${replaced} is no longer a sequence`, "repeat the command", "sequence_replaced");
+      throw new MigrationRefused(
+        `could not read the sequence values: ${replaced} is no longer a sequence`,
+        "repeat the command",
+        "sequence_replaced",
+      );
     return (await firstValue(client, "table pg_temp.sequences"))?.split(" ") ?? [];
   } finally {
     await client.query("rollback");

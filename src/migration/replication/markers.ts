@@ -37,7 +37,8 @@ export async function awaitLowLag(pairs: readonly Pair[], { deadlineMs, report }
     if (late.length === 0 && atMs - startedMs > ACCEPT_LAG_AFTER_MS && tookMs < deadlineMs / 4) return;
     if (late.length > 0 || performance.now() - startedMs > READY_WITHIN_MS)
       throw new MigrationRefused(
-        `replication lag is ${late.length > 0 ? "over " : ""}${Math.round(tookMs)} ms, which is too much for a deadline of ${deadlineMs / 1000} s`,
+        `replication lag is ${late.length > 0 ? "over " : ""}${Math.round(tookMs)} ms, which is too much for a ` +
+          `cutover deadline of ${deadlineMs / 1000} s`,
         "retry when the write load is lower, or increase --deadline",
         "replication_lag",
       );

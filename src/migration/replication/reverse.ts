@@ -85,7 +85,8 @@ export async function recreateLostSlots(endpoint: Endpoint, databases: readonly 
 /** A delayed command must not touch the replication of a later cutover. */
 async function requireSameTurn({ to }: CutoverRequest, turn: number): Promise<void> {
   const access = (await readState(to))?.access;
-  if (access?.state !== "open" || access.turn !== turn) throw new Error("another cutover has run since");
+  if (access?.state !== "open" || access.turn !== turn)
+    throw new Error("another cutover has run since this command began");
 }
 
 async function subscribeAll(
