@@ -77,7 +77,7 @@ function drawings(status: Snapshot, { nowMs, samples, terms }: RecentActivity): 
 
 function policyText({ policy, cohort, decided }: NonNullable<Snapshot["ruleset"]>): string {
   const rule = typeof policy === "string" ? policy : JSON.stringify(policy);
-  return `${rule} of ${cohort.join(", ")}${decided ? "" : ", not yet decided"}`;
+  return `${rule} of ${cohort.join(", ")}${decided ? "" : ", not yet stored by a quorum"}`;
 }
 
 function setsText(sets: readonly (readonly string[])[]): string {
