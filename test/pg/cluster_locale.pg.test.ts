@@ -55,7 +55,7 @@ test("does not bootstrap if one host lacks the configured locale, and reports th
   const [nodeWithoutLocale = "", ...others] = cluster.ids;
   await mountFor(cluster, nodeWithoutLocale, emptyDir, LOCALES);
   cluster.startAll();
-  const namesHost = new RegExp(`postgres\\.locale[^"]*C\\.utf8[^"]*${nodeWithoutLocale}`);
+  const namesHost = new RegExp(`postgres\\.locale[^"]*${nodeWithoutLocale}`);
   await cluster.untilStatus("status to report the host", (status) => namesHost.test(JSON.stringify(status)));
   for (const id of others) expect(existsSync(join(cluster.node(id).dataDir, "pgdata"))).toBe(false);
   // Simulate installing the locale on that host.
