@@ -58,7 +58,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     name: "established-under-newest-ruleset-only",
     file: "src/core/term/leadership.ts",
     find: "const effectiveRulesets = [...request.rulesInForce];",
-    replace: "const rulesInForce = [request.ruleset];",
+    replace: "const effectiveRulesets = [request.ruleset];",
     why: "A leader is established under every ruleset that its recruitment had to satisfy (docs/development/protocol.md#establishing-a-leader)",
     script: "h1_successor_outside_old_members.txt",
   },
@@ -164,7 +164,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     file: "src/core/standby/reports.ts",
     find: 'if (leading.stage === "promoting")',
     replace:
-      'if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], founding: false }, leading.term);\n  if (Boolean(0))',
+      'if (leading.stage === "promoting") return void ctx.operate({ kind: "promote", term: leading.term, position: leading.request.position, syncStandbyNames: leading.syncStandbyNames, followers: [], bootstrapping: false }, leading.term);\n  if (Boolean(0))',
     why: "After a failed promotion, the next attempt needs a new term (docs/development/protocol.md#promotion)",
     script: "failed_promotion_needs_a_new_term.txt",
   },
