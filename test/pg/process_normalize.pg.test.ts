@@ -91,9 +91,9 @@ describe("normalization and safe start of PostgreSQL", () => {
     await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
     const session = await instance.session(await instance.start());
     await instance.promote(session);
-    await session.query("CREATE TABLE public.t AS SELECT generate_series(1, 2000) AS id");
     // Only one segment of timeline 3 is returned, so all its records must fit into that segment.
     await session.query("SELECT pg_switch_wal()");
+    await session.query("CREATE TABLE public.t AS SELECT generate_series(1, 2000) AS id");
     await session.query("CHECKPOINT");
     await stopFast({ dataDir: instance.dataDir, deadlineMs: 60_000 });
     await cp(instance.dataDir, other.dataDir, { recursive: true });
