@@ -60,6 +60,10 @@ export class Writer {
     this.#loops = Array.from({ length: this.#options.clients }, () => this.#client());
   }
 
+  get connectedClients(): number {
+    return this.#open.size;
+  }
+
   /** Pauses all clients until `resume` is called. */
   pause(): void {
     if (this.#paused !== null) return;

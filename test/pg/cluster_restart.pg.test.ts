@@ -17,6 +17,7 @@ describe("a sidecar restarts while PostgreSQL keeps running", () => {
     const load = await loadOn(cluster);
     const before = postmasters(cluster);
     // Initially the clients search for the leader and the followers refuse them. Do not count those errors.
+    await load.untilAllConnected();
     const countErrors = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
     const errorsBefore = countErrors();
     for (const id of [...cluster.others(leader), leader]) {

@@ -71,6 +71,11 @@ export class Load {
     return this.#writer.firstAckSince(sinceMs, AbortSignal.timeout(HEAL_MS));
   }
 
+  /** Waits until every client has found the leader. Until then, a client may still record refused writes. */
+  async untilAllConnected(): Promise<void> {
+    await waitFor("all clients to connect", HEAL_MS, () => this.#writer.connectedClients === CLIENTS);
+  }
+
   /** Waits until writes that begin after this call are acknowledged, on any connection. */
   async expectProgress(): Promise<void> {
     const acked = this.ledger.get("acked");
