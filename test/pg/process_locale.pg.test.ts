@@ -66,9 +66,7 @@ describe("the locale of a new cluster", () => {
   it("is the configured one, and bootstrap fails if a host does not have it", () => {
     expect(chooseLocale(18, { configured: "C", lacking: ["n2"] })).toEqual({ locale: "C", problems: [] });
     expect(chooseLocale(15, { configured: "de_DE.UTF-8", lacking: [] }).locale).toBe("de_DE.UTF-8");
-    expect(() => chooseLocale(18, { configured: "de_DE.UTF-8", lacking: ["n2"] })).toThrow(
-      /de_DE\.UTF-8.*n2/,
-    );
+    expect(() => chooseLocale(18, { configured: "de_DE.UTF-8", lacking: ["n2"] })).toThrow(/de_DE\.UTF-8.*n2/);
     expect(localeArguments(18, "de_DE.UTF-8")).toEqual(["--locale=de_DE.UTF-8", "--lc-messages=C"]);
   });
 });
