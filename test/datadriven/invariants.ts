@@ -51,7 +51,9 @@ export function checkStaleReads(world: World): string[] {
   const newest = establishedLeaders(world)[0];
   if (newest?.leases !== true) return [];
   return [...world.machines.values()]
-    .filter(({ postgres, loop, frozen }) => loop !== null && !frozen && postgres.running && postgres.door === "open")
+    .filter(
+      ({ postgres, loop, frozen }) => loop !== null && !frozen && postgres.running && postgres.clientAccess === "open",
+    )
     .filter(({ postgres }) => postgres.primary !== null && postgres.primary < termOf(newest))
     .map((m) => `STALE: ${m.id} serves reads of term ${m.postgres.primary}; ${newest.id} leads term ${termOf(newest)}`);
 }

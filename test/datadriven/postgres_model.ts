@@ -62,7 +62,7 @@ export class PostgresModel {
   primary: Term | null = null;
   receiver: { readonly leader: NodeId; readonly term: Term } | null = null;
   streaming = false;
-  door: "open" | "closed" = "closed";
+  clientAccess: "open" | "closed" = "closed";
   names = "";
   /** The restart record that a sidecar left for its successor, with the lease expiry. */
   left: RestartRecord | null = null;
@@ -146,7 +146,7 @@ export class PostgresModel {
     this.primary = null;
     this.receiver = null;
     this.streaming = false;
-    this.door = "closed";
+    this.clientAccess = "closed";
     this.senders.clear();
   }
 
@@ -221,7 +221,7 @@ export class PostgresModel {
 
   /** What a starting sidecar detects about this server. Null if it is not running or cannot be reattached. */
   found(): RunningPostgres | null {
-    const { position, receiver, primary, door, rulesets, system, left } = this;
+    const { position, receiver, primary, clientAccess, rulesets, system, left } = this;
     this.left = null;
     if (!this.running || (primary === null && (receiver === null || !this.streaming))) return null;
     const names = this.foreignNames ?? this.names;
@@ -238,7 +238,7 @@ export class PostgresModel {
       history: this.history,
       flushLsn: position.lsn,
       postmasterPid: this.starts,
-      clientAccess: door,
+      clientAccess,
       rulesets,
     };
     return { ...common, systemIdentifier: system ?? "?", as };
@@ -267,10 +267,10 @@ export class PostgresModel {
       case "write_record":
         return { kind: "record_written", op, lsn: this.write(action) };
       case "set_door":
-        this.door = action.open ? "open" : "closed";
+        this.clientAccess = action.open ? "open" : "closed";
         return { kind: "client_access_set", op, open: action.open };
       case "drain":
-        this.door = "closed";
+        this.clientAccess = "closed";
         return { kind: "client_access_set", op, open: false };
       case "set_names":
         this.names = action.syncStandbyNames;
@@ -342,7 +342,7 @@ export class PostgresModel {
     } else this.receiver = null;
     this.running = true;
     if (acceptsUnreplayed !== true) this.replayed = null;
-    const { position, rulesets, door, partialEntry, emptyTimeline, replayLsn } = this;
+    const { position, rulesets, clientAccess, partialEntry, emptyTimeline, replayLsn } = this;
     const beyond = {
       ...(replayLsn === null ? {} : { replayLsn }),
       ...(partialEntry === null ? {} : { partialRecord: true as const }),
@@ -359,7 +359,7 @@ export class PostgresModel {
       position,
       rulesets,
       systemIdentifier: this.system ?? "?",
-      clientAccess: door,
+      clientAccess,
       ...beyond,
       ...rejoinFields,
     };
@@ -391,8 +391,8 @@ export class PostgresModel {
       return { kind: "failed", op, reason: `${source.id} has removed the WAL that ${this.id} needs`, data: this.data };
     this.replayed = null;
     this.log = source.log.filter((e) => comparePositions({ timeline: e.timeline, lsn: e.lsn }, to) <= 0);
-    const { position, rulesets, door } = this;
-    return { kind: "caught_up", op, position, rulesets, systemIdentifier: this.system ?? "?", clientAccess: door };
+    const { position, rulesets, clientAccess } = this;
+    return { kind: "caught_up", op, position, rulesets, systemIdentifier: this.system ?? "?", clientAccess };
   }
 
   private promote(op: number, action: Extract<PostgresAction, { kind: "promote" }>): PostgresReport {
@@ -413,7 +413,7 @@ export class PostgresModel {
     this.slots = new Map(action.followers.map((f) => [f.id, f.incarnation]));
     this.names = action.syncStandbyNames;
     this.foreignNames = null;
-    this.door = "closed";
+    this.clientAccess = "closed";
     this.primary = action.term;
     this.append(action.term, {});
     return { kind: "promoted", op, history: this.history, systemIdentifier: this.system ?? "?" };

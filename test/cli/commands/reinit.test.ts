@@ -14,7 +14,7 @@ import { answersOf, type NodeJson, statusOf } from "../statuses.js";
 
 const refusalOf = (status: StatusJson, node = "n2", ids?: readonly string[]) =>
   checkDataRemoval(answersOf(status, ids), node).refusal?.code ?? null;
-const withProblem = (code: string) => ({ troubles: [{ code, text: "it is so", next: "mend it" }] });
+const withProblem = (code: string) => ({ troubles: [{ code, text: "it is so", next: "fix it" }] });
 
 test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, Partial<NodeJson>>>]>([
   ["the other members are healthy", null, {}, {}],

@@ -13,7 +13,7 @@ const STATUS = JSON.stringify(statusOf());
 const CONFIG_ERROR = "/etc/quorate/quorate.yaml:7:3 policy: 4 of 3 nodes; lower it to at most 3";
 const REFUSED: ReloadResult = {
   kind: "refused",
-  refusal: { code: "configuration_refused", reason: CONFIG_ERROR, missing: [], nextStep: "mend it on 10.0.0.1" },
+  refusal: { code: "configuration_refused", reason: CONFIG_ERROR, missing: [], nextStep: "fix it on 10.0.0.1" },
 };
 
 /** Starts a sidecar of an older version, which implements only the status RPC. */
@@ -47,7 +47,7 @@ test("reports a node's refusal, the manual command for an older sidecar, and an 
   expect([unreachable?.refusal, unreachable?.reason === null]).toEqual([null, false]);
   expect(leader?.refusal).toMatchObject({ code: "configuration_refused", reason: CONFIG_ERROR });
   const text = await run();
-  for (const value of [CONFIG_ERROR, "mend it on 10.0.0.1"]) expect(text.stdout).toContain(value);
+  for (const value of [CONFIG_ERROR, "fix it on 10.0.0.1"]) expect(text.stdout).toContain(value);
 });
 
 test("exits with 3 if no sidecar responds, and rejects --node together with --all", async () => {

@@ -6,7 +6,7 @@ import { scramVerifier } from "../../../src/postgres/session/scram_verifier.js";
 import { ROLE_FACTS } from "../../../src/postgres/sql/roles.js";
 import type { Credentials } from "../../../src/runtime/ports.js";
 
-const CURRENT: Credentials = { superuserPassword: "s", replicationPassword: "in force" };
+const CURRENT: Credentials = { superuserPassword: "s", replicationPassword: "current" };
 const INTACT = {
   superuser: true,
   login: true,

@@ -46,7 +46,7 @@ test("restores the old configuration and reports the reason if the new one fails
 });
 
 test("leaves the sidecar running if the file is rejected or cannot be validated", async () => {
-  const refusal = { code: "configuration_refused", reason: "line 7", missing: [], nextStep: "mend it" } as const;
+  const refusal = { code: "configuration_refused", reason: "line 7", missing: [], nextStep: "fix it" } as const;
   let reads = 0;
   const { events, reload } = await startFake(async () => {
     reads += 1;
