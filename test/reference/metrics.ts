@@ -66,13 +66,18 @@ function sampleView() {
   return leader({ status, leaseLeftMs: 1 }, { nodes: [own, row("n2"), row("n3")] });
 }
 
-async function sidecarMetrics(): Promise<readonly Metric[]> {
+/** The body of `/metrics` of a sidecar that has a value for every metric. */
+export async function sampleExposition(): Promise<string> {
   const options = { cluster: "shop", node: "n1", version: "0", nodeVersion: "0" };
   const figures = { cpuSeconds: 1, residentBytes: 1, startedUnixSeconds: 1 };
   const events = new EventMetrics(options);
   events.recordEvent({ kind: "note", level: "info", mark: "chosen", text: "", data: { recruit_ms: 1 } });
   const gauges = await renderGauges({ kind: "current", view: sampleView() }, figures, options);
-  return metricsIn(`${gauges}\n${await events.registry.metrics()}`);
+  return `${gauges}\n${await events.registry.metrics()}`;
+}
+
+async function sidecarMetrics(): Promise<readonly Metric[]> {
+  return metricsIn(await sampleExposition());
 }
 
 async function patroniMetrics(): Promise<readonly Metric[]> {
