@@ -26,9 +26,9 @@ resume() {
 }
 while :; do
   if [[ -n $hold ]]; then read -r -t "$hold" word value; else read -r word value; fi
-  heard=$?
-  if (( heard > 128 )); then resume; continue; fi
-  if (( heard != 0 )); then [[ -n $hold ]] && resume; exit 0; fi
+  read_status=$?
+  if (( read_status > 128 )); then resume; continue; fi
+  if (( read_status != 0 )); then [[ -n $hold ]] && resume; exit 0; fi
   case $word in
     hold) hold=$value ;;
     database) databases=("$value" "\${databases[@]}") ;;

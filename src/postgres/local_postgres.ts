@@ -283,7 +283,7 @@ export class LocalPostgres implements PostgresPort {
         return enqueueOperation(() =>
           leading.setFollowers(action.followers).then(() => ({ kind: "followers_set", op })),
         );
-      case "set_door": {
+      case "set_client_access": {
         const { open } = action;
         const set = () => (open ? leading.openClientAccess() : clientAccess.close("end"));
         return enqueueOperation(() => set().then(() => ({ kind: "client_access_set", op, open })));

@@ -19,7 +19,7 @@ import type { State } from "../core/state/state.js";
 import type { Output } from "../core/step.js";
 
 /** Increment when the structure of the state or of an event changes. Replay requires the same format. */
-export const RECORD_FORMAT = 9;
+export const RECORD_FORMAT = 10;
 
 /** Observes every step of a loop. Its methods must not throw or block. */
 export interface Recorder {

@@ -3,7 +3,7 @@ import type { NodeId } from "../core/ruleset/ruleset.js";
 /** A node with more than one running sidecar. */
 export interface DuplicateNode {
   readonly node: NodeId;
-  readonly places: readonly string[];
+  readonly addresses: readonly string[];
 }
 
 /**
@@ -42,7 +42,7 @@ export class DuplicateDetector {
     const settled = [...this.open.values()].filter((stream) => stream.settled);
     const duplicates = [...new Set(settled.map(({ node }) => node))].sort().flatMap((node) => {
       const addresses = new Set(settled.filter((stream) => stream.node === node).map(({ address }) => address));
-      return addresses.size > 1 ? [{ node, places: [...addresses].sort() }] : [];
+      return addresses.size > 1 ? [{ node, addresses: [...addresses].sort() }] : [];
     });
     const text = JSON.stringify(duplicates);
     if (text === this.lastReported) return;

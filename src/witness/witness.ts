@@ -100,7 +100,7 @@ export class Witness implements PostgresPort {
       case "write_record":
       case "set_names":
       case "set_followers":
-      case "set_door":
+      case "set_client_access":
       case "drain":
       case "rewind":
         return operate(() => Promise.reject(new Error(NO_DATABASE)));

@@ -188,7 +188,7 @@ describe("config check", () => {
     const refused = (key: readonly (string | number)[]) => ({
       code: "x",
       text: "Postgres refuses it",
-      next: "mend it",
+      next: "fix it",
       key: ["postgres", ...key],
     });
     const tryNode = async () => [refused(["settings", "max_conections"]), refused(["hba", 1]), refused([])];
@@ -202,7 +202,7 @@ describe("config check", () => {
     expect(json.problems[0]).toMatchObject({
       line: first + 2,
       path: "postgres.settings.max_conections",
-      message: expect.stringMatching(/Postgres refuses it.*mend it/),
+      message: expect.stringMatching(/Postgres refuses it.*fix it/),
     });
   });
 

@@ -55,7 +55,7 @@ const STATUS = {
       seen_age_ms: null,
       voter: false,
       eligible: true,
-      why_not: "never heard of",
+      why_not: "unknown node",
       sidecar_pid: null,
       postmaster_pid: null,
       data_dir: "/d/1",

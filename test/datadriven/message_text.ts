@@ -47,7 +47,7 @@ export function actionText(action: PostgresAction): string {
       return `catch up from ${action.source} to ${formatPosition(action.position)}`;
     case "revoke":
       return action.restartFirst ? "revoke with restart" : "revoke";
-    case "set_door":
+    case "set_client_access":
       return action.open ? "open client access" : "close client access";
     case "set_names":
       return `names ${action.syncStandbyNames}`;

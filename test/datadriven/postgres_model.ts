@@ -266,7 +266,7 @@ export class PostgresModel {
         return this.promote(op, action);
       case "write_record":
         return { kind: "record_written", op, lsn: this.write(action) };
-      case "set_door":
+      case "set_client_access":
         this.clientAccess = action.open ? "open" : "closed";
         return { kind: "client_access_set", op, open: action.open };
       case "drain":

@@ -382,8 +382,8 @@ export class Script {
       }
       case "free": {
         const freeBytes = Number(args[1]) * 2 ** 20;
-        const room = { freeBytes, lacking: freeBytes < 32 * 2 ** 20 };
-        first().loop?.deliver({ kind: "postgres", report: { kind: "disk_space_observed", diskSpace: room } });
+        const diskSpace = { freeBytes, lacking: freeBytes < 32 * 2 ** 20 };
+        first().loop?.deliver({ kind: "postgres", report: { kind: "disk_space_observed", diskSpace } });
         return world.settle();
       }
       case "cannot-follow": {

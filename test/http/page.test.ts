@@ -88,7 +88,7 @@ describe("the status page", () => {
     const request = {
       node: "n1",
       order: "join n4: by ada on db1",
-      waits_for: "n4 is not heard",
+      waits_for: "n4 is unreachable",
       left_ms: 100,
       cancellable: true,
     };

@@ -4,7 +4,7 @@ import { RequestScheduler, ResponseCache } from "../../src/http/scheduling.js";
 import type { View, ViewResult } from "../../src/http/view.js";
 import { CLUSTER, EMPTY_HISTORY, follower, leader, row } from "./fake_view.js";
 
-const TERM_STARTS = [{ term: 3, leader: "n1", cause: "n2 says that it leads no more", at: "2026-01-02T03:04:05.678Z" }];
+const TERM_STARTS = [{ term: 3, leader: "n1", cause: "n2 stepped down", at: "2026-01-02T03:04:05.678Z" }];
 const STUCK: ViewResult = { kind: "stuck", reason: "the disk hangs" };
 
 function options(view: View | ViewResult): RouteOptions {
@@ -194,7 +194,7 @@ describe("HTTP routes", () => {
   test("/history lists the end of each timeline, and the next leader if known", async () => {
     expect((await get("/history", leader())).json).toEqual([
       [1, 0x2000000, "term 2 began"],
-      [2, 0x3000000, "n2 says that it leads no more", "2026-01-02T03:04:05.678Z", "n1"],
+      [2, 0x3000000, "n2 stepped down", "2026-01-02T03:04:05.678Z", "n1"],
     ]);
     expect((await get("/history", leader({ history: null }))).json).toEqual([]);
   });

@@ -9,7 +9,7 @@ const LIVE = ["/", "/primary", "/replica", "/leader", "/health", "/readiness", "
 
 /** Creates a node that counts its polls and queries, with a clock that the test advances. */
 function countingNode() {
-  const node = { nowMs: 0, looks: 0, queries: 0, view: leader() as View, fails: false };
+  const node = { nowMs: 0, reads: 0, queries: 0, view: leader() as View, fails: false };
   const options: RouteOptions = {
     self: "n1",
     cluster: "shop",
@@ -19,7 +19,7 @@ function countingNode() {
     publicSettings: () => ({}),
     source: {
       readView: () => {
-        node.looks += 1;
+        node.reads += 1;
         return node.fails
           ? Promise.reject(new Error("planted"))
           : Promise.resolve({ kind: "current", view: node.view });
@@ -42,10 +42,10 @@ describe("response caching", () => {
     const responses = await Promise.all(Array.from({ length: 100 }, () => get(url)));
     expect(new Set(responses).size).toBe(1);
     await get(`${url}${url.includes("?") ? "&" : "?"}any=thing`);
-    expect(node.looks).toBe(1);
+    expect(node.reads).toBe(1);
     node.nowMs = 1000;
     await get(url);
-    expect(node.looks).toBe(2);
+    expect(node.reads).toBe(2);
     expect(node.queries).toBe(url === "/history" ? 2 : 0);
   });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { outcomeOfError, voidsAcknowledgement } from "../../src/local_cluster/client.js";
 
-const serverError = (severity: string, code: string) => Object.assign(new Error("said so"), { severity, code });
+const serverError = (severity: string, code: string) => Object.assign(new Error("server error"), { severity, code });
 
 test("only a server ERROR counts as refused, and a lost connection leaves the outcome unknown", () => {
   expect(outcomeOfError(serverError("ERROR", "25006"))).toBe("refused");

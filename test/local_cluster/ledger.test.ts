@@ -25,7 +25,7 @@ describe("ledger", () => {
   });
 
   test("a write error fails the demo, because a partial ledger would give a wrong result", async () => {
-    const ledger = new Ledger(join(await tempDir(), "no", "such", "folder"));
+    const ledger = new Ledger(join(await tempDir(), "no", "such", "directory"));
     ledger.record(1, "acked", 1);
     await expect(ledger.close()).rejects.toThrow(/ENOENT/);
   });

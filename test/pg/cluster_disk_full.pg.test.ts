@@ -86,7 +86,7 @@ test("a witness that is killed with a full disk keeps every row that it acknowle
 
 test("writes the state file on a completely full disk", async ({ skip }) => {
   skip(!canMountDisks(), "cannot mount file systems");
-  const path = await realpath(await mkdtemp(join(tmpdir(), "quorate-room-")));
+  const path = await realpath(await mkdtemp(join(tmpdir(), "quorate-disk-")));
   onTestFinished(() => rm(path, { recursive: true }));
   const disk = new SmallDisk(path, DISK_MB);
   onTestFinished(() => disk.unmount());

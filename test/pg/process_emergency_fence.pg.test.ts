@@ -86,7 +86,7 @@ describe("an emergency fence does not wait for other operations", () => {
       bootstrapping: true,
       cause: "a test",
     });
-    postgres.perform(3, { kind: "set_door", open: true });
+    postgres.perform(3, { kind: "set_client_access", open: true });
     await reported("client access to open", (r) => r.kind === "client_access_set");
 
     const processes = listByDataDir(dataDir);

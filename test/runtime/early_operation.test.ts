@@ -23,7 +23,7 @@ describe("operations that start while the state file is being written", () => {
     ["include preparing a promotion", effects(promotion(false)), 0],
     ["exclude a bootstrap, which replaces the data directory", effects(promotion(true)), undefined],
     ["exclude stopping replication after a fence", effects({ kind: "emergency_fence" }, REVOKE), undefined],
-    ["exclude opening client access", effects({ kind: "set_door", open: true }), undefined],
+    ["exclude opening client access", effects({ kind: "set_client_access", open: true }), undefined],
   ] as const)("%s", (_, after, op) => {
     expect(earlyOperation(DURABLE, after)?.op).toBe(op);
   });

@@ -49,7 +49,7 @@ const FAKE_SIDECAR = `
 const server = require("node:net").createServer((socket) => {
   server.close();
   socket.on("error", () => undefined).on("close", () => console.log("closed"));
-  socket.on("data", (heard) => console.log(heard.length));
+  socket.on("data", (chunk) => console.log(chunk.length));
   socket.write(Buffer.from("000000040000000000", "hex"));
 });
 server.listen(Number(process.argv[1]), "${HOST}", () => console.log("listens"));`;

@@ -66,7 +66,7 @@ export function createPeer({ id, port, peers, deliver = () => {}, ...rest }: Tes
     snapshot: () => `{"asked":"${id}"}`,
     history: () => Promise.reject(new Error("it keeps none")),
     configuration: () => Promise.reject(new Error("it has none")),
-    report: () => Promise.reject(new Error("it has nothing to tell")),
+    report: () => Promise.reject(new Error("no report is available")),
     reload: () => Promise.reject(new Error("it has none")),
     deliver: (arrival, credentials = null) => {
       recorded.push({ arrival, credentials });

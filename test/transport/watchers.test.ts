@@ -77,7 +77,7 @@ describe("a node whose data_dir was copied", () => {
       expect([reported, old.writableEnded, now.writableEnded]).toEqual([[], false, false]);
       vi.advanceTimersByTime(10_000);
       old.emit("cancelled");
-      expect(reported).toEqual([[{ node: "n2", places: ["new:7432", "old:7432"] }], []]);
+      expect(reported).toEqual([[{ node: "n2", addresses: ["new:7432", "old:7432"] }], []]);
     } finally {
       vi.useRealTimers();
     }

@@ -30,8 +30,8 @@ export const ALL_SCENARIOS: readonly Scenario[] = [
 export const QUICK: ReadonlySet<string> = new Set([
   "work-mem",
   "superuser-password",
-  "access-shut",
-  "everybody-out",
+  "access-revoked",
+  "sessions-terminated",
   "upgrade",
   "disk-lost",
   "migration",

@@ -221,7 +221,7 @@ export function advanceLeader(ctx: StepContext): void {
     // A failed follower in `synchronous_standby_names` would stall the first commits.
     applySyncStandbyNames(ctx);
     if (ctx.volatile.postgres.op !== null) return;
-    ctx.operate({ kind: "set_door", open: true }, leading.term);
+    ctx.operate({ kind: "set_client_access", open: true }, leading.term);
     return;
   }
   if (isVoidDue(leading) || leading.decidedMarker === "lost") return writeRecord(ctx, leading);

@@ -95,7 +95,7 @@ export type PostgresAction =
       readonly cause: string;
     }
   /** Opens or closes client access. The name appears in logs. */
-  | { readonly kind: "set_door"; readonly open: boolean }
+  | { readonly kind: "set_client_access"; readonly open: boolean }
   /**
    * Leader only: reject new clients, and terminate each session once it has no commit waiting for the quorum. Followers
    * keep streaming. Reports that client access is closed, or fails after `deadlineMs`.

@@ -73,7 +73,7 @@ export function manageStandby(ctx: StepContext): void {
   const restartReason = restartReasonForRecruitment(ctx);
   if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
   if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
-    ctx.operate({ kind: "set_door", open: false }, ctx.durable.promise.term);
+    ctx.operate({ kind: "set_client_access", open: false }, ctx.durable.promise.term);
     return;
   }
   if (following === null || volatile.pending !== null) return;
@@ -352,7 +352,7 @@ function finishRejoin(ctx: StepContext): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true) {
-    ctx.operate({ kind: "set_door", open: true }, postgres.receiver.term);
+    ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;
   }
   if (postgres.previousDataKept) {

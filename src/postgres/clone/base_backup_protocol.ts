@@ -10,7 +10,7 @@ export interface StartBackup {
   readonly applicationName: string;
   readonly connectTimeoutMs: number;
   /** The locations that the clone is written to. */
-  readonly places: CloneLayout;
+  readonly layout: CloneLayout;
   /** The major version of this node's binaries. */
   readonly major: number;
   /** The BASE_BACKUP command. */

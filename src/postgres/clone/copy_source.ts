@@ -67,7 +67,7 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
   let lastReportMs = 0;
   const backup = new BackupQuery({
     command: start.command,
-    dir: start.places.cloneDir,
+    dir: start.layout.cloneDir,
     onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces),
     onBytes: (receivedBytes, totalBytes) => {
       const nowMs = performance.now();
@@ -111,19 +111,19 @@ function prepareLocations(
   start: StartBackup,
   sourceTablespaces: readonly BackupTablespace[],
 ): readonly CloneLocation[] {
-  const { places, keepFreeBytes, command, commandForLongPaths } = start;
+  const { layout, keepFreeBytes, command, commandForLongPaths } = start;
   if (command !== commandForLongPaths && sourceTablespaces.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
     throw Object.assign(new Error("a tablespace path is too long for a symbolic link in a tar archive"), {
       code: LONG_PATHS,
     });
   const tablespaces = sourceTablespaces.flatMap(({ oid, path }) => (oid === null ? [] : [{ oid, path }]));
-  const locations = createCloneLocations(places, tablespaces);
+  const locations = createCloneLocations(layout, tablespaces);
   const bytesOf = (link: string) =>
     sourceTablespaces.find(({ oid }) => oid !== null && link.endsWith(`/${oid}`))?.bytes ?? 0;
   const base = sourceTablespaces.find(({ oid }) => oid === null)?.bytes ?? 0;
   checkDiskSpace(
     [
-      { directory: dirname(places.cloneDir), bytes: base },
+      { directory: dirname(layout.cloneDir), bytes: base },
       // The amount of WAL is not known yet.
       ...locations.map(({ link, root }) => ({ directory: root, bytes: link === WAL_LINK ? 0 : bytesOf(link) })),
     ],

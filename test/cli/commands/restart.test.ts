@@ -163,11 +163,11 @@ describe("quorate restart", () => {
   });
 
   test("a refusal exits with 4 and reports the reason, the missing nodes and the next step", async () => {
-    const refusal = { code: "commits_would_wait", reason: "n3 is away", missing: ["n3"], nextStep: "wait" } as const;
+    const refusal = { code: "commits_would_wait", reason: "n3 is down", missing: ["n3"], nextStep: "wait" } as const;
     const { file } = await cluster({ kind: "refused", refusal });
     const text = await run("restart", "n2", "-c", file);
     expect([text.code, text.stdout]).toEqual([4, ""]);
-    expect(text.stderr).toMatch(/n3 is away.*wait/);
+    expect(text.stderr).toMatch(/n3 is down.*wait/);
     const json = restartShape.parse(JSON.parse((await run("restart", "n2", "-c", file, "-o", "json")).stdout));
     expect(json).toMatchObject({ ok: false, restarted: false, pending: PENDING, refusal: { missing: ["n3"] } });
   });

@@ -183,7 +183,7 @@ describe("quorate status", () => {
       expect.stringMatching(/at_least: 3.*majority.*quorate policy set q\.yaml/),
       expect.stringContaining("quorate join n4"),
     ]);
-    const problems = [{ code: "policy_ignored", text: "its file says", next: "write" }];
+    const problems = [{ code: "policy_ignored", text: "the policy in the file differs", next: "write" }];
     expect(warningsFor(statusOf({}, { n1: { troubles: problems } }))).toHaveLength(1);
   });
 

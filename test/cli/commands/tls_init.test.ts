@@ -19,7 +19,7 @@ async function start(yaml = YAML) {
   const file = join(parentDir, "quorate.yaml");
   await writeFile(file, yaml);
   const dir = join(parentDir, "quorate-tls");
-  return { folder: parentDir, file, dir, init: (...args: string[]) => cli(["tls", "init", "-c", file, ...args]) };
+  return { parentDir, file, dir, init: (...args: string[]) => cli(["tls", "init", "-c", file, ...args]) };
 }
 
 const mode = async (path: string) => ((await stat(path)).mode & 0o777).toString(8);
@@ -103,7 +103,7 @@ describe("quorate tls init", () => {
   });
 
   test("config check accepts the generated files on the host of the node", async () => {
-    const { folder: parentDir, file, init } = await start();
+    const { parentDir, file, init } = await start();
     // This host is 10.0.0.1, n1.
     const missing = await cli(["config", "check", file]);
     expect(missing.code).toBe(78);

@@ -92,7 +92,7 @@ describe("screen rendering", () => {
       code: "not_sufficient",
       missing: ["n2", "n3"],
       enough: [["n2"], ["n3"]],
-      reason: "n2 and n3 are not heard, and a commit needs a copy on one of them: every commit waits until then",
+      reason: "n2 and n3 are unreachable, and each commit requires one of them as a synchronous standby to return",
       next_step: "bring n2 or n3 back: see on its host why the sidecar does not run",
     };
     const status = statusOf({ blocked, survives: [] }, { n2: { reachable: false }, n3: { reachable: false } });

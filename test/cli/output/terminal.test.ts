@@ -8,7 +8,7 @@ const ESC = "\u001b";
 
 function printingCommand(text: string) {
   return (program: Command, context: CliContext) =>
-    void program.command("say").action(() => {
+    void program.command("print").action(() => {
       context.stdout.write(`${text}\n`);
       throw new CommandFailed(EXIT.failed, "example", text);
     });
@@ -17,6 +17,6 @@ function printingCommand(text: string) {
 test("control sequences from other nodes are escaped, except colors, newlines and tabs", async () => {
   const hostile = `${ESC}]0;title\u0007 ${ESC}[2J ${ESC}[31mred${ESC}[0m\r\t\u009b1A \u202ename\n\u00e9`;
   const escaped = `\\u001b]0;title\\u0007 \\u001b[2J ${ESC}[31mred${ESC}[0m\\u000d\t\\u009b1A \\u202ename\n\u00e9\n`;
-  const { stdout, stderr } = await cli(["say"], [printingCommand(hostile)]);
+  const { stdout, stderr } = await cli(["print"], [printingCommand(hostile)]);
   expect([stdout, stderr]).toEqual([escaped, `${escaped}error code: example\n`]);
 });

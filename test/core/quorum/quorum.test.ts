@@ -11,18 +11,18 @@ const SIZES = [1, 2, 3, 4, 5, 6];
 describe("a policy, for every membership of up to six nodes", () => {
   it("matches the counting oracle, also for leaders that are not eligible members", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
-      for (const leader of [...ids(ruleset), "stranger"])
-        for (const set of everySubset([...ids(ruleset), "stranger"]))
+      for (const leader of [...ids(ruleset), "unknown"])
+        for (const set of everySubset([...ids(ruleset), "unknown"]))
           if (satisfied(ruleset, leader, new Set(set)) !== satisfiesRuleset(ruleset, leader, set))
             expect.unreachable(`${JSON.stringify(ruleset)} ${leader} ${set}`);
   });
 
   it("is monotone: every superset of a satisfying set satisfies it", () => {
     for (const ruleset of SIZES.slice(0, 5).flatMap((n) => everyRuleset(n)))
-      for (const leader of [...ids(ruleset), "stranger"])
+      for (const leader of [...ids(ruleset), "unknown"])
         for (const set of everySubset(ids(ruleset))) {
           if (!satisfied(ruleset, leader, new Set(set))) continue;
-          for (const more of [...ids(ruleset), "stranger"])
+          for (const more of [...ids(ruleset), "unknown"])
             if (!satisfied(ruleset, leader, new Set([...set, more])))
               expect.unreachable(`adding ${more} to ${set} no longer satisfies the policy`);
         }
@@ -84,7 +84,7 @@ describe("a recruitment, for every membership of up to six nodes, policy and mix
   it("carries a candidate if and only if it contains the candidate and a quorum for it", () => {
     for (const ruleset of SIZES.slice(0, 4).flatMap((n) => everyRuleset(n)))
       for (const set of everySubset(ids(ruleset)))
-        for (const candidate of [...ids(ruleset), "stranger"])
+        for (const candidate of [...ids(ruleset), "unknown"])
           expect(meetsCandidacy(ruleset, new Set(set), candidate)).toBe(
             set.includes(candidate) && satisfiesRuleset(ruleset, candidate, set),
           );

@@ -39,7 +39,7 @@ const HISTORY: History = {
 describe("the leadership history", () => {
   const log: LeadershipLog = {
     records: [
-      record(2n, "n1", { cause: "founding" }),
+      record(2n, "n1", { cause: "bootstrap" }),
       record(2n, "n1", { state: "decided" }),
       record(2n, "n1", { number: { term: 2n, subterm: 1 }, cause: "policy" }),
       record(5n, "n2"),
@@ -52,7 +52,7 @@ describe("the leadership history", () => {
       {
         term: 2,
         leader: "n1",
-        cause: "founding",
+        cause: "bootstrap",
         at: "2026-01-01T00:00:02.000Z",
         endedAt: "2026-01-01T00:00:05.000Z",
         lsn: 0x100n,

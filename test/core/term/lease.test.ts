@@ -37,7 +37,7 @@ describe("blocking, for every membership of up to five nodes, policy and mix of 
       fc.property(anyRuleset, fc.nat(127), fc.nat(6), (ruleset, mask, more) => {
         const set = ids(ruleset).filter((_, i) => (mask & (1 << i)) !== 0);
         const before = blocks(ruleset, new Set(set));
-        expect(blocks(ruleset, new Set([...set, "stranger"]))).toBe(before);
+        expect(blocks(ruleset, new Set([...set, "unknown"]))).toBe(before);
         if (before) expect(blocks(ruleset, new Set([...set, `n${more}`]))).toBe(true);
       }),
     );

@@ -33,7 +33,7 @@ export class Backrest {
       await mkdir(path, { mode: 0o700 });
       await chownToUser(user, path);
     }
-    await writeFile(backrest.script, ARCHIVE_SCRIPT.replaceAll("FOLDER", directory).replaceAll("PROGRAM", binary));
+    await writeFile(backrest.script, ARCHIVE_SCRIPT.replaceAll("DIRECTORY", directory).replaceAll("PROGRAM", binary));
     await chmod(backrest.script, 0o755);
     return backrest;
   }
@@ -52,11 +52,11 @@ export class Backrest {
 
   /** Makes archiving fail until `unblockArchiving` is called. */
   async blockArchiving(): Promise<void> {
-    await writeFile(join(this.directory, "shut"), "");
+    await writeFile(join(this.directory, "blocked"), "");
   }
 
   async unblockArchiving(): Promise<void> {
-    await rm(join(this.directory, "shut"));
+    await rm(join(this.directory, "blocked"));
   }
 
   /** The archived files in order, each with the node that archived it. */
@@ -147,8 +147,8 @@ export class Backrest {
 
 /** PostgreSQL runs this script in the data directory, `.../NODE/pgdata`. */
 const ARCHIVE_SCRIPT = `#!/bin/sh
-test -e FOLDER/shut && exit 1
+test -e DIRECTORY/blocked && exit 1
 node=$(basename "$(dirname "$PWD")")
-echo "$node $(basename "$1")" >>FOLDER/log
-exec PROGRAM --config=FOLDER/$node.conf --stanza=${STANZA} archive-push "$1"
+echo "$node $(basename "$1")" >>DIRECTORY/log
+exec PROGRAM --config=DIRECTORY/$node.conf --stanza=${STANZA} archive-push "$1"
 `;

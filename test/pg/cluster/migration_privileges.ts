@@ -18,8 +18,8 @@ export const SUBSCRIPTION = `
 /** Objects owned by `guest` that write the executing role to the server log. */
 export const OBSERVED = `
   grant create on schema public to guest; set role guest;
-  create function observe(place text, value anyelement) returns boolean immutable language plpgsql set search_path = pg_catalog
-    as $$ begin raise log '% ran as %', place, current_user; return true; end $$;
+  create function observe(context text, value anyelement) returns boolean immutable language plpgsql set search_path = pg_catalog
+    as $$ begin raise log '% ran as %', context, current_user; return true; end $$;
   create domain observed as int check (observe('domain', value));
   create table orders (id int primary key check (observe('row', id)));
   create table labels (id int primary key, name varchar(10));

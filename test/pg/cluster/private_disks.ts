@@ -7,7 +7,7 @@ import type { TestCluster } from "./cluster.js";
 const WRAPPER_SCRIPT = `
 import { spawn } from "node:child_process";
 const mount = 'mount --bind "$1" "$2" && shift 2 && exec "$@"';
-const [disk, path, program] = PLACES;
+const [disk, path, program] = PATHS;
 const args = ["-m", "sh", "-c", mount, "sh", disk, path, process.execPath, program, ...process.argv.slice(2)];
 const child = spawn("unshare", args, { stdio: "inherit" });
 for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => child.kill(signal));
@@ -19,7 +19,7 @@ export async function mountFor(cluster: TestCluster, id: string, directory: stri
   const wrapper = join(cluster.home.dir, `${id}-disk.mjs`);
   await writeFile(
     wrapper,
-    WRAPPER_SCRIPT.replace("PLACES", JSON.stringify([directory, path, cluster.entryPointOf(id)])),
+    WRAPPER_SCRIPT.replace("PATHS", JSON.stringify([directory, path, cluster.entryPointOf(id)])),
   );
   cluster.wrappers.set(id, wrapper);
 }

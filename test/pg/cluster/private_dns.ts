@@ -27,7 +27,7 @@ export function canCreateMountNamespace(): Promise<boolean> {
 const WRAPPER_SCRIPT = `
 import { spawn } from "node:child_process";
 const mount = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"';
-const [hosts, resolver, program] = PLACES;
+const [hosts, resolver, program] = PATHS;
 const args = ["-m", "sh", "-c", mount, "sh", hosts, resolver, process.execPath, program, ...process.argv.slice(2)];
 const child = spawn("unshare", args, { stdio: "inherit" });
 for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => child.kill(signal));
@@ -65,7 +65,7 @@ export class PrivateDns {
     for (const id of cluster.ids) {
       const wrapper = join(dir, `${id}-named.mjs`);
       const paths = JSON.stringify([files.hosts, files.resolver, cluster.entryPointOf(id)]);
-      await writeFile(wrapper, WRAPPER_SCRIPT.replace("PLACES", paths));
+      await writeFile(wrapper, WRAPPER_SCRIPT.replace("PATHS", paths));
       cluster.configs.set(id, config);
       cluster.wrappers.set(id, wrapper);
     }

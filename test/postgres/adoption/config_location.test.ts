@@ -10,7 +10,7 @@ test("finds a Debian cluster by data_directory, also if Patroni moved it to an i
     "15/plain/postgresql.conf": "data_directory = '/srv/plain'\t# use data in another directory\n",
     "15/main/postgresql.conf": "include 'postgresql.base.conf'\nport = '5432'\n",
     "15/main/postgresql.base.conf": "data_directory = '/srv/main'\n",
-    "15/notes": "no folder",
+    "15/notes": "not a directory",
   };
   for (const [path, text] of Object.entries(files)) {
     await mkdir(join(root, path, ".."), { recursive: true });

@@ -72,7 +72,7 @@ describe("finding PostgreSQL binaries", () => {
     expect(await readFile(join(pack, "native", "lib", "libq.so.5"), "utf8")).toBe("library");
 
     await chmod(privateDir, 0o700);
-    const otherUser = { name: "stranger", uid: 54_321, gid: 54_321, drop: true };
+    const otherUser = { name: "other", uid: 54_321, gid: 54_321, drop: true };
     const cacheDir = join(root, "cache");
     for (const _time of ["first", "second"]) {
       const copied = await findBinaries({ sources: ["npm"], packageRoot: privateDir, user: otherUser, cacheDir });

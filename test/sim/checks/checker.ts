@@ -253,7 +253,7 @@ export class Checker {
     const changing = leading?.change?.stage ?? "";
     if (changing !== observed.changing) {
       observed.changing = changing;
-      if (changing === "writing") this.world.mark("joint_rule_in_force");
+      if (changing === "writing") this.world.mark("joint_rule_in_effect");
     }
     const term = leading?.term ?? 0n;
     if (observed.stage === stage && observed.term === term) return;

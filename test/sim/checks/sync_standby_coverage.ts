@@ -18,10 +18,10 @@ export function markSettings(machine: Machine): void {
   const { counted, senders, effectiveRulesets, liveIncarnations, stage } = leading;
   const enforcement = enforcementFor(effectiveRulesets, machine.id, liveIncarnations, counted);
   if (stage !== "established" || !enforcement.ok || enforcement.rule.exact) return;
-  world.markOnce("stricter_setting_in_force");
+  world.markOnce("stricter_setting_in_effect");
   if (last?.term !== leading.term || last.counted === null || last.counted === counted) return;
   const removed = last.counted.filter((id) => !counted.includes(id));
-  if (removed.some((id) => senders[id] === undefined)) world.mark("chosen_anew_after_a_loss");
-  if (removed.some((id) => senders[id] !== undefined)) world.mark("chosen_anew_after_a_silence");
-  if (removed.length === 0) world.mark("chosen_anew_after_a_return");
+  if (removed.some((id) => senders[id] === undefined)) world.mark("reselected_after_a_loss");
+  if (removed.some((id) => senders[id] !== undefined)) world.mark("reselected_after_a_silence");
+  if (removed.length === 0) world.mark("reselected_after_a_return");
 }

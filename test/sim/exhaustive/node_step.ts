@@ -28,10 +28,16 @@ export interface Change {
  * Operations performed in the step that requests them, because delaying them reaches no new state:
  * - `revoke`, `fence`: anything PostgreSQL does between the promise and stopping, it could have done just before the
  *   promise. No node receives the promise earlier.
- * - `follow`, `set_door`: everything that they enable may also not happen.
+ * - `follow`, `set_client_access`: everything that they enable may also not happen.
  * - `swap`: a crash before it leaves the same state as before the clone.
  */
-const IMMEDIATE_OPERATIONS: readonly PostgresAction["kind"][] = ["revoke", "follow", "set_door", "swap", "fence"];
+const IMMEDIATE_OPERATIONS: readonly PostgresAction["kind"][] = [
+  "revoke",
+  "follow",
+  "set_client_access",
+  "swap",
+  "fence",
+];
 
 /** One search step on one node: handles an event, then the node's messages to itself and its immediate operations. */
 export class NodeStep {
@@ -220,7 +226,7 @@ export class NodeStep {
         this.table = { ...table, log };
         return { kind: "record_written", op, lsn: log.lsn };
       }
-      case "set_door":
+      case "set_client_access":
         this.table = { ...table, open: action.open };
         return { kind: "client_access_set", op, open: action.open };
       case "set_names":

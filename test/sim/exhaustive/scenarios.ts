@@ -102,7 +102,7 @@ const LONG: readonly Scenario[] = [
     ruleset("n1 n2! n3", all),
   ),
   scenario(
-    "founding",
+    "bootstrap",
     "three empty nodes, one crash at any point",
     { termMax: 3n, writes: 1, crashes: 1, attempts: 2 },
     [null, null, null],

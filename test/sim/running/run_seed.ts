@@ -73,7 +73,7 @@ function play(world: World, schedule: readonly Action[]): void {
   world.run(world.nowUs + chaosUs);
   chaos = false;
   world.adminRequests.resume();
-  if (before === 0 && world.checker.established.size > 0) world.mark("founded_under_fire");
+  if (before === 0 && world.checker.established.size > 0) world.mark("bootstrapped_during_faults");
   if (ending === "too_few") {
     const few = chooseTooFew(world);
     if (few !== null) assertNoCommits(world, few);

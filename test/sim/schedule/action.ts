@@ -82,7 +82,7 @@ export type Action =
   /** An operator sends `node` an administrative request. Without a `target`, the best candidate becomes leader. */
   | {
       readonly at: number;
-      readonly kind: "order";
+      readonly kind: "admin_request";
       readonly what: "switchover" | "failover" | "pause" | "resume" | "restart";
       readonly node: number;
       readonly target?: number;

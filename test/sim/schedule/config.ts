@@ -133,7 +133,7 @@ const LEASE_KINDS = ["suspend", "pause_postgres", "clock_jump"] as const;
 /** A sidecar restart that leaves PostgreSQL running. Selected independently, and more often than the other kinds. */
 const RESTART_KINDS = ["sidecar_leaves"] as const;
 
-/** Messages from an unknown node. Selected independently. */
+/** Messages from an unknown node. Selected independently. The name seeds the generator, so it cannot be changed. */
 const UNKNOWN_NODE_KINDS = ["stranger"] as const;
 
 /** Full disks. Selected independently. */

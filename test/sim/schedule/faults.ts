@@ -115,7 +115,7 @@ function apply(world: World, action: Action): void {
     case "change":
       world.operators.requestChange(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
       return;
-    case "order":
+    case "admin_request":
       world.adminRequests.send(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
       return;
     case "stranger":
@@ -170,7 +170,10 @@ function resolveMask(world: World, mask: number): number {
   return mask === LEADER ? 1 << currentLeader(world) : mask;
 }
 
-type OnNode = Exclude<Extract<Action, { readonly node: number }>, { readonly kind: "change" | "order" | "stranger" }>;
+type OnNode = Exclude<
+  Extract<Action, { readonly node: number }>,
+  { readonly kind: "change" | "admin_request" | "stranger" }
+>;
 type TimedAction = Exclude<OnNode, { readonly kind: "dies_at_effect" | "slot_lost" | "clock_jump" }>;
 
 function applyTo(world: World, machine: Machine, action: OnNode): void {

@@ -30,7 +30,7 @@ function actionWithout(action: Action, removed: number): Action[] {
     if (left.node === removed) return [];
     if (left.node > removed) left = { ...left, node: left.node - 1 };
   }
-  if (left.kind === "order" && left.target !== undefined) {
+  if (left.kind === "admin_request" && left.target !== undefined) {
     if (left.target === removed) return [];
     if (left.target > removed) left = { ...left, target: left.target - 1 };
   }

@@ -14,7 +14,7 @@ const REQUEST_KINDS = [
   "resume",
 ] as const satisfies readonly AdminRequest["what"][];
 const REQUESTS_MAX = 6;
-type AdminRequest = Extract<Action, { readonly kind: "order" }>;
+type AdminRequest = Extract<Action, { readonly kind: "admin_request" }>;
 
 /** Generates PostgreSQL restarts for a quarter of the seeds, from a separate generator. */
 export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): AdminRequest[] {
@@ -22,7 +22,7 @@ export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): Adm
   if (rng.below(4) !== 0) return [];
   return Array.from({ length: rng.between(1, REQUESTS_MAX) }, () => ({
     at: rng.below(chaosUs),
-    kind: "order" as const,
+    kind: "admin_request" as const,
     what: "restart" as const,
     node: rng.below(3) === 0 ? LEADER : rng.below(nodes),
     deadlineMs: rng.below(8 * detectMs),
@@ -42,7 +42,7 @@ export function drawAdminRequests({ seed, chaosUs, nodes, detectMs }: SimConfig)
     const anyone = what !== "switchover" || rng.below(8) === 0;
     return {
       at: rng.below(chaosUs),
-      kind: "order" as const,
+      kind: "admin_request" as const,
       what,
       node: anyone ? rng.below(nodes) : LEADER,
       ...(rng.below(2) === 0 ? {} : { target: rng.below(nodes) }),
@@ -67,7 +67,7 @@ export class AdminRequests {
     const call = `request ${this.sentCount}`;
     this.pending.set(call, adminRequest);
     if (adminRequest.what === "pause") this.paused = true;
-    world.mark(`order_of ${adminRequest.what}`);
+    world.mark(`admin_request_of ${adminRequest.what}`);
     const to = adminRequest.target === undefined ? null : world.machine(adminRequest.target).id;
     const request = { to, deadlineMs: adminRequest.deadlineMs, cause: call };
     const { what } = adminRequest;
@@ -92,7 +92,13 @@ export class AdminRequests {
     this.sentCount++;
     const call = `request ${this.sentCount}`;
     const { detectMs } = this.world.config;
-    this.pending.set(call, { at: 0, kind: "order", what: "failover", node: machine.index, deadlineMs: detectMs });
+    this.pending.set(call, {
+      at: 0,
+      kind: "admin_request",
+      what: "failover",
+      node: machine.index,
+      deadlineMs: detectMs,
+    });
     const accepted = { dryRun: false, emptyUnlogged: true, waitForClones: true };
     const { boot } = machine;
     machine.whenAwake(() => {
@@ -117,12 +123,12 @@ export class AdminRequests {
   answered(machine: Machine, call: string, result: AdoptResult): void {
     const { world } = this;
     const adminRequest = this.pending.get(call);
-    world.mark(`order ${result.kind}`);
+    world.mark(`admin_request ${result.kind}`);
     const refusalCode = result.kind === "refused" ? `: ${result.refusal.code}` : "";
     world.log(`${machine.id} responds to ${call}: ${result.kind}${refusalCode}`);
     if (adminRequest === undefined) return world.violate("ledger", `${call} received two responses, or was never sent`);
     this.pending.delete(call);
-    if (result.kind === "refused") world.mark(`order_refused ${result.refusal.code}`);
+    if (result.kind === "refused") world.mark(`admin_request_refused ${result.refusal.code}`);
     if (result.kind !== "done" && result.kind !== "failed") return;
     const { kind, leader, term } = result;
     const isRequestedLeader = adminRequest.target === undefined || world.machine(adminRequest.target).id === leader;

@@ -129,7 +129,7 @@ function describe(action: PostgresAction): string {
       return `promote to ${action.term} with ${action.syncStandbyNames}`;
     case "write_record":
       return `writes ${action.record.state} (${action.record.number.term}, ${action.record.number.subterm})`;
-    case "set_door":
+    case "set_client_access":
       return action.open ? "opens client access" : "closes client access";
     case "set_names":
       return `names ${action.syncStandbyNames}`;

@@ -119,7 +119,7 @@ export class Operations extends RevocationOperations {
         return this.promote(action);
       case "write_record":
         return this.write(action);
-      case "set_door":
+      case "set_client_access":
         return this.running(CLIENT_ACCESS, () => {
           this.postgres.clientAccess = action.open ? "open" : "closed";
           if (!action.open) this.world.clients.sessionsTerminated(this.postgres);
@@ -171,7 +171,7 @@ export class Operations extends RevocationOperations {
     const { postgres, world } = this;
     if (action.bootstrapping && isEmptyPosition(action.position)) {
       this.takeStep(INITDB, () => {
-        this.killed("founding");
+        this.killed("bootstrap");
         postgres.wipe();
         postgres.hasData = true;
         postgres.system = `system-${postgres.machine.id}-${postgres.machine.boot}-${action.term}`;

@@ -49,8 +49,8 @@ export class Operators {
     }
     const call = `operator ${this.ledger.size + 1}`;
     const desired = drawChange(world, machine, current, action);
-    const order = { ...buildChangeRequest(current, desired), waitMs: action.waitMs, cause: call };
-    const request = { ...order, dryRun: new Rng(action.draw, "dry").below(8) === 0 };
+    const change = { ...buildChangeRequest(current, desired), waitMs: action.waitMs, cause: call };
+    const request = { ...change, dryRun: new Rng(action.draw, "dry").below(8) === 0 };
     this.ledger.set(call, { outcome: "waiting", written: [], number: null, proposed: null });
     world.mark(`change_of ${action.what}`);
     const { boot } = machine;

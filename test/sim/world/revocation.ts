@@ -15,7 +15,7 @@ export const START: Range = [20_000, 150_000];
 const REVOKE: Range = [4_000, 30_000];
 const KILL: Range = [1_000, 20_000];
 /** Operations that use a session, and so fail when PostgreSQL exits. */
-const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_door", "set_names", "set_followers"]);
+const SESSIONS: ReadonlySet<string> = new Set(["write_record", "set_client_access", "set_names", "set_followers"]);
 
 type Revocation = Extract<PostgresAction, { kind: "revoke" }>;
 

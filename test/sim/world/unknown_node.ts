@@ -6,7 +6,7 @@ import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
 
 /** Most of these are properties that every JavaScript object inherits. */
-const NAMES = ["stranger", "constructor", "__proto__", "toString", "hasOwnProperty"] as const;
+const NAMES = ["unknown", "constructor", "__proto__", "toString", "hasOwnProperty"] as const;
 
 /**
  * An unknown node with a valid certificate sends one status or call. Its term is the maximum, far too high, or
@@ -16,13 +16,13 @@ export function sendFromUnknownNode(machine: Machine, draw: number): void {
   const { loop } = machine;
   if (loop === null) return;
   const rng = new Rng(draw, "stranger");
-  const unknownNode = { node: new Rng(draw, "name").pick(NAMES), incarnation: "stranger-a" };
+  const unknownNode = { node: new Rng(draw, "name").pick(NAMES), incarnation: "unknown-a" };
   const { durable } = loop.state;
   const { promise, systemIdentifier } = durable;
   const term = rng.pick([TERM_MAX, promise.term + 20_000n, promise.term + 1n, promise.term]);
   const attempt =
     rng.below(2) === 0 && promise.attempt !== null ? promise.attempt : { ...unknownNode, nonce: `${draw}` };
-  const base = { call: `stranger-${draw}`, from: { ...unknownNode, systemIdentifier } };
+  const base = { call: `unknown-${draw}`, from: { ...unknownNode, systemIdentifier } };
   const status = statusOf(loop.state);
   const seen = { node: machine.id, incarnation: durable.incarnation, term, sidecarStart: "forged", end: null };
   const leader = { term, attempt, leader: unknownNode.node, leaderIncarnation: unknownNode.incarnation };

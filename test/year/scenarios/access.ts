@@ -40,13 +40,13 @@ function sqlScenario(name: string, does: string, changes: readonly Change[]): Sc
 
 export const ACCESS: readonly Scenario[] = [
   sqlScenario(
-    "access-shut",
+    "access-revoked",
     "restricts access to the database postgres, which no application uses",
     ACCESS_RESTRICTIONS,
   ),
   sqlScenario("role-settings", "sets parameters on a role or on the database postgres", PARAMETER_CHANGES),
   {
-    name: "everybody-out",
+    name: "sessions-terminated",
     kind: 2,
     description: "terminates all other sessions on the leader",
     async run({ cluster }) {
@@ -57,7 +57,7 @@ export const ACCESS: readonly Scenario[] = [
     },
   },
   {
-    name: "connections-taken",
+    name: "connections-exhausted",
     kind: 2,
     description: "lets a superuser application use up all connections, and restarts the sidecars",
     async run({ cluster, defer }) {

@@ -56,7 +56,7 @@ export const MANUAL_INPUT: readonly Scenario[] = [
     },
   },
   {
-    name: "handwriting",
+    name: "file-formatting",
     kind: 7,
     description: "rewrites the file with alternative spellings of its values",
     async run({ cluster }) {

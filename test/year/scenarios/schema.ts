@@ -58,7 +58,7 @@ const CHANGES: readonly Change[] = [
     checkQuery: "select count(*) = 1 from pg_extension where extname = 'btree_gin'",
   },
   {
-    name: "spring-cleaning",
+    name: "objects-dropped",
     description: "rewrites and reindexes all tables in the database postgres",
     statements: ["vacuum full", "reindex database postgres"],
     database: "postgres",

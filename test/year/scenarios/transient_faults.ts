@@ -61,7 +61,7 @@ export const TRANSIENT_FAULTS: readonly Scenario[] = [
     },
   },
   {
-    name: "names-gone",
+    name: "dns-outage",
     kind: 3,
     description: "loses the DNS server, and the leader's PostgreSQL crashes meanwhile",
     skipReason: async () =>
@@ -84,7 +84,7 @@ export const TRANSIENT_FAULTS: readonly Scenario[] = [
     },
   },
   {
-    name: "machine-slow",
+    name: "cpu-throttled",
     kind: 3,
     description: "has a machine throttled to a tenth of a core for a while",
     skipReason: () => (canLimitCpu() ? null : "this machine cannot limit CPU time"),

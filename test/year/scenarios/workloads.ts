@@ -55,7 +55,7 @@ export const WORKLOADS: readonly Scenario[] = [
     },
   },
   {
-    name: "archive-away",
+    name: "archive-unavailable",
     kind: 5,
     description: "loses access to the WAL archive, and switches over meanwhile",
     async run({ cluster, defer }) {
