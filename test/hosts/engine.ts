@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 
 const execute = promisify(execFile);
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
-const CALL_MS = 10 * 60_000;
+const CALL_MS = 20 * 60_000;
 
 /** Runs docker with the caller's DOCKER_HOST. @throws with the output of docker, or of the command in the container. */
 export async function docker(...args: readonly string[]): Promise<string> {
@@ -35,6 +35,7 @@ export class Engine {
     readonly name: string,
     /** The first three octets of the network's addresses. */
     readonly prefix: string,
+    /** The default image of a host; see images.ts. */
     private readonly image: string,
   ) {}
 
@@ -44,13 +45,25 @@ export class Engine {
   }
 
   /** Starts a host, and waits until systemd has finished booting. */
-  async boot(id: string, ip: string): Promise<Host> {
+  async boot(id: string, ip: string, image: string = this.image): Promise<Host> {
+    const host = await this.start(id, ip, image, [...SYSTEMD_OPTIONS, ...CAPABILITIES, ...UNCONFINED]);
+    await host.waitForBoot();
+    return host;
+  }
+
+  /** Starts a container on the network. Without `options`, it cannot run systemd. */
+  async start(id: string, ip: string, image: string, options: readonly string[] = []): Promise<Host> {
     const host = new Host(this, id, ip);
     this.#hosts.add(host.container);
     const identity = [`--name=${host.container}`, `--hostname=${id}`, `--network=${this.name}`, `--ip=${ip}`];
-    await docker("run", "--detach", ...identity, ...SYSTEMD_OPTIONS, ...CAPABILITIES, ...UNCONFINED, this.image);
-    await host.waitForBoot();
+    await docker("run", "--detach", ...identity, ...options, image);
     return host;
+  }
+
+  /** Removes a host and its disk. */
+  async destroy(host: Host): Promise<void> {
+    await docker("rm", "--force", "--volumes", host.container);
+    this.#hosts.delete(host.container);
   }
 
   async remove(): Promise<void> {
@@ -88,9 +101,14 @@ export class Host {
     await execute("bash", ["-o", "pipefail", "-c", script], { timeout: CALL_MS });
   }
 
+  /** Copies a file or directory from this machine. `to` must not be in /tmp or /run, which `docker cp` cannot reach. */
+  async upload(path: string, to: string): Promise<void> {
+    await docker("cp", path, `${this.container}:${to}`);
+  }
+
   async waitForBoot(): Promise<void> {
     await this.run(
-      "for i in {1..300}; do case $(systemctl is-system-running 2>&1) in running|degraded) exit 0;; esac; sleep 0.1; done; exit 1",
+      "for i in {1..1200}; do case $(systemctl is-system-running 2>&1) in running|degraded) exit 0;; esac; sleep 0.1; done; exit 1",
     );
   }
 
