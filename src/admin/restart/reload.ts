@@ -52,8 +52,8 @@ export async function reload(
     throw new CommandFailed(
       EXIT.unreachable,
       "no_sidecar_answered",
-      `could not reach the sidecar of ${node.id}. Hint: it reads the configuration file at startup; run ` +
-        `systemctl start ${options.unit}.`,
+      `could not reach the sidecar of ${node.id}. Hint: if it is stopped, run systemctl start ${options.unit}; ` +
+        "a sidecar that has just started needs no reload.",
     );
   const refusal =
     (options.force === true ? null : reloadRefusal(responses, node.id, await postgresRestartReason(node))) ??

@@ -97,7 +97,8 @@ async function runUntilStopped(
     throw new CommandFailed(
       EXIT.failed,
       "shutdown_failed",
-      `could not shut down cleanly: ${error.message}.${cause} Hint: check the disk of data_dir (dmesg).`,
+      `could not shut the sidecar down cleanly: ${error.message}.${cause} ` +
+        "Hint: check whether PostgreSQL is still running, and check the disk of data_dir (dmesg).",
     );
   });
   if ("reason" in end)

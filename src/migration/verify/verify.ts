@@ -81,7 +81,7 @@ async function replicatingDatabases(from: Endpoint, to: Endpoint): Promise<reado
   await requireSameMigration(to, subscriber, from);
   await requireSameMigration(from, publisher, to);
   const stopped = new MigrationRefused(
-    `could not verify: ${to.name} does not replicate from ${from.name}`,
+    `could not compare the source and target data: ${to.name} does not replicate from ${from.name}`,
     "quorate move status shows the cause",
     "verify_not_replicating",
   );
@@ -93,7 +93,7 @@ async function replicatingDatabases(from: Endpoint, to: Endpoint): Promise<reado
     if (!(await withSession(from, database.name, (client) => hasSlot(client, database)))) throw stopped;
     if ((await withSession(to, database.name, tablesStillCopying)) > 0)
       throw new MigrationRefused(
-        `could not verify: tables of database ${database.name} are still being copied`,
+        `could not compare the source and target data: tables of database ${database.name} are still being copied`,
         "wait with quorate move status --wait",
         "still_copying",
       );
