@@ -80,8 +80,8 @@ export async function findBinaries(options: FindBinariesOptions = {}): Promise<B
   throw new CodedError(
     "postgres_not_installed",
     `could not find PostgreSQL ${major ?? `${MAJOR_MIN} to ${MAJOR_MAX}`} on the PATH, in the distribution's ` +
-      `directories or in the npm packages.${detail} Hint: install PostgreSQL, run npm install with optional ` +
-      "packages, or set postgres.bin_dir.",
+      `directories or in the npm packages.${detail} Hint: install PostgreSQL, or set postgres.bin_dir. In ` +
+      "a checkout, npm ci also installs PostgreSQL unless optional packages are omitted.",
   );
 }
 
