@@ -3,7 +3,6 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { constants } from "node:fs";
 import { access, mkdir, rename, rm, symlink } from "node:fs/promises";
-import { createRequire } from "node:module";
 import { dirname, extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { childEnvironment } from "../../platform/child_environment.js";
@@ -49,6 +48,7 @@ export interface BaseBackupOptions {
   readonly keepFreeBytes?: number;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: BackupProgress) => void;
+  readonly warn?: (message: string, cause: unknown) => void;
 }
 
 /** The clone failed and its directory was removed. The message contains the cause and a hint. */
@@ -103,7 +103,7 @@ export async function baseBackup(options: BaseBackupOptions): Promise<BackupRang
     await mkdir(markerOptions.tablespacesDir, { mode: 0o700 });
     for (const path of [cloneDir, markerOptions.tablespacesDir]) await chownToUser(options.user, path);
     const start = await buildStartMessage(options, markerOptions);
-    const ends = await ((await canFork()) ? runChild(options, start) : runInProcess(options, start));
+    const ends = await ((await canFork(options)) ? runChild(options, start) : runInProcess(options, start));
     if (options.replaces !== undefined) await copyLinks(options.replaces, cloneDir);
     await removeIfEmpty(markerOptions.tablespacesDir);
     await syncDirectory(dirname(cloneDir));
@@ -226,13 +226,18 @@ function forkChild(): ChildProcess {
   });
 }
 
-/** Whether this user can execute Node.js and read the child's modules, including its dependencies. */
-async function canFork(): Promise<boolean> {
+/** Whether this user can execute Node.js and read the child. A build includes its dependencies in the same directory. */
+async function canFork({ warn }: BaseBackupOptions): Promise<boolean> {
   try {
     await access(process.execPath, constants.X_OK);
-    for (const path of [CHILD, createRequire(MODULE_PATH).resolve("pg")]) await access(path, constants.R_OK);
+    await access(CHILD, constants.R_OK);
     return true;
-  } catch {
+  } catch (cause) {
+    warn?.(
+      "could not start the clone in a child process, so it runs in the sidecar and can delay heartbeats. Hint: " +
+        "install Quorate and Node.js where the PostgreSQL user can read them, and restart the sidecar.",
+      cause,
+    );
     return false;
   }
 }

@@ -18,6 +18,7 @@ export interface CloneJobOptions {
   readonly limits: CloneLimits;
   /** Called when the source reports corrupt pages. */
   readonly onCorruptSource: (text: string) => void;
+  readonly warn: (message: string, cause: unknown) => void;
 }
 
 /** Limits on the load that clones put on their source. */
@@ -77,6 +78,7 @@ export class CloneJob {
         atOnce: limits.atOnce,
         ...(limits.maxRateKbPerS === null ? {} : { maxRateKbPerS: limits.maxRateKbPerS }),
         signal: this.abort.signal,
+        warn: this.options.warn,
         onProgress: ({ receivedBytes, totalBytes, phase }) => {
           const nowMs = performance.now();
           const update = this.progressTracker.update({ phase, bytes: receivedBytes, totalBytes, nowMs });

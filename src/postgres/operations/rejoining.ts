@@ -69,6 +69,7 @@ export class Rejoining {
         if (this.job === job) report(update);
       },
       onCorruptSource: (text) => this.reportCorruptSource(text),
+      warn: this.options.warn,
     });
     this.job = job;
     await before;
