@@ -73,12 +73,13 @@ async function compile(modules, ...options) {
  * Bundles the modules, including dependencies, into a few files: loading hundreds of them took longer than most commands.
  * No module is duplicated, so module state is shared. All files are in one directory, so relative paths work from any of them.
  */
-async function bundle(modules) {
+async function bundle(modules, outdir = DIST) {
   const { build } = await import(pathToFileURL(join(modules, "esbuild", "lib", "main.js")).href);
-  await build({
+  return build({
     absWorkingDir: ROOT,
     entryPoints: Object.entries(ENTRIES).map(([out, path]) => ({ out, in: join("src", path) })),
-    outdir: DIST,
+    outdir,
+    metafile: true,
     bundle: true,
     splitting: true,
     format: "esm",
@@ -129,8 +130,12 @@ const isGlobalFromGit = process.env.npm_config_global === "true" && ROOT.include
 // Both npm processes run this script. The one that prepares the clone runs first and sets this variable.
 const runsAgainLater = isGlobalFromGit && process.env._PACOTE_NO_PREPARE_ !== undefined;
 
-// An unpacked package contains dist but no sources.
-if (existsSync(join(ROOT, "src")) && !runsAgainLater) {
+if (process.argv[2] === "--bundle") {
+  // `npm run package` bundles into its own directory, and reads from the output which source files were included.
+  const { metafile } = await bundle(LOCAL_MODULES, process.argv[3]);
+  process.stdout.write(JSON.stringify(Object.keys(metafile.inputs)));
+} else if (existsSync(join(ROOT, "src")) && !runsAgainLater) {
+  // An unpacked package contains dist but no sources, and skips this.
   if (!existsSync(join(ROOT, "node_modules"))) {
     process.stderr.write("installing dependencies and building quorate; this takes a minute or two\n");
     run("npm", ["ci", "--silent", "--omit=dev", "--omit=optional", ...NESTED_NPM_OPTIONS]);

@@ -1,0 +1,56 @@
+/** Builds the part of a package that is the same for every architecture. */
+import { readdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { type Component, VERSION } from "./metadata.js";
+import { BuildError, ROOT, readJson, readText, run, writeFile } from "./tools.js";
+
+export interface Application {
+  /** Contains bin, dist and package.json, in the layout of the npm package but without node_modules. */
+  readonly dir: string;
+  /** The npm packages that are bundled into dist. */
+  readonly components: readonly Component[];
+  readonly manPage: string;
+  readonly completion: { readonly bash: string; readonly zsh: string };
+}
+
+/** Bundles the sources again, so that a package never contains an outdated dist. */
+export function buildApplication(dir: string): Application {
+  const inputs = JSON.parse(run(process.execPath, ["build.js", "--bundle", join(dir, "dist")])) as string[];
+  writeFile(join(dir, "package.json"), `${JSON.stringify({ name: "quorate", version: VERSION, type: "module" })}\n`);
+  // Without the interpreter line, which would run the node in PATH.
+  writeFile(join(dir, "dist/main.js"), readText(dir, "dist/main.js").replace(/^#!.*\n/, ""));
+  writeFile(join(dir, "bin/quorate.js"), 'await import("../dist/no_debugger.js");\nawait import("../dist/main.js");\n');
+  // The launcher starts this name, so hints in messages call the command `quorate`.
+  symlinkSync("quorate.js", join(dir, "bin/quorate"));
+  const quorate = (...args: string[]) => run(process.execPath, [join(dir, "bin/quorate"), ...args]);
+  const packageDirs = inputs.flatMap((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
+  const components = [...new Set(packageDirs)].sort().map((path) => npmComponent(join(ROOT, path)));
+  return {
+    dir,
+    components: [...new Map(components.map((component) => [component.purl, component])).values()],
+    manPage: quorate("man"),
+    completion: { bash: quorate("completion", "bash"), zsh: quorate("completion", "zsh") },
+  };
+}
+
+function npmComponent(dir: string): Component {
+  const manifest = readJson<{ name: string; version: string; license?: string }>(dir, "package.json");
+  const { name, version } = manifest;
+  const texts = (pattern: RegExp) =>
+    readdirSync(dir)
+      .filter((file) => pattern.test(file))
+      .map((file) => readText(dir, file))
+      .join("\n");
+  // Some packages have their license only in the README.
+  const licenseText = texts(/^(licen[sc]e|copying|notice)/i) || /^#+ licen[sc]e[\s\S]*/im.exec(texts(/^readme/i))?.[0];
+  const license =
+    manifest.license ?? (licenseText?.includes("Permission is hereby granted, free of charge") ? "MIT" : null);
+  if (license === null) throw new BuildError(`could not find the license of the npm package ${name}`);
+  return {
+    name,
+    version,
+    license,
+    licenseText: licenseText ?? "",
+    purl: `pkg:npm/${name.replace("@", "%40")}@${version}`,
+  };
+}

@@ -1,0 +1,115 @@
+# Shared by the maintainer scripts of the .deb and the .rpm. See docs/development/releasing.md
+lib=/usr/lib/quorate
+
+has_systemd() { [ -d /run/systemd/system ]; }
+
+# Whether a command line contains the text $1. Unlike /proc/PID/exe, command lines are readable without CAP_SYS_PTRACE,
+# and they include helper processes that will run node later. The text is piped so that grep does not find itself.
+is_in_use() {
+  [ -e /proc/self/cmdline ] || return 0
+  echo "$1" | grep -qsaF -f - /proc/[0-9]*/cmdline
+}
+
+# Deletes each version that no process uses, except those in $1 and $2.
+remove_unused_versions() {
+  for dir in "$lib"/versions/*; do
+    if [ ! -d "$dir" ] || [ "$dir" = "$1" ] || [ "$dir" = "$2" ] || is_in_use "$dir/"; then continue; fi
+    rm -rf "$dir"
+  done
+}
+
+# The package manager deletes the old files at an upgrade, but a running process loads modules and starts node long
+# after its own start. Processes therefore run from hard links that the package manager does not own.
+activate_version() {
+  previous=$(readlink -f "$lib/current")
+  install -d -m 755 "$lib/versions"
+  new=$(mktemp -d "$lib/versions/@VERSION@.XXXXXX")
+  cp -al "$lib/package/." "$new"
+  chmod 755 "$new"
+  # After a power loss, the link must not point to an incomplete directory.
+  find "$new" "$lib/versions" -type d -exec sync {} +
+  ln -sfn "versions/${new##*/}" "$lib/current.new"
+  mv -T "$lib/current.new" "$lib/current"
+  # The previous version stays: a launcher may have resolved the link without having started node yet.
+  remove_unused_versions "$(readlink -f "$new")" "$previous"
+}
+
+warn_about_other_installations() {
+  if [ -e /usr/local/bin/quorate ] && [ "$(readlink -f /usr/local/bin/quorate)" != "$(readlink -f /usr/bin/quorate)" ]; then
+    echo "warning: /usr/local/bin/quorate precedes the packaged /usr/bin/quorate in PATH." \
+      "Hint: remove that installation after restarting the services that run from it." >&2
+  fi
+  if [ -d /usr/lib/node_modules/quorate ]; then
+    echo "warning: /usr/lib/node_modules/quorate contains an installation from npm." \
+      "Hint: delete that directory after restarting the services that run from it." \
+      "Do not run npm uninstall, which also deletes the packaged /usr/bin/quorate." >&2
+  fi
+  for unit in quorate.service quorate@.service quorate-pooler.service; do
+    # A masked unit is a link to /dev/null, and is not a copy.
+    [ -f "/etc/systemd/system/$unit" ] || continue
+    echo "warning: /etc/systemd/system/$unit overrides the packaged unit." \
+      "Hint: move your changes to a drop-in file, delete the copy, and run systemctl daemon-reload." \
+      "Then run systemctl reenable for each unit that was enabled." >&2
+  done
+}
+
+reload_systemd() {
+  if has_systemd; then
+    systemctl daemon-reload || echo "warning: could not reload systemd. Hint: run systemctl daemon-reload." >&2
+  fi
+}
+
+after_install() {
+  activate_version
+  reload_systemd
+  warn_about_other_installations
+  if is_in_use "$lib/versions/"; then
+    [ ! -e /proc/self/cmdline ] ||
+      echo "Running Quorate processes keep their version until they restart. Restart one node at a time."
+  fi
+}
+
+# Prints the units that match the patterns and depend on this package, by their unit file or by their process.
+packaged_units() {
+  systemctl list-units --all --plain --no-legend --full "$@" | while read -r unit _; do
+    pid=$(systemctl show --property=MainPID --value "$unit")
+    case $(systemctl show --property=FragmentPath --value "$unit") in
+      /usr/lib/systemd/* | /lib/systemd/*) echo "$unit" ;;
+      *) if grep -qsaF "$lib/versions/" "/proc/$pid/cmdline"; then echo "$unit"; fi ;;
+    esac
+  done
+}
+
+# A service must not outlive its unit file, whatever policy-rc.d allows: systemd would lose KillMode=process, and later
+# send SIGTERM to every backend, which makes commits without a quorum visible. A failure here cancels the removal.
+before_removal() {
+  if has_systemd; then
+    for unit in $(packaged_units quorate.service 'quorate@*.service'); do
+      # SIGHUP makes a leader switch over, and shuts PostgreSQL down. SIGTERM alone would leave it running.
+      if [ "$(systemctl show --property=MainPID --value "$unit")" != 0 ]; then
+        echo "Stopping $unit and its PostgreSQL server."
+        systemctl kill --kill-who=main --signal=HUP "$unit"
+      fi
+      systemctl stop "$unit"
+    done
+    # The pooler agent stops last, because it pauses clients during the switchover.
+    for unit in $(packaged_units quorate-pooler.service); do systemctl stop "$unit"; done
+  fi
+  if command -v systemctl >/dev/null; then
+    for unit in quorate.service quorate@.service quorate-pooler.service; do
+      [ -e "/etc/systemd/system/$unit" ] || systemctl --quiet --no-reload disable "$unit"
+    done
+  fi
+}
+
+after_removal() {
+  rm -f "$lib/current" "$lib/current.new"
+  remove_unused_versions "" ""
+  for dir in "$lib/versions" "$lib"; do
+    [ ! -d "$dir" ] || rmdir --ignore-fail-on-non-empty "$dir"
+  done
+  if [ -d "$lib/versions" ]; then
+    echo "warning: $lib/versions is kept, because a process may still use it. Hint: stop the process, then delete $lib." >&2
+  fi
+  reload_systemd
+}
