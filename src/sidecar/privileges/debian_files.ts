@@ -5,8 +5,8 @@
 import { statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { findUnsafeComponent } from "../../platform/path_safety.js";
 import { dataDirectoryIn, debianRoot } from "../../postgres/adoption/config_location.js";
-import { findUnsafeComponent } from "./path_safety.js";
 
 const FILES = ["postgresql.conf", "pg_hba.conf", "start.conf"];
 

@@ -17,9 +17,9 @@ import {
 import { join } from "node:path";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { isProtectedFrom, type UnprivilegedUser } from "../../platform/path_safety.js";
 import { asUser } from "../../platform/switch_user.js";
 import { STATE_FILE_NAME } from "../../store/state_file.js";
-import { isProtectedFrom, type UnprivilegedUser } from "./path_safety.js";
 
 export interface NodeDirectories {
   readonly dataDir: string;

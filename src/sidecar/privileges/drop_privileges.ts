@@ -7,6 +7,7 @@ import { constants, existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
+import { findUnsafeComponent, isProtectedFrom } from "../../platform/path_safety.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { asUser, switchUserPermanently } from "../../platform/switch_user.js";
 import type { BinarySelection } from "../../postgres/binaries/selection.js";
@@ -17,7 +18,6 @@ import { httpHost } from "../endpoints.js";
 import { StartRefused } from "../state.js";
 import { prepareNodeDirectories } from "./directories.js";
 import { canOpenAs, findNodeBinaries, findUnreadableFiles, resolveNodeUser } from "./node_user.js";
-import { findUnsafeComponent, isProtectedFrom } from "./path_safety.js";
 import { FIRST_UNPRIVILEGED_PORT, type OpenPorts, openPorts } from "./privileged_ports.js";
 
 /** Resources acquired before dropping root privileges. */

@@ -5,11 +5,11 @@ import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { hasCode } from "../../platform/errors.js";
 import { chooseOsUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
+import { findUnsafeComponent } from "../../platform/path_safety.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { asUser } from "../../platform/switch_user.js";
 import { type BinarySelection, readDataMajorVersion, selectBinariesFor } from "../../postgres/binaries/selection.js";
 import type { TlsPaths } from "../../tls/material.js";
-import { findUnsafeComponent } from "./path_safety.js";
 
 /**
  * Prefers the owner of the state directory: the data directory can be a link that this user could point at another

@@ -2,8 +2,8 @@ import { chmod, chown, lchown, link, lstat, mkdir, mkdtemp, readFile, rm, symlin
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { isProtectedFrom } from "../../../src/platform/path_safety.js";
 import { prepareNodeDirectories } from "../../../src/sidecar/privileges/directories.js";
-import { isProtectedFrom } from "../../../src/sidecar/privileges/path_safety.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
 
 const USER = { name: "nobody", uid: 65_534, gid: 65_534, drop: true };
