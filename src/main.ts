@@ -89,6 +89,18 @@ process.exitCode = await runCli(
         (await import("./sidecar/sidecar.js")).prepareSidecar(config, node, options),
       );
     }),
+    commandModule(["setup"], async () => {
+      const [{ registerSetup }, { systemdHost }] = await Promise.all([
+        import("./cli/commands/setup.js"),
+        import("./admin/installation/host.js"),
+      ]);
+      return registerSetup(
+        systemdHost(async (node) => {
+          const { findNodeBinaries, resolveNodeUser } = await import("./sidecar/privileges/node_user.js");
+          return (await findNodeBinaries(node, await resolveNodeUser(node))).binaries;
+        }),
+      );
+    }),
     commandModule(["status", "list"], async () => (await import("./cli/commands/status.js")).registerStatus),
     commandModule(["watch"], async () => (await import("./cli/commands/watch.js")).registerWatch(processTerminal())),
     commandModule(["history"], async () => (await import("./cli/commands/history.js")).registerHistory),

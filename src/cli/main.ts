@@ -4,13 +4,14 @@ import { findConfig } from "../admin/configuration/lookup.js";
 import { CommandFailed, EXIT, type ExitCode } from "../admin/errors.js";
 import { redactText } from "../telemetry/redact.js";
 import { applyDefaultConfig, reorderCommonOptions } from "./arguments/common_options.js";
-import { handleUnknownCommands, registerPlannedCommands } from "./arguments/unknown_command.js";
+import { handleUnknownCommands } from "./arguments/unknown_command.js";
 import { type CommandModule, commandModule, modulesFor, registerModules } from "./command_modules.js";
 import type { CliContext } from "./context.js";
 import { printableOutput } from "./output/terminal.js";
 
 const EXAMPLES = `
 Examples:
+  quorate init --cluster shop db1 db2 db3       write the configuration and certificates of a new cluster
   quorate config check quorate.yaml             validate the configuration
   quorate run -c quorate.yaml --node n1         run the sidecar of n1
   quorate status -c quorate.yaml -o json        show the leader, replication lag and problems
@@ -29,6 +30,7 @@ Exit codes: 0 success, 1 failure, 3 no sidecar responded, 4 refused as currently
 
 /** Commands that need no adapters. */
 const BUILTIN_COMMANDS: readonly CommandModule[] = [
+  commandModule(["init"], async () => (await import("./commands/init.js")).registerInit),
   commandModule(["config"], async () => (await import("./commands/config_check.js")).registerConfigCheck),
   commandModule(["tls"], async () => (await import("./commands/tls_init.js")).registerTlsInit),
   commandModule(["completion"], async () => (await import("./commands/completion.js")).registerCompletion, {
@@ -62,7 +64,6 @@ export async function runCli(
   };
   const program = newProgram(context);
   await registerModules(program, context, modulesFor(argv, [...more, ...BUILTIN_COMMANDS]));
-  registerPlannedCommands(program, context);
   inheritSettings(program);
   handleUnknownCommands(program);
   try {

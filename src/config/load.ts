@@ -14,11 +14,13 @@ import { type Problem, sortProblems } from "./problems.js";
 import { resolveCluster } from "./resolve.js";
 import { type FileConfig, fileSchema, KNOWN_KEYS } from "./schema.js";
 import { ConfigSource, nodeKeyPath, type Path } from "./source.js";
-import { readText } from "./text.js";
+import { readText, type TextRead } from "./text.js";
 import { checkCertificates } from "./tls_checks.js";
 
 export interface LoadOptions {
   readonly file: string;
+  /** The content to validate, if the file has been read already or does not exist yet. */
+  readonly text?: string;
   /** Resolve relative paths as if the file were at this path. */
   readonly asIfAt?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -43,7 +45,7 @@ const PARSE_OPTIONS = { jitless: true } as const;
 /** Reads and validates a quorate.yaml and applies defaults. On failure it returns all errors, not only the first. */
 export async function loadConfig(options: LoadOptions): Promise<LoadResult> {
   const { file } = options;
-  const read = await readText(file);
+  const read: TextRead = options.text === undefined ? await readText(file) : { kind: "read", text: options.text };
   if (read.kind === "refused") {
     const { line, message } = read;
     return { kind: "refused", problems: [{ file, line, column: 1, path: "", message }] };

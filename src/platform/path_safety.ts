@@ -31,14 +31,27 @@ export function findUnsafeComponent(path: string): string | null {
   });
 }
 
+/** Returns the first path component that anyone but root and `trustedUid` could redirect or replace, or null. */
+export function findUntrustedComponent(path: string, trustedUid: number): string | null {
+  return findModifiableComponent(path, {
+    owns: (uid) => uid !== 0 && uid !== trustedUid,
+    mayWrite: ({ mode }) => (mode & 0o022) !== 0,
+    includesOwnedFiles: true,
+    trustedUid,
+  });
+}
+
 interface UntrustedAccess {
+  /** A user who is trusted like root. */
+  readonly trustedUid?: number;
   readonly owns: (uid: number) => boolean;
   readonly mayWrite: (info: Stats) => boolean;
   /** Whether a final component that the untrusted user owns also counts as modifiable. */
   readonly includesOwnedFiles: boolean;
 }
 
-function findModifiableComponent(path: string, { owns, mayWrite, includesOwnedFiles }: UntrustedAccess): string | null {
+function findModifiableComponent(path: string, access: UntrustedAccess): string | null {
+  const { owns, mayWrite, includesOwnedFiles, trustedUid } = access;
   const remaining = splitPath(resolve(path));
   let current = "/";
   for (let links = 0; links < LINKS_MAX; ) {
@@ -51,7 +64,7 @@ function findModifiableComponent(path: string, { owns, mayWrite, includesOwnedFi
     const info = lstatSync(next, { throwIfNoEntry: false });
     if (info === undefined) return shared ? current : null;
     // In a shared directory such as /tmp, only entries owned by root cannot be replaced.
-    if ((includesOwnedFiles && owns(info.uid)) || (shared && info.uid !== 0)) return next;
+    if ((includesOwnedFiles && owns(info.uid)) || (shared && info.uid !== 0 && info.uid !== trustedUid)) return next;
     if (info.isSymbolicLink()) {
       const target = readlinkSync(next);
       remaining.unshift(...splitPath(target));

@@ -76,13 +76,6 @@ describe("exit codes of the command line", () => {
     expect((await cli(["config", "check", "--loud"])).stderr).toContain("quorate config check --help");
     expect((await cli(["config", "chekc"])).stderr).toContain("quorate config --help");
   });
-
-  test.each("init".split(" "))("%s is reported as not implemented", async (verb) => {
-    const { code, stdout, stderr } = await cli([verb, "n2", "--force", "-o", "json"]);
-    expect({ code, stdout }).toEqual({ code: 64, stdout: "" });
-    expect(errorCode({ stderr })).toBe("not_implemented");
-    expect((await cli(["--help"])).stdout).not.toMatch(new RegExp(`^ +${verb} `, "m"));
-  });
 });
 
 describe("config check", () => {

@@ -7,7 +7,7 @@ import { CommandFailed, EXIT } from "../errors.js";
 
 export const CONFIG_FILE_NAMES = ["quorate.yaml", "quorate.yml"] as const;
 /** The directory that the systemd unit uses. */
-const SYSTEM_CONFIG_DIR = "/etc/quorate";
+export const SYSTEM_CONFIG_DIR = "/etc/quorate";
 
 /** Help text of `--config`. */
 export const CONFIG_OPTION_HELP =

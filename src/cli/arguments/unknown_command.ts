@@ -3,7 +3,6 @@
 import type { Command } from "commander";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { nearestWord } from "../../core/nearest_word.js";
-import type { CliContext } from "../context.js";
 
 const SWITCHOVER =
   "quorate switchover --to NODE performs a planned switchover; quorate failover replaces a failed leader";
@@ -34,7 +33,8 @@ const ADVICE: readonly (readonly [string, string])[] = [
   ["log logs events audit", HISTORY],
   ["refresh apply sync rehash sighup", RELOAD],
   ["add register attach clone", JOIN],
-  ["start up boot bootstrap create", START],
+  ["start up boot", START],
+  ["bootstrap create install", "quorate init prepares a new cluster, and quorate setup starts it on each host"],
   ["stop down shutdown halt kill", STOP],
   ["edit edit-config show-config set get settings validate check lint", CONFIG],
   ["dsn query sql connect url", PSQL],
@@ -88,26 +88,4 @@ export function adviceFor(typed: string, commands: readonly string[]): string | 
       ),
     ) ?? null
   );
-}
-
-/** Planned commands, each with a workaround, which is more helpful than "unknown command". */
-const PLANNED: Readonly<Record<string, string>> = {
-  init: "the cluster bootstraps automatically once `quorate run` is running on every node",
-};
-
-export function registerPlannedCommands(program: Command, _context: CliContext): void {
-  for (const [verb, workaround] of Object.entries(PLANNED)) {
-    program
-      .command(verb, { hidden: true })
-      .argument("[anything...]")
-      .allowUnknownOption()
-      .helpOption(false)
-      .action(() => {
-        throw new CommandFailed(
-          EXIT.usage,
-          "not_implemented",
-          `quorate ${verb} is not implemented in this version; ${workaround}`,
-        );
-      });
-  }
 }

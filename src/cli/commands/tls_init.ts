@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
+import { CERTIFICATE_DAYS, TLS_DIR } from "../../admin/installation/layout.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
 import { errorMessage } from "../../platform/errors.js";
@@ -11,8 +12,6 @@ import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/
 import type { CliContext } from "../context.js";
 import { renderTable, writeJson } from "../output/render.js";
 
-const DEFAULT_DIR = "quorate-tls";
-const DEFAULT_DAYS = 365;
 const DAYS_MAX = 3650;
 
 const EXAMPLES = `
@@ -47,11 +46,11 @@ export function registerTlsInit(program: Command, context: CliContext): void {
     .command("init")
     .description("create a certificate authority (CA) and TLS certificates")
     .option("-c, --config <file>", CONFIG_OPTION_HELP)
-    .option("--dir <dir>", `output directory (default: ${DEFAULT_DIR} next to the configuration file)`)
+    .option("--dir <dir>", `output directory (default: ${TLS_DIR} next to the configuration file)`)
     .option("--node <id...>", "create certificates only for these nodes")
     .option("--pooler", "create only a certificate for quorate pooler, without administrative privileges")
     .option("--renew", "replace existing certificates")
-    .option("--days <n>", "certificate validity in days", parseDays, DEFAULT_DAYS);
+    .option("--days <n>", "certificate validity in days", parseDays, CERTIFICATE_DAYS);
   addOutputOption(init)
     .addHelpText("after", EXAMPLES)
     .action((options: InitOptions) => tlsInit(context, options));
@@ -66,7 +65,7 @@ function parseDays(text: string): number {
 
 async function tlsInit(context: CliContext, options: InitOptions): Promise<void> {
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const dir = resolve(options.dir ?? join(dirname(options.config), DEFAULT_DIR));
+  const dir = resolve(options.dir ?? join(dirname(options.config), TLS_DIR));
   const pooler = options.pooler === true ? [{ identity: { kind: "pooler" as const }, hosts: [] }] : [];
   const nodes = options.node ?? (options.pooler === true ? [] : undefined);
   const members = [...certificateSubjects(context, config, nodes), ...pooler];

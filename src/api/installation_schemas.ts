@@ -1,0 +1,41 @@
+import * as z from "zod";
+import { parts } from "./schemas.js";
+
+const { id } = parts;
+
+/** `quorate init -o json`. Paths are absolute. The compatibility rules in schemas.ts apply. */
+export const initShape = z.looseObject({
+  schema: z.literal("quorate.init/1"),
+  cluster: z.string(),
+  dir: z.string(),
+  config: z.string(),
+  nodes: z.array(z.looseObject({ id, host: z.string(), witness: z.boolean(), bundle: z.string() })),
+  /** The new files and directories. A directory of certificates stands for its files. Empty if all existed. */
+  created: z.array(z.string()),
+  warnings: z.array(z.string()),
+  next_steps: z.array(z.looseObject({ text: z.string(), commands: z.array(z.string()) })),
+});
+
+export type InitJson = z.infer<typeof initShape>;
+
+/** `quorate setup -o json` */
+export const setupShape = z.looseObject({
+  schema: z.literal("quorate.setup/1"),
+  cluster: z.string(),
+  node: id,
+  config: z.string(),
+  created: z.array(z.string()),
+  /** The version of PostgreSQL. Null on a witness. */
+  postgres: z.string().nullable(),
+  /** The systemd unit that `--disable-postgresql` stopped and masked. */
+  disabled_service: z.string().nullable(),
+  /** The service is enabled, and the sidecar responded. */
+  started: z.boolean(),
+  /** The sidecar reported an established leader. */
+  bootstrapped: z.boolean(),
+  /** The installed file has `founded: true`. */
+  founded: z.boolean(),
+  warnings: z.array(z.string()),
+});
+
+export type SetupJson = z.infer<typeof setupShape>;
