@@ -3,7 +3,7 @@
  * configuration and certificates instead of copying them, so that an edit or a renewal cannot leave it outdated.
  */
 import { realpath } from "node:fs/promises";
-import { isAbsolute, join, relative, resolve } from "node:path";
+import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { loadConfig } from "../../config/load.js";
@@ -16,7 +16,16 @@ import { readMaterial } from "../../tls/material.js";
 import type { AdminContext } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { configText, type NewCluster } from "./config_template.js";
-import { BUNDLES_DIR, CERTIFICATE_DAYS, CONFIG_FILE, NODE_FILE, NODE_TLS_DIR, TLS_DIR, tlsPathsIn } from "./layout.js";
+import {
+  BUNDLES_DIR,
+  CERTIFICATE_DAYS,
+  CONFIG_FILE,
+  NODE_FILE,
+  NODE_TLS_DIR,
+  TLS_DIR,
+  TLS_FILES,
+  tlsPathsIn,
+} from "./layout.js";
 import { NewFiles, readIfExists, requireTrustedPath, writeFailed } from "./new_files.js";
 import { type NodeArguments, readNodeList } from "./node_list.js";
 
@@ -191,18 +200,21 @@ async function writeBundle(context: Context, files: NewFiles, dir: string, id: s
       `${path} exists and differs from what quorate init would write. Hint: move it aside and repeat the command.`,
     );
   const nodeFile = join(bundle, NODE_FILE);
-  requireTrustedPath(context, nodeFile);
-  await files.directory(bundle, PRIVATE_DIRECTORY);
+  const tlsDir = join(bundle, NODE_TLS_DIR);
+  for (const path of [nodeFile, tlsDir]) requireTrustedPath(context, path);
+  await files.directory(tlsDir, PRIVATE_DIRECTORY);
   const line = `QUORATE_NODE=${id}\n`;
   const existing = await readIfExists(nodeFile);
   if (existing === null) await files.file(nodeFile, line, 0o644);
   else if (existing !== line) throw conflict(nodeFile);
+  // One link per file, because scp -r of OpenSSH 9.2 does not follow a link to a directory.
+  const [linked, certificates] = [tlsPathsIn(tlsDir), tlsPathsIn(join(dir, TLS_DIR, "nodes", id))];
   const links = [
     [join(bundle, CONFIG_FILE), join(dir, CONFIG_FILE)],
-    [join(bundle, NODE_TLS_DIR), join(dir, TLS_DIR, "nodes", id)],
+    ...TLS_FILES.map((name) => [linked[name], certificates[name]] as const),
   ] as const;
   for (const [path, target] of links) {
-    if (!(await exists(path))) await files.symlink(path, relative(bundle, target));
+    if (!(await exists(path))) await files.symlink(path, relative(dirname(path), target));
     if ((await realpath(path)) !== (await realpath(target))) throw conflict(path);
   }
 }
