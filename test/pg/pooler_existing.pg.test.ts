@@ -179,7 +179,7 @@ describe("a PgBouncer that was in use before the agent", NEEDS_PGBOUNCER, () => 
     const server = pool.serverOf(client);
     pool.promote();
     await eventually(pool.problems).toEqual(["route_not_loaded"]);
-    expect(await pool.waiting("postgres")).toBe(1);
+    await eventually(() => pool.waiting("postgres")).toBe(1);
     expect((await pool.check()).map(({ code }) => code)).toContain("route_not_loaded");
     // Since 1.25 RELOAD fails for this error too, although the databases are loaded.
     await pool.configure({ more: "no_such_setting = 1" });
