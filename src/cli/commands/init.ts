@@ -98,8 +98,12 @@ function nextSteps(file: string, nodes: InitJson["nodes"]): InitJson["next_steps
       commands: ["apt install ./quorate_*.deb", "quorate setup NODE --disable-postgresql --wait 30m"],
     },
     {
-      text: `On this machine, set \`founded: true\` in ${shown(file)} as well. Then apply it and check the cluster:`,
-      commands: [`quorate reload --all${option}`, `quorate status${option}`],
+      text: "On this machine, check that the cluster is healthy:",
+      commands: [`quorate status${option}`],
+    },
+    {
+      text: `Set \`founded: true\` in ${shown(file)} too. Then apply the hosts' files:`,
+      commands: [`quorate reload --all${option}`],
     },
   ];
 }
