@@ -22,7 +22,7 @@ export function registerCompletion(program: Command, context: CliContext): void 
 
 const MAN_EXAMPLES = `
 Examples:
-  man quorate                                    after a global installation with npm
+  man quorate                                    after installing Quorate
   quorate man | man -l -                         with any other installation`;
 
 export function registerMan(program: Command, context: CliContext): void {
