@@ -24,7 +24,7 @@ export function buildApplication(dir: string): Application {
   symlinkSync("quorate.js", join(dir, "bin/quorate"));
   const quorate = (...args: string[]) => run(process.execPath, [join(dir, "bin/quorate"), ...args]);
   const packageDirs = inputs.flatMap((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
-  const components = [...new Set(packageDirs)].sort().map((path) => npmComponent(join(ROOT, path)));
+  const components = [...new Set(packageDirs)].sort().map((path) => npmComponent(path, inputs));
   return {
     dir,
     components: [...new Map(components.map((component) => [component.purl, component])).values()],
@@ -33,7 +33,15 @@ export function buildApplication(dir: string): Application {
   };
 }
 
-function npmComponent(dir: string): Component {
+/** The copyright notices at the top of a package's bundled files. The bundler removes these comments. */
+function fileHeaders(path: string, inputs: readonly string[]): string {
+  const files = inputs.filter((input) => input.startsWith(`${path}/`));
+  const headers = files.flatMap((file) => /^\/\/ Copyright.*\n(\/\/.*\n)*/m.exec(readText(ROOT, file))?.[0] ?? []);
+  return [...new Set(headers)].join("\n");
+}
+
+function npmComponent(path: string, inputs: readonly string[]): Component {
+  const dir = join(ROOT, path);
   const manifest = readJson<{ name: string; version: string; license?: string }>(dir, "package.json");
   const { name, version } = manifest;
   const texts = (pattern: RegExp) =>
@@ -41,16 +49,13 @@ function npmComponent(dir: string): Component {
       .filter((file) => pattern.test(file))
       .map((file) => readText(dir, file))
       .join("\n");
-  // Some packages have their license only in the README.
-  const licenseText = texts(/^(licen[sc]e|copying|notice)/i) || /^#+ licen[sc]e[\s\S]*/im.exec(texts(/^readme/i))?.[0];
-  const license =
-    manifest.license ?? (licenseText?.includes("Permission is hereby granted, free of charge") ? "MIT" : null);
-  if (license === null) throw new BuildError(`could not find the license of the npm package ${name}`);
-  return {
-    name,
-    version,
-    license,
-    licenseText: licenseText ?? "",
-    purl: `pkg:npm/${name.replace("@", "%40")}@${version}`,
-  };
+  // Some packages have their license only in the README or in their source files.
+  const licenseText =
+    texts(/^(licen[sc]e|copying|notice)/i) ||
+    /^#+ licen[sc]e[\s\S]*/im.exec(texts(/^readme/i))?.[0] ||
+    fileHeaders(path, inputs);
+  const isMit = licenseText.includes("Permission is hereby granted, free of charge");
+  const license = manifest.license ?? (isMit ? "MIT" : "");
+  if (license === "" || licenseText === "") throw new BuildError(`could not find the license of npm package ${name}`);
+  return { name, version, license, licenseText, purl: `pkg:npm/${name.replace("@", "%40")}@${version}` };
 }

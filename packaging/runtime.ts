@@ -132,7 +132,8 @@ function download(work: string, arch: Architecture, version: string): void {
   const prefix = join(work, "conda");
   const source = ["--override-channels", "--channel", "conda-forge", "--platform", ARCHITECTURES[arch].conda];
   const target = ["--prefix", prefix, "--relocate-prefix", COMPILED_PREFIX];
-  run("micromamba", ["create", "--yes", "--quiet", ...source, ...target, `nodejs==${version}`], {
+  // Not --quiet, which also hides why a version cannot be installed.
+  run("micromamba", ["create", "--yes", ...source, ...target, `nodejs==${version}`], {
     CONDA_OVERRIDE_GLIBC: OLDEST_GLIBC,
   });
   const libraries = resolveLibraries(prefix, arch);

@@ -5,6 +5,7 @@ has_systemd() { [ -d /run/systemd/system ]; }
 
 # Whether a command line contains the text $1. Unlike /proc/PID/exe, command lines are readable without CAP_SYS_PTRACE,
 # and they include helper processes that will run node later. The text is piped so that grep does not find itself.
+# Without /proc, as in a chroot, every version counts as used.
 is_in_use() {
   [ -e /proc/self/cmdline ] || return 0
   echo "$1" | grep -qsaF -f - /proc/[0-9]*/cmdline
@@ -63,15 +64,16 @@ after_install() {
   activate_version
   reload_systemd
   warn_about_other_installations
-  if is_in_use "$lib/versions/"; then
-    [ ! -e /proc/self/cmdline ] ||
-      echo "Running Quorate processes keep their version until they restart. Restart one node at a time."
+  if [ -e /proc/self/cmdline ] && is_in_use "$lib/versions/"; then
+    echo "Running Quorate processes keep their version until they restart. Restart one node at a time."
   fi
 }
 
 # Prints the units that match the patterns and depend on this package, by their unit file or by their process.
 packaged_units() {
-  systemctl list-units --all --plain --no-legend --full "$@" | while read -r unit _; do
+  loaded=$(systemctl list-units --all --plain --no-legend --full "$@") || return
+  echo "$loaded" | while read -r unit _; do
+    [ -n "$unit" ] || continue
     pid=$(systemctl show --property=MainPID --value "$unit")
     case $(systemctl show --property=FragmentPath --value "$unit") in
       /usr/lib/systemd/* | /lib/systemd/*) echo "$unit" ;;
@@ -84,7 +86,9 @@ packaged_units() {
 # send SIGTERM to every backend, which makes commits without a quorum visible. A failure here cancels the removal.
 before_removal() {
   if has_systemd; then
-    for unit in $(packaged_units quorate.service 'quorate@*.service'); do
+    sidecars=$(packaged_units quorate.service 'quorate@*.service')
+    pooler=$(packaged_units quorate-pooler.service)
+    for unit in $sidecars; do
       # SIGHUP makes a leader switch over, and shuts PostgreSQL down. SIGTERM alone would leave it running.
       if [ "$(systemctl show --property=MainPID --value "$unit")" != 0 ]; then
         echo "Stopping $unit and its PostgreSQL server."
@@ -93,7 +97,7 @@ before_removal() {
       systemctl stop "$unit"
     done
     # The pooler agent stops last, because it pauses clients during the switchover.
-    for unit in $(packaged_units quorate-pooler.service); do systemctl stop "$unit"; done
+    if [ -n "$pooler" ]; then systemctl stop "$pooler"; fi
   fi
   if command -v systemctl >/dev/null; then
     for unit in quorate.service quorate@.service quorate-pooler.service; do
