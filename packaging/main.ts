@@ -1,6 +1,6 @@
 /** `npm run package`: builds the .deb, the .rpm and the tarball. See docs/development/releasing.md */
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
+import { basename, join } from "node:path";
 import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
 import { buildApplication } from "./application.js";
 import { billOfMaterials } from "./components.js";
@@ -9,7 +9,7 @@ import { ARCHITECTURES, type Architecture, NODE_VERSION, sourceDate, VERSION } f
 import { buildRpm } from "./rpm.js";
 import { condaRuntime, condaRuntimeDir, officialRuntime } from "./runtime.js";
 import { buildTarball } from "./tarball.js";
-import { BuildError, CACHE, ROOT, requireTools, runMain, writeFile } from "./tools.js";
+import { BuildError, CACHE, ROOT, requireTools, runMain, userPath, writeFile } from "./tools.js";
 
 const FORMATS = {
   deb: { build: buildDeb, tools: ["dpkg-deb"] },
@@ -34,9 +34,6 @@ function matching(pattern: RegExp, expected: string) {
     return value;
   };
 }
-
-/** npm runs scripts in the root of the checkout, wherever the user is. */
-const userPath = (path: string) => resolve(process.env.INIT_CWD ?? ".", path);
 
 const options = new Command("npm run package --")
   .description("Build packages that include their own Node.js runtime, and print their paths.")

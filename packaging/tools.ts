@@ -1,7 +1,7 @@
 /** Runs the external programs of a package build, and writes its files. */
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -17,7 +17,7 @@ const INSTALL_HINTS = {
   tar: "install GNU tar",
   gzip: "install the package gzip",
   micromamba: "install micromamba, or pass an unpacked Node.js distribution with --runtime",
-  docker: "install Docker, or pass --no-image",
+  docker: "install Docker, or omit --image",
   git: "install git",
 } as const;
 export type Tool = keyof typeof INSTALL_HINTS;
@@ -42,6 +42,9 @@ export function run(command: string, args: readonly string[], env: NodeJS.Proces
   const reason = error?.message ?? `${signal ?? `exit status ${status}`}\n${stdout}${stderr}`.trimEnd();
   throw new BuildError(`could not run ${[command, ...args].join(" ")}: ${reason}`);
 }
+
+/** npm runs scripts in the root of the checkout, wherever the user is. */
+export const userPath = (path: string) => resolve(process.env.INIT_CWD ?? ".", path);
 
 export function writeFile(path: string, content: string | Uint8Array, mode = 0o644): void {
   mkdirSync(dirname(path), { recursive: true });

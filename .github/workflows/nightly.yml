@@ -28,5 +28,6 @@ jobs:
         with:
           node: ${{ matrix.node }}
           postgres: ${{ matrix.postgres }}
+      - uses: ./.github/actions/packaging
       # As root, so that the tests of mounts, loop devices and privileges are not skipped.
       - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --shard ${{ matrix.shard }}

@@ -1,0 +1,12 @@
+name: Install the packaging tools
+description: Installs the programs that `npm run package` and its tests need.
+runs:
+  using: composite
+  steps:
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    - shell: bash
+      run: |
+        sudo apt-get update -qq
+        sudo apt-get install -qq -y --no-install-recommends binutils lintian rpm
