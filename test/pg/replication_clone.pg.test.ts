@@ -91,6 +91,16 @@ describe("clone", () => {
     );
   }
 
+  it("warns and copies in its own process if it cannot start a child", async () => {
+    const causes: unknown[] = [];
+    const request = await options({ warn: (_, cause) => causes.push(cause) });
+    const { execPath } = process;
+    process.execPath = join(cluster.dir, "missing-node");
+    const ends = await baseBackup(request).finally(() => Object.assign(process, { execPath }));
+    expect(causes).toMatchObject([{ code: "ENOENT" }]);
+    expect(await readCloneMarker(request.dir)).toMatchObject({ kind: "complete", ends });
+  });
+
   it("copies everything with the right owner and modes, and streams from the leader", async () => {
     const progressReports: BackupProgress[] = [];
     const request = await options({ onProgress: (progress) => progressReports.push(progress) });
