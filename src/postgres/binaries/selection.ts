@@ -3,6 +3,7 @@
  * installed. This is checked before a running server is stopped.
  */
 import { closeSync, constants, openSync, readlinkSync, readSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
@@ -100,6 +101,9 @@ async function runningBinaries({ dataDir, user }: BinarySelectionOptions): Promi
 
 /** The binaries that this node currently uses. A clone may bring data of another version. */
 export class BinarySelector {
+  /** The ctime of the server binary when its version was last confirmed. */
+  private confirmedCtimeMs: number | null = null;
+
   constructor(
     private readonly options: BinarySelectionOptions,
     private selection: BinarySelection,
@@ -116,8 +120,27 @@ export class BinarySelector {
   async select(major: number | null): Promise<void> {
     const { problem, binaries } = this.selection;
     if (major === null) return;
-    if (binaries.major === major && problem === null && (await isExecutable(join(binaries.binDir, "postgres")))) return;
+    if (binaries.major === major && problem === null && (await this.isInstalled(binaries))) return;
     this.apply(await selectBinariesFor(this.options, major));
+  }
+
+  /**
+   * False after a minor upgrade too. Otherwise a restarted server would be recorded with the old version, and the next
+   * sidecar would restart it again.
+   */
+  private async isInstalled({ binDir, version }: Binaries): Promise<boolean> {
+    const binary = join(binDir, "postgres");
+    if (!(await isExecutable(binary))) return false;
+    try {
+      const { ctimeMs } = await stat(binary);
+      if (ctimeMs === this.confirmedCtimeMs) return true;
+      if ((await versionOf(binary, this.options.user)).version !== version) return false;
+      this.confirmedCtimeMs = ctimeMs;
+      return true;
+    } catch {
+      // An overloaded host is no reason to discard the binaries. The next call checks again.
+      return true;
+    }
   }
 
   private apply(selection: BinarySelection): void {

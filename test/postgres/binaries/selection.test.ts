@@ -82,6 +82,16 @@ describe("binary selection", () => {
     expect(programs.binaries.major).toBe(15);
   });
 
+  test("reports the new version after a minor upgrade in the same directory", async () => {
+    const binDirOf = await installed("15.17", "15.18");
+    const options = { dataDir: await dataOf("15"), sources, configured: binDirOf("15.17") };
+    const selector = new BinarySelector(options, await selectBinariesFor(options, 15));
+    await selector.select(15);
+    await rename(join(binDirOf("15.18"), "postgres"), join(binDirOf("15.17"), "postgres"));
+    await selector.select(15);
+    expect(selector.binaries).toMatchObject({ binDir: binDirOf("15.17"), version: "15.18" });
+  });
+
   test("searches again if the directory disappears, and clears the problem when it returns", async () => {
     const binDirOf = await installed("15.18", "15.17");
     const dataDir = await dataOf("15");
