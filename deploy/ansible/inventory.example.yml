@@ -1,0 +1,23 @@
+---
+# roles/quorate/meta/argument_specs.yml describes all variables.
+all:
+  vars:
+    quorate_cluster: shop
+    quorate_package: "{{ inventory_dir }}/quorate_0.2.0_amd64.deb"
+    quorate_postgresql_version: "15"
+    # Further keys of quorate.yaml.
+    quorate_config:
+      postgres:
+        settings:
+          shared_buffers: 256MB
+
+quorate_nodes:
+  hosts:
+    n1: { ansible_host: 10.0.0.1, quorate_node_config: { labels: { zone: a } } }
+    n2: { ansible_host: 10.0.0.2, quorate_node_config: { labels: { zone: b } } }
+    # For a witness, add `witness: true` to quorate_node_config.
+    n3: { ansible_host: 10.0.0.3, quorate_node_config: { labels: { zone: c } } }
+
+# Hosts that get PgBouncer and `quorate pooler`. They may also be nodes.
+quorate_poolers:
+  hosts: {}

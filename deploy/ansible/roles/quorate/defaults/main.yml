@@ -1,0 +1,16 @@
+---
+# meta/argument_specs.yml describes these variables, and those without a default.
+quorate_nodes_group: quorate_nodes
+quorate_poolers_group: quorate_poolers
+quorate_package_checksum: ""
+quorate_postgresql_extra_packages: []
+quorate_config: {}
+quorate_node_config: {}
+quorate_tls_dir: "{{ inventory_dir }}/quorate-tls"
+quorate_tls_days: 365
+quorate_tls_renew_days: 45
+quorate_pgbouncer_settings: {}
+quorate_pgbouncer_users: {}
+quorate_pooler_options: []
+quorate_health_timeout: 120
+quorate_clone_timeout: 14400

@@ -1,0 +1,285 @@
+#!/usr/bin/python
+"""Compares what is installed and running on a host with what the inventory describes."""
+
+import glob
+import hashlib
+import json
+import os
+import pwd
+import re
+import time
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: quorate_host_info
+short_description: Inspect the Quorate installation of a host
+description:
+  - Changes nothing. Fails if the host has data or a configuration that the role must not replace.
+  - A package is I(outdated) if it must be installed. A process is I(stale) if it does not use the installed files.
+options:
+  cluster: {description: Name of the cluster., required: true}
+  node: {description: Name of this host's node. Empty if it has none., required: true}
+  witness: {description: Whether the node is a witness., type: bool, required: true}
+  data_dir: {description: The node's data_dir., required: true}
+  pooler_dir: {description: Configuration directory of the pooler agent. Empty if the host has none., required: true}
+  staged_package: {description: Path of the .deb or .rpm on this host., required: true}
+  postgresql_version: {description: Major version or minor release., required: true}
+  postgresql_bin_dir: {description: The node's postgres.bin_dir., required: true}
+  postgresql_data_dir: {description: The node's postgres.data_dir. Empty for the default., required: true}
+  postgresql_port: {description: The node's postgres.port., type: int, required: true}
+  postgresql_packages: {description: Packages of a data node., type: list, elements: str, required: true}
+  require_current: {description: Fail if the sidecar or PostgreSQL is stale., type: bool, default: false}
+"""
+
+CONFIG = "/etc/quorate/quorate.yaml"
+CURRENT_VERSION = "/usr/lib/quorate/current"
+NPM_PREFIXES = ("/usr", "/usr/local")
+SIDECAR, AGENT, PGBOUNCER = "quorate.service", "quorate-pooler.service", "pgbouncer.service"
+
+
+def read(path):
+    """Returns an empty string if the file, or the process that it describes, does not exist."""
+    try:
+        with open(path, encoding="utf-8", errors="replace") as file:
+            return file.read()
+    except (FileNotFoundError, NotADirectoryError, ProcessLookupError):
+        return ""
+
+
+def started_before(pid, paths):
+    """Whether one of the files changed after the process started. Packages preserve mtime, so this compares ctime."""
+    stat = read("/proc/%d/stat" % pid)
+    if not stat:
+        return False
+    ticks = int(stat.rpartition(")")[2].split()[19])
+    # Both values are truncated to a tick. Rounding up keeps a file written just before the start from looking newer.
+    age = float(read("/proc/uptime").split()[0]) - (ticks + 1) / os.sysconf("SC_CLK_TCK")
+    started = time.time() - age
+    return any(os.stat(path).st_ctime > started for path in paths if os.path.exists(path))
+
+
+def is_listening(port):
+    sockets = [line.split() for name in ("tcp", "tcp6") for line in read("/proc/net/" + name).splitlines()[1:]]
+    return any(fields[3] == "0A" and int(fields[1].rpartition(":")[2], 16) == port for fields in sockets)
+
+
+class Host:
+    def __init__(self, module):
+        self.module = module
+        self.params = module.params
+        self.name = self.params["node"]
+        self.is_deb = self.params["staged_package"].endswith(".deb")
+        self.is_witness = self.params["witness"]
+        self.data_dir = self.path(self.params["data_dir"])
+        self.pgdata = self.path(self.params["postgresql_data_dir"] or self.data_dir + "/pgdata")
+        self.port = self.params["postgresql_port"]
+        self.bin_dir = self.path(self.params["postgresql_bin_dir"])
+        self.units = {name: self.unit(name) for name in self.unit_names()}
+
+    @staticmethod
+    def path(value):
+        return os.path.normpath(os.path.join(os.path.dirname(CONFIG), value))
+
+    def refuse(self, code, text):
+        self.module.fail_json(msg="%s error code: %s" % (text, code))
+
+    def output(self, *command):
+        """Returns None if the command fails."""
+        code, out, _ = self.module.run_command(list(command))
+        return out.strip() if code == 0 else None
+
+    def unit_names(self):
+        return ([SIDECAR] if self.name else []) + ([AGENT, PGBOUNCER] if self.params["pooler_dir"] else [])
+
+    def unit(self, name):
+        command = ["systemctl", "show", "--property=ActiveState,MainPID,UnitFileState", name]
+        return dict(line.split("=", 1) for line in self.module.run_command(command, check_rc=True)[1].splitlines())
+
+    def is_running(self, unit):
+        return unit in self.units and self.units[unit]["ActiveState"] == "active"
+
+    def service(self, unit, files):
+        if not self.is_running(unit):
+            return {"running": False, "stale": False}
+        pid = int(self.units[unit]["MainPID"])
+        is_current = read("/proc/%d/cmdline" % pid).startswith(os.path.realpath(CURRENT_VERSION) + "/")
+        return {"running": True, "stale": not is_current or started_before(pid, files)}
+
+    def installed_version(self, package):
+        if not self.is_deb:
+            return self.output("rpm", "--query", "--queryformat=%{VERSION}-%{RELEASE}", package)
+        status, _, version = (self.output("dpkg-query", "-Wf", "${db:Status-Status} ${Version}", package) or "").partition(" ")
+        return version if status == "installed" else None
+
+    def is_package_outdated(self):
+        path = self.params["staged_package"]
+        rpm = ("rpm", "--query", "--queryformat=%{VERSION}-%{RELEASE}", "--package", path)
+        staged = self.output(*(("dpkg-deb", "--field", path, "Version") if self.is_deb else rpm))
+        return staged is None or staged != self.installed_version("quorate")
+
+    def postgresql(self):
+        if not self.name or self.is_witness:
+            return {"outdated": False, "stale": False}
+        versions = [self.installed_version(package) for package in self.params["postgresql_packages"]]
+        wanted = re.escape(self.params["postgresql_version"]) + r"\b"
+        pid = read(self.pgdata + "/postmaster.pid").partition("\n")[0]
+        return {
+            "outdated": None in versions or not all(re.match(wanted, version) for version in versions[:2]),
+            "stale": pid.isdigit() and started_before(int(pid), [self.bin_dir + "/postgres"]),
+        }
+
+    def pooler(self):
+        directory = self.params["pooler_dir"]
+        if not directory:
+            return {}
+        files = [directory + "/quorate.yaml", "/etc/default/quorate-pooler"] + glob.glob(directory + "/tls/*")
+        agent = self.service(AGENT, files + ["/etc/pgbouncer/pgbouncer.ini", "/etc/pgbouncer/userlist.txt"])
+        return {
+            "has_pgbouncer": os.path.exists("/etc/pgbouncer/pgbouncer.ini"),
+            "running": agent["running"] and self.is_running(PGBOUNCER),
+            "stale": agent["stale"],
+        }
+
+    def npm(self):
+        """What remains of an installation from npm. The package replaces /usr/bin/quorate itself."""
+        links = ["/usr/local/bin/quorate"] + [prefix + "/share/man/man1/quorate.1" for prefix in NPM_PREFIXES]
+        copies = [unit for unit in (SIDECAR, AGENT) if unit in self.units and os.path.isfile("/etc/systemd/system/" + unit)]
+        dirs = [path for path in (prefix + "/lib/node_modules/quorate" for prefix in NPM_PREFIXES) if os.path.isdir(path)]
+        if dirs:
+            # The role does not restart other services, such as the sidecars of other clusters, which may use the files.
+            running = self.output("systemctl", "list-units", "--plain", "--no-legend", "--state=active", "quorate*.service")
+            if any(line.split()[0] not in self.units for line in (running or "").splitlines()):
+                dirs = []
+        return {
+            "links": [path for path in links if os.path.islink(path) and os.path.realpath(path) != "/usr/bin/quorate"],
+            "units": copies,
+            "dirs": dirs,
+        }
+
+    def installed_identity(self):
+        """A node with another name or directory would start empty, and abandon its data."""
+        quorate = self.module.get_bin_path("quorate")
+        if quorate is None:
+            self.refuse("unknown_installation", "%s exists, but quorate is not in PATH. Hint: install the package." % CONFIG)
+        code, out, err = self.module.run_command([quorate, "config", "check", CONFIG, "--json"])
+        installed = json.loads(out) if out.strip() else {}
+        paths = [problem["path"] for problem in installed.get("problems", [])]
+        # An expired or missing certificate must not prevent its own replacement. The state confirms the directory.
+        if paths and all(re.search(r"(^|\.)tls\.\w+$", path) for path in paths) and self.has_state():
+            return self.identity()
+        if code != 0:
+            self.refuse("invalid_config", "could not read the existing configuration: %s Hint: fix the file." % err)
+        node = next((each for each in installed["nodes"] if each["id"] == self.name), None)
+        if node is None:
+            self.refuse("node_differs", "%s does not list node %s. Hint: set quorate_node_name." % (CONFIG, self.name))
+        return {
+            "cluster": installed["cluster"],
+            "data_dir": node["data_dir"],
+            "postgres.data_dir": node["postgres"].get("data_dir") or node["data_dir"] + "/pgdata",
+            "witness": node.get("witness", False),
+            "tls": node["tls"] is not None,
+        }
+
+    def identity(self):
+        return {
+            "cluster": self.params["cluster"],
+            "data_dir": self.data_dir,
+            "postgres.data_dir": self.pgdata,
+            "witness": self.is_witness,
+            "tls": True,
+        }
+
+    def check_port(self):
+        hint = (
+            "Hint: to keep its data, convert it (docs/installation/existing-cluster.md). Otherwise run "
+            "systemctl disable --now postgresql, or set postgres.port in quorate_config."
+        )
+        if is_listening(self.port):
+            self.refuse("port_in_use", "another server is listening on port %d. %s" % (self.port, hint))
+        if not self.module.get_bin_path("pg_lsclusters") or self.unit("postgresql.service")["UnitFileState"] != "enabled":
+            return
+        for line in self.module.run_command(["pg_lsclusters", "--no-header"], check_rc=True)[1].splitlines():
+            version, name, port = line.split()[:3]
+            start = read("/etc/postgresql/%s/%s/start.conf" % (version, name))
+            if port == str(self.port) and not re.search(r"^\s*(manual|disabled)", start, re.M):
+                self.refuse("port_in_use", "PostgreSQL cluster %s/%s starts on port %s at boot. %s" % (version, name, port, hint))
+
+    def has_state(self):
+        return os.path.isdir(self.data_dir + "/state")
+
+    def check_node(self):
+        named = re.findall(r"^QUORATE_NODE=[\"']?([\w.-]+)", read("/etc/default/quorate"), re.M)
+        if named and named[-1] != self.name:
+            self.refuse("node_differs", "this host is node %s, not %s. Hint: set quorate_node_name." % (named[-1], self.name))
+        if os.path.exists(CONFIG):
+            installed = self.installed_identity()
+            for key, value in self.identity().items():
+                if installed[key] != value:
+                    self.refuse(
+                        "node_differs",
+                        "%s has %s: %s, but the inventory results in %s. The role does not change this key. Hint: correct "
+                        "the inventory, or change the node by hand first." % (CONFIG, key, installed[key], value),
+                    )
+        major = read(self.pgdata + "/PG_VERSION").strip()
+        if major and major != self.params["postgresql_version"].partition(".")[0]:
+            self.refuse(
+                "major_version_differs",
+                "%s contains data of PostgreSQL %s. Hint: set quorate_postgresql_version to that version. For a major "
+                "version upgrade, see docs/operations/major-upgrade.md." % (self.pgdata, major),
+            )
+        if major and not self.has_state():
+            self.refuse(
+                "foreign_data",
+                "%s contains data that Quorate does not manage. Hint: convert it first "
+                "(docs/installation/existing-cluster.md)." % self.pgdata,
+            )
+        if not self.has_state() and not self.is_running(SIDECAR):
+            self.check_port()
+
+    def describe(self):
+        config = read(CONFIG)
+        directories = {"/etc/quorate", self.params["pooler_dir"] or "/etc/quorate"}
+        tls_dir = "/etc/quorate/tls"
+        return {
+            "founded": re.search(r"^founded:\s*[\"']?(true|yes|on)\b", config, re.M | re.I) is not None,
+            "managed": config.startswith("# Managed by Ansible"),
+            "config_sha1": hashlib.sha1(config.encode()).hexdigest(),
+            "has_data": bool(self.name) and os.path.exists(self.pgdata + "/PG_VERSION"),
+            "has_postgres_user": any(user.pw_name == "postgres" for user in pwd.getpwall()),
+            "cas": [text for text in (read(each + "/tls/ca.crt") for each in sorted(directories)) if text],
+            "tls_owner": pwd.getpwuid(os.stat(tls_dir).st_uid if os.path.isdir(tls_dir) else 0).pw_name,
+            "package_outdated": self.is_package_outdated(),
+            "sidecar": self.service(SIDECAR, [CONFIG]),
+            "postgresql": self.postgresql(),
+            "pooler": self.pooler(),
+            "disabled_units": [name for name, unit in self.units.items() if unit["UnitFileState"] == "disabled"],
+            "npm": self.npm(),
+        }
+
+
+def main():
+    strings = "cluster node data_dir pooler_dir staged_package postgresql_version postgresql_bin_dir postgresql_data_dir"
+    spec = {name: {"required": True} for name in strings.split()}
+    spec["witness"] = {"type": "bool", "required": True}
+    spec["postgresql_port"] = {"type": "int", "required": True}
+    spec["postgresql_packages"] = {"type": "list", "elements": "str", "required": True}
+    spec["require_current"] = {"type": "bool", "default": False}
+    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
+    host = Host(module)
+    if not module.get_bin_path("apt-get" if host.is_deb else "dnf"):
+        host.refuse("wrong_package_format", "this host cannot install quorate_package. Hint: use a .deb with apt, an .rpm with dnf.")
+    if host.name:
+        host.check_node()
+    result = host.describe()
+    if module.params["require_current"] and (result["sidecar"]["stale"] or result["postgresql"]["stale"]):
+        host.refuse(
+            "still_stale",
+            "the sidecar or PostgreSQL does not use the installed files after its restart. Hint: check the host's "
+            "clock, and look for another ExecStart with systemctl cat quorate.",
+        )
+    module.exit_json(changed=False, **result)
+
+
+if __name__ == "__main__":
+    main()

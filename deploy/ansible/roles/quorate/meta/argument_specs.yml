@@ -1,0 +1,91 @@
+---
+argument_specs:
+  main:
+    short_description: Install, extend, reconfigure or upgrade a Quorate cluster
+    description: Run the role as root on all nodes and pooler hosts of one cluster, in one play without C(serial).
+    options:
+      quorate_cluster:
+        description: Name of the cluster.
+        type: str
+        required: true
+      quorate_package:
+        description: Quorate's .deb or .rpm, as a path on the controller or a URL. A newer package starts a rolling upgrade.
+        type: str
+        required: true
+      quorate_package_checksum:
+        description: Required with a URL. C(sha256:HEX), or C(sha256:URL) with the URL of a checksum file.
+        type: str
+        default: ""
+      quorate_postgresql_version:
+        description:
+          - PostgreSQL version, in quotes. The hosts' package repositories must offer it. The RHEL family needs PGDG's.
+          - With C("15"), a new host gets the newest minor release, and other hosts keep theirs.
+          - With C("15.14"), all hosts get that release, in a rolling upgrade.
+        type: str
+        required: true
+      quorate_postgresql_extra_packages:
+        description: Further packages for the data nodes, such as extensions. They are installed but not upgraded.
+        type: list
+        elements: str
+        default: []
+      quorate_config:
+        description:
+          - Top-level keys of quorate.yaml; see docs/reference/configuration.md. C(policy) defaults to C(majority).
+          - The role sets C(cluster), C(nodes), C(tls) and C(founded).
+        type: dict
+        default: {}
+      quorate_node_config:
+        description:
+          - This host's keys under C(nodes) in quorate.yaml, such as C(labels), C(witness) or C(observer). Set it in the inventory.
+          - C(host) defaults to C(ansible_host), or else to the inventory name.
+        type: dict
+        default: {}
+      quorate_node_name:
+        description: Name of this host's node. Set it in the inventory. Defaults to the inventory name.
+        type: str
+      quorate_nodes_group:
+        description: Inventory group of the nodes.
+        type: str
+        default: quorate_nodes
+      quorate_poolers_group:
+        description: Inventory group of the hosts that get PgBouncer and the pooler agent.
+        type: str
+        default: quorate_poolers
+      quorate_tls_dir:
+        description:
+          - Directory on the controller with the CA and all certificates, as C(quorate tls init) writes it.
+          - Defaults to C(quorate-tls) next to the inventory. Its keys may be encrypted with Ansible Vault.
+        type: path
+      quorate_tls_days:
+        description: Validity of new certificates, in days.
+        type: int
+        default: 365
+      quorate_tls_renew_days:
+        description: Renew a certificate that expires within this number of days.
+        type: int
+        default: 45
+      quorate_pgbouncer_settings:
+        description:
+          - Settings for the section C([pgbouncer]), besides those that the agent needs. Other lines of the file are kept.
+          - The role only reloads PgBouncer. After changing C(listen_addr) or C(listen_port), restart it yourself.
+        type: dict
+        default: {}
+      quorate_pgbouncer_users:
+        description:
+          - Maps role names to passwords or SCRAM secrets. Unless empty, it replaces userlist.txt.
+          - The roles are not created in PostgreSQL.
+        type: dict
+        default: {}
+      quorate_pooler_options:
+        description: Further arguments of C(quorate pooler), without spaces, such as C([--reads, shop_ro=shop]).
+        type: list
+        elements: str
+        default: []
+      quorate_health_timeout:
+        description: Time to wait for a healthy cluster after each step, in seconds.
+        type: int
+        default: 120
+      quorate_clone_timeout:
+        description: Time to wait while a node is cloning, in seconds.
+        type: int
+        default: 14400

@@ -1,0 +1,30 @@
+---
+# Installs the packages and the configuration of a node. Restarts nothing.
+- name: Install the node's packages
+  ansible.builtin.include_tasks: packages.yml
+  vars:
+    quorate_unit: quorate.service
+    quorate_wanted: "{{ quorate_postgresql_wanted if quorate_host.postgresql.outdated else [] }}"
+  when: quorate_packages_pending
+
+# Otherwise the sidecar would run as nobody.
+- name: Create the user postgres on a witness
+  ansible.builtin.user:
+    name: postgres
+    system: true
+    home: /var/lib/postgresql
+    create_home: false
+  when: not quorate_host.has_postgres_user and quorate_is_witness
+
+- name: Install the certificate of a new node
+  ansible.builtin.include_tasks: certificate.yml
+  when: not quorate_host.sidecar.running and not quorate_started | default(false)
+
+- name: Validate and write quorate.yaml
+  ansible.builtin.copy:
+    content: "{{ quorate_config_text }}"
+    dest: /etc/quorate/quorate.yaml
+    group: postgres
+    mode: "0640"
+    backup: "{{ not quorate_host.managed }}"
+    validate: /usr/bin/quorate config check %s --node {{ quorate_name }}

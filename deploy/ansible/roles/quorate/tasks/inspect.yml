@@ -1,0 +1,80 @@
+---
+# Changes nothing.
+- name: Check the variables
+  ansible.builtin.assert:
+    quiet: true
+    that:
+      - quorate_is_node or quorate_is_pooler
+      - quorate_node_hosts | length >= 2
+      - quorate_format in quorate_platforms
+      - quorate_package_checksum != '' or not quorate_package_is_url
+      # Without quotes, YAML reads 15.10 as 15.1.
+      - quorate_postgresql_version is not float
+      - quorate_postgresql_version | string is match('[0-9]+([.][0-9]+)?$')
+      - quorate_config.keys() | intersect(['cluster', 'nodes', 'tls', 'founded', 'insecure']) | length == 0
+      - quorate_tls_days | int > quorate_tls_renew_days | int
+      - quorate_pooler_options | select('search', '[ "]') | list | length == 0
+      - ansible_play_batch | length == ansible_play_hosts_all | length
+    fail_msg: >-
+      invalid inventory: the assertion shown is false. Hint: see meta/argument_specs.yml in the role.
+      error code: invalid_inventory
+
+- name: Inspect the host
+  quorate_host_info: "{{ quorate_host_query }}" # noqa: args[module]
+  register: quorate_host
+
+- name: Collect the nodes of the inventory
+  ansible.builtin.set_fact:
+    quorate_members: >-
+      {%- set nodes = {} -%}
+      {%- for host in quorate_node_hosts -%}
+      {%- set node = {'host': hostvars[host].ansible_host | default(host)} | combine(hostvars[host].quorate_node_config | default({})) -%}
+      {%- set _ = nodes.update({hostvars[host].quorate_node_name | default(host): node}) -%}
+      {%- endfor -%}
+      {{ nodes }}
+    quorate_hosts: "{{ ansible_play_batch | map('extract', hostvars, 'quorate_host') | list }}"
+    # The host on which the role runs `quorate status`.
+    quorate_contact: >-
+      {{ (quorate_play_nodes | zip(quorate_play_nodes | map('extract', hostvars, 'quorate_host'))
+          | selectattr('1.sidecar.running') | map('first') | list + quorate_play_nodes + quorate_node_hosts) | first }}
+  run_once: true # noqa: run-once[task]
+
+- name: Read the cluster status
+  quorate_cluster_info:
+  delegate_to: "{{ quorate_contact }}"
+  run_once: true # noqa: run-once[task]
+  register: quorate_before
+
+# Any evidence suffices. The file on the controller remains even if all hosts are wiped.
+- name: Determine whether the cluster is bootstrapped
+  ansible.builtin.set_fact:
+    quorate_founded: >-
+      {{ quorate_before.members | length > 0 or quorate_hosts | map(attribute='founded') is any
+         or (quorate_tls_dir ~ '/founded') is exists }}
+  run_once: true # noqa: run-once[task]
+
+- name: Check that the inventory matches the cluster
+  ansible.builtin.fail:
+    msg: "{{ quorate_refusals[quorate_refusal] }} error code: {{ quorate_refusal }}"
+  when: quorate_refusal != ''
+  run_once: true # noqa: run-once[task]
+  vars:
+    quorate_unlisted: "{{ quorate_before.members | reject('in', quorate_members) | list }}"
+    quorate_all_in_play: "{{ quorate_play_nodes == quorate_node_hosts }}"
+    quorate_refusal: >-
+      {{ 'duplicate_node' if quorate_members | length != quorate_node_hosts | length
+         else 'member_not_in_inventory' if quorate_unlisted
+         else 'bootstrap_needs_all_nodes' if not quorate_founded and not quorate_all_in_play
+         else 'no_node_has_data' if quorate_founded and quorate_all_in_play and quorate_hosts | map(attribute='has_data') is not any
+         else '' }}
+    quorate_refusals:
+      duplicate_node: "two hosts have the same node name. Hint: check quorate_node_name."
+      member_not_in_inventory: >-
+        the inventory does not list these members: {{ quorate_unlisted | join(', ') }}. The role never removes a member.
+        Hint: list them, or run quorate remove first.
+      bootstrap_needs_all_nodes: >-
+        could not confirm that the cluster is bootstrapped, and a bootstrap needs all nodes. Hint: run without --limit.
+      no_node_has_data: >-
+        cluster {{ quorate_cluster }} was bootstrapped before, but no node has data. Hint: mount the disks, or restore a
+        backup. To bootstrap an empty cluster instead, stop the sidecars, and delete {{ quorate_tls_dir }}/founded on the
+        controller, and /etc/quorate/quorate.yaml and the data_dir on each host.

@@ -1,0 +1,74 @@
+---
+- name: Create the agent's directories
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: directory
+    mode: "0755"
+  loop: "{{ [quorate_dir] + (['/etc/systemd/system/quorate-pooler.service.d'] if quorate_user != 'postgres' else []) }}"
+
+- name: Install the agent's certificate
+  ansible.builtin.import_tasks: certificate.yml
+  vars:
+    quorate_for_pooler: true
+
+- name: Write the agent's quorate.yaml
+  ansible.builtin.copy:
+    content: "{{ quorate_config_text }}"
+    dest: "{{ quorate_dir }}/quorate.yaml"
+    group: "{{ quorate_user }}"
+    mode: "0640"
+    backup: "{{ not quorate_host.managed }}"
+
+- name: Set the agent's options
+  ansible.builtin.lineinfile:
+    path: /etc/default/quorate-pooler
+    regexp: ^OPTIONS=
+    line: OPTIONS="{{ quorate_pooler_arguments | join(' ') }}"
+    create: true
+    mode: "0600"
+    backup: "{{ not quorate_host.managed }}"
+
+- name: Run the agent as PgBouncer's user
+  ansible.builtin.copy:
+    content: "[Service]\nUser={{ quorate_user }}\n"
+    dest: /etc/systemd/system/quorate-pooler.service.d/user.conf
+    mode: "0644"
+  when: quorate_user != 'postgres'
+
+- name: Create the file that the agent writes
+  ansible.builtin.copy:
+    content: ""
+    dest: /etc/pgbouncer/quorate.ini
+    force: false
+    owner: "{{ quorate_user }}"
+    mode: "0640"
+
+- name: Include that file in pgbouncer.ini
+  ansible.builtin.lineinfile:
+    path: /etc/pgbouncer/pgbouncer.ini
+    line: "%include /etc/pgbouncer/quorate.ini"
+    insertafter: ^\[databases\]
+  diff: false
+
+- name: Set PgBouncer's settings
+  ansible.builtin.lineinfile:
+    path: /etc/pgbouncer/pgbouncer.ini
+    regexp: ^\s*{{ item }}\s*=
+    line: "{{ item }} = {{ quorate_pgbouncer_all_settings[item] }}"
+    insertafter: ^\[pgbouncer\]
+  loop: "{{ quorate_pgbouncer_all_settings | list }}"
+  # The surrounding lines may contain a password.
+  diff: false
+
+- name: Write PgBouncer's user list
+  ansible.builtin.copy:
+    content: |
+      {% for name, secret in quorate_pgbouncer_users | dictsort %}
+      "{{ name | replace('"', '""') }}" "{{ secret | replace('"', '""') }}"
+      {% endfor %}
+    dest: /etc/pgbouncer/userlist.txt
+    owner: "{{ quorate_user }}"
+    mode: "0600"
+  no_log: true
+  diff: false
+  when: quorate_pgbouncer_users | length > 0

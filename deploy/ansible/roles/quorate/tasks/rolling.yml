@@ -1,0 +1,69 @@
+---
+- name: Inspect the started node
+  quorate_host_info: "{{ quorate_host_query }}" # noqa: args[module]
+  register: quorate_started_host
+  when: quorate_started | default(false) and not ansible_check_mode
+
+- name: Use the new state of the started node
+  ansible.builtin.set_fact:
+    quorate_host: "{{ quorate_started_host }}"
+  when: quorate_started_host is not skipped
+
+# The steps follow from the state of the host, not from changes in this run, so a run completes an interrupted one.
+- name: Plan the update
+  ansible.builtin.set_fact:
+    quorate_plan: "{{ quorate_steps | dict2items | selectattr('value') | map(attribute='key') | list if quorate_is_node else [] }}"
+  vars:
+    quorate_steps:
+      install packages: "{{ quorate_packages_pending }}"
+      write quorate.yaml: "{{ quorate_host.config_sha1 != quorate_config_text | hash('sha1') }}"
+      restart the sidecar: "{{ quorate_host.sidecar.stale }}"
+      restart PostgreSQL: "{{ quorate_host.postgresql.stale or quorate_name in quorate_status.pending_restart }}"
+
+- name: Report the planned steps
+  ansible.builtin.debug:
+    msg: "{{ quorate_plan + (['join the cluster'] if ansible_check_mode and quorate_must_join else []) }}"
+  changed_when: ansible_check_mode
+  when: quorate_plan | length > 0 or (ansible_check_mode and quorate_must_join)
+
+# Every host includes the file for every turn, because only that keeps the order.
+- name: Update one node at a time, the leader last
+  ansible.builtin.include_tasks: turn.yml
+  loop: "{{ quorate_planned | reject('eq', quorate_leader) | list + quorate_planned | select('eq', quorate_leader) | list }}"
+  loop_control:
+    loop_var: quorate_turn
+  vars:
+    quorate_leader: "{{ quorate_host_of[quorate_status.leader] | default('') }}"
+    quorate_planned: >-
+      {{ quorate_play_nodes | zip(quorate_play_nodes | map('extract', hostvars, 'quorate_plan'))
+         | selectattr('1') | map('first') | list }}
+
+- name: Enable the services
+  ansible.builtin.systemd:
+    name: "{{ item }}"
+    enabled: true
+  loop: "{{ quorate_host.disabled_units }}"
+
+- name: Wait until the cluster is healthy
+  quorate_cluster_info:
+    wait_for: healthy
+    poolers: "{{ quorate_play_poolers }}"
+    timeout: "{{ quorate_health_timeout }}"
+    clone_timeout: "{{ quorate_clone_timeout }}"
+  delegate_to: "{{ quorate_contact }}"
+  run_once: true # noqa: run-once[task]
+  register: quorate_after
+  when: not ansible_check_mode
+
+# `npm uninstall` would also delete the packaged /usr/bin/quorate.
+- name: Delete the files of the npm installation
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: "{{ quorate_host.npm.dirs }}"
+
+- name: Report the cluster status
+  ansible.builtin.debug:
+    msg: "{{ ['cluster ' ~ quorate_cluster ~ ' is healthy; the leader is ' ~ quorate_after.leader] + quorate_after.notes }}"
+  run_once: true # noqa: run-once[task]
+  when: not ansible_check_mode

@@ -1,0 +1,92 @@
+---
+# Values derived from the inventory. None depends on another host's facts, so --limit does not change them.
+quorate_node_hosts: "{{ groups[quorate_nodes_group] | default([]) }}"
+quorate_pooler_hosts: "{{ groups[quorate_poolers_group] | default([]) }}"
+quorate_is_node: "{{ inventory_hostname in quorate_node_hosts }}"
+quorate_is_pooler: "{{ inventory_hostname in quorate_pooler_hosts }}"
+quorate_is_witness: "{{ quorate_node_config.witness | default(false) | bool }}"
+quorate_has_postgresql: "{{ quorate_is_node and not quorate_is_witness }}"
+quorate_name: "{{ quorate_node_name | default(inventory_hostname) }}"
+quorate_play_nodes: "{{ quorate_node_hosts | select('in', ansible_play_batch) | list }}"
+quorate_play_poolers: "{{ quorate_pooler_hosts | select('in', ansible_play_batch) | list }}"
+
+quorate_package_is_url: "{{ '://' in quorate_package }}"
+quorate_format: "{{ (quorate_package | urlsplit('path') | splitext)[1][1:] }}"
+quorate_staged_package: /var/cache/quorate.{{ quorate_format }}
+quorate_major: "{{ (quorate_postgresql_version | string).partition('.')[0] }}"
+quorate_platform: "{{ quorate_platforms[quorate_format] }}"
+quorate_platforms:
+  deb:
+    bin_dir: /usr/lib/postgresql/{{ quorate_major }}/bin
+    packages: ["postgresql-{{ quorate_major }}", "postgresql-client-{{ quorate_major }}"]
+    version_suffix: "={{ quorate_postgresql_version }}-*"
+    pgbouncer_user: postgres
+    pgbouncer_socket_dir: /var/run/postgresql
+  rpm:
+    bin_dir: /usr/pgsql-{{ quorate_major }}/bin
+    packages: ["postgresql{{ quorate_major }}-server", "postgresql{{ quorate_major }}-contrib"]
+    version_suffix: "-{{ quorate_postgresql_version }}"
+    pgbouncer_user: pgbouncer
+    pgbouncer_socket_dir: /run/pgbouncer
+
+# On a node, the agent needs a directory of its own, because it must not use the node's certificate.
+quorate_pooler_dir: /etc/quorate{{ '/pooler' if quorate_is_node else '' }}
+quorate_pgbouncer_all_settings: "{{ quorate_pgbouncer_required_settings | combine(quorate_pgbouncer_settings) }}"
+quorate_pgbouncer_required_settings:
+  pool_mode: transaction
+  server_check_delay: 0
+  server_login_retry: 0.1
+  server_connect_timeout: 3
+  query_wait_timeout: 60
+  unix_socket_dir: "{{ quorate_platform.pgbouncer_socket_dir }}"
+quorate_pooler_arguments: >-
+  {{ ['--config', quorate_pooler_dir ~ '/quorate.yaml', '--name', inventory_hostname,
+      '--console', quorate_pgbouncer_all_settings.unix_socket_dir,
+      '--port', quorate_pgbouncer_all_settings.listen_port | default(6432) | string] + quorate_pooler_options }}
+
+# The arguments of the module quorate_host_info. They are logged, so they omit keys that may contain a password.
+quorate_merged_config: "{{ quorate_config | combine(quorate_node_config, recursive=true) }}"
+quorate_host_query:
+  cluster: "{{ quorate_cluster }}"
+  node: "{{ quorate_name if quorate_is_node else '' }}"
+  witness: "{{ quorate_is_witness }}"
+  data_dir: "{{ quorate_merged_config.data_dir | default('/var/lib/quorate/' ~ quorate_cluster ~ '/' ~ quorate_name) }}"
+  pooler_dir: "{{ quorate_pooler_dir if quorate_is_pooler else '' }}"
+  staged_package: "{{ quorate_staged_package }}"
+  postgresql_version: "{{ quorate_postgresql_version | string }}"
+  postgresql_bin_dir: "{{ quorate_merged_config.postgres.bin_dir | default(quorate_platform.bin_dir) }}"
+  postgresql_data_dir: "{{ quorate_merged_config.postgres.data_dir | default('') }}"
+  postgresql_port: "{{ quorate_merged_config.postgres.port | default(5432) }}"
+  postgresql_packages: "{{ quorate_platform.packages + quorate_postgresql_extra_packages }}"
+
+# The text of quorate.yaml in the directory quorate_dir. Converting to JSON first decrypts values from Ansible Vault.
+quorate_dir: /etc/quorate
+quorate_config_text: |
+  # Managed by Ansible. The next run of the role quorate overwrites changes.
+  {{ {'policy': 'majority', 'postgres': {'bin_dir': quorate_platform.bin_dir}}
+     | combine(quorate_config, quorate_config_keys, {'founded': true} if quorate_founded else {}, recursive=true)
+     | to_json | from_json | to_nice_yaml(indent=2, width=1000) | trim }}
+quorate_config_keys:
+  cluster: "{{ quorate_cluster }}"
+  nodes: "{{ quorate_members }}"
+  tls:
+    ca: "{{ quorate_dir }}/tls/ca.crt"
+    cert: "{{ quorate_dir }}/tls/tls.crt"
+    key: "{{ quorate_dir }}/tls/tls.key"
+
+# Values that depend on what the tasks have found.
+quorate_host_of: "{{ dict(quorate_members | list | zip(quorate_node_hosts)) }}"
+quorate_must_join: >-
+  {{ quorate_is_node and quorate_status.members | length > 0 and quorate_name not in quorate_status.members
+     and not quorate_node_config.observer | default(false) | bool }}
+quorate_package_pending: >-
+  {{ quorate_host.package_outdated
+     or ((quorate_copied is changed or quorate_downloaded is changed) and not quorate_started | default(false)) }}
+quorate_packages_pending: >-
+  {{ quorate_package_pending or quorate_host.postgresql.outdated or (quorate_host.npm.links + quorate_host.npm.units) | length > 0 }}
+quorate_postgresql_wanted: >-
+  {{ quorate_platform.packages | product([quorate_platform.version_suffix if '.' in quorate_postgresql_version | string else ''])
+     | map('join') | list + quorate_postgresql_extra_packages }}
+
+quorate_restart: /usr/bin/quorate restart {{ quorate_name }} --reason Ansible --config /etc/quorate/quorate.yaml --json
+quorate_reload: /usr/bin/quorate reload --config /etc/quorate/quorate.yaml --json --node {{ quorate_name }}
