@@ -1,110 +1,100 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type * as z from "zod";
-import type { statusShape } from "../../src/api/schemas.js";
+import type { StatusJson as Status } from "../../src/api/schemas.js";
 import { connect, disconnect } from "../../src/local_cluster/client.js";
+import { ANSIBLE_DIR, type Controller, PASSWORD } from "./controller.js";
 import type { Engine, Host } from "./engine.js";
-import { block, blocks, commands, commandsOf } from "./manual.js";
+import { withoutClientErrors } from "./pooler_clients.js";
 
-type Status = z.output<typeof statusShape>;
-
-const PAGE = "docs/installation/install.md";
-const CLIENTS_PAGE = "docs/connecting/pgbouncer.md";
-const BOUNCER_FILE = "/etc/pgbouncer/pgbouncer.ini";
-const REPOSITORY = "/srv/quorate.bundle";
-const HEALTHY_MS = 120_000;
-const CONNECT_MS = 5_000;
-const CLIENTS_START_MS = 2_000;
+const HEALTHY_MS = 240_000;
+const POLL_MS = 700;
+const CONNECT_MS = 15_000;
+/** Commands use the administrator's certificate in `quorate-tls` next to this file. */
+const CONFIG = `${ANSIBLE_DIR}/quorate.yaml`;
 export const PORT = 5432;
-/** The application's role, password and database. */
-const SHOP = "shop";
 
-/** Three hosts installed with the commands in docs/installation/install.md, and the operator's machine. */
+/** The paths of two revisions of the .deb on this machine. Each is built when it is first needed. */
+export interface Packages {
+  first(): Promise<string>;
+  second(): Promise<string>;
+}
+
+/** The hosts of one cluster, and the administrator's machine. */
 export class HostCluster {
   readonly nodes = new Map<string, Host>();
-  private app: Host | null = null;
+  private poolerHost: Host | null = null;
 
-  private constructor(
-    private readonly engine: Engine,
-    private readonly admin: Host,
+  constructor(
+    readonly engine: Engine,
+    readonly controller: Controller,
+    readonly packages: Packages,
+    readonly detect: string,
   ) {}
 
-  static async install(engine: Engine, ids: readonly string[]): Promise<HostCluster> {
-    const admin = await engine.boot("admin", `${engine.prefix}.9`);
-    const cluster = new HostCluster(engine, admin);
-    await admin.run(script(commands(PAGE, "1. Build the package")).replace("REPOSITORY", REPOSITORY));
-    await admin.write(
-      "/root/quorate.yaml",
-      block(PAGE, "2. Write the configuration", "yaml").replaceAll("10.0.0.", `${engine.prefix}.`),
-    );
-    const local = commands(PAGE, "2. Write the configuration").filter((line) => !line.startsWith("scp "));
-    await admin.run(script([...local, "cp -r quorate-tls/admin tls"]));
-    for (const id of ids) await cluster.add(id);
-    return cluster;
+  /** Sets these PostgreSQL parameters in the inventory. */
+  configure(settings: Record<string, unknown>): void {
+    this.controller.vars.quorate_config = { timings: { detect: this.detect }, postgres: { settings } };
   }
 
-  /** Copies the files that the page copies with scp, and runs the page's commands for a host. */
-  async add(id: string): Promise<void> {
-    const host = await this.engine.boot(id, this.addressOf(id));
+  /** Boots a host, and adds it to the inventory as a node. */
+  async addNode(id: string, image?: string): Promise<Host> {
+    const host = await this.engine.boot(id, this.addressOf(id), image);
+    await this.controller.authorize(host);
     this.nodes.set(id, host);
-    const tarball = await this.admin.run("basename /root/quorate/quorate-*.tgz");
-    await host.copyFrom(this.admin, "/root/quorate", tarball.trim(), "/root");
-    await host.copyFrom(this.admin, "/root", "quorate.yaml");
-    await host.copyFrom(this.admin, "/root/quorate-tls/nodes", id, "/root");
-    await host.run(script(commands(PAGE, "3. Set up each host")).replaceAll(/\bn1\b/g, id));
+    this.controller.nodes[id] = { ansible_host: host.ip };
+    return host;
   }
 
-  /**
-   * Installs PgBouncer and `quorate pooler` on an application host with the commands in docs/connecting/pgbouncer.md.
-   */
-  async addApplication(leader: string): Promise<void> {
-    const [certificate = "", install = "", secret = "", start = ""] = blocks(CLIENTS_PAGE, "Setup", "sh");
-    const app = await this.engine.boot("app", `${this.engine.prefix}.8`);
-    this.app = app;
-    await this.admin.run(script(commandsOf(certificate).filter((line) => !line.startsWith("scp "))));
-    const tarball = await this.admin.run("basename /root/quorate/quorate-*.tgz");
-    await app.copyFrom(this.admin, "/root/quorate", tarball.trim(), "/root");
-    await app.copyFrom(this.admin, "/root", "quorate.yaml");
-    await app.copyFrom(this.admin, "/root/quorate-tls", "pooler", "/root");
-    await app.run("echo 'APT::Get::Assume-Yes \"true\";' >/etc/apt/apt.conf.d/90yes; apt-get update -qq");
-    await app.run(script(commandsOf(install)));
-    const config = block(CLIENTS_PAGE, "Setup", "ini");
-    await app.write(BOUNCER_FILE, mergeIniSections(await app.run(`cat ${BOUNCER_FILE}`), config));
-    const node = this.host(leader);
-    await node.run(
-      `quorate psql -- -c "create role ${SHOP} login password '${SHOP}'" -c "create database ${SHOP} owner ${SHOP}"`,
-    );
-    await app.write("/etc/pgbouncer/userlist.txt", await node.run(script(commandsOf(secret))));
-    await app.run(script(commandsOf(start)));
+  /** Adds a pooler to the inventory: on this node, or else on a new host. */
+  async addPooler(node?: Host): Promise<Host> {
+    const host = node ?? (await this.engine.boot("app", `${this.engine.prefix}.8`));
+    await this.controller.authorize(host);
+    this.poolerHost = host;
+    this.controller.poolers[host.id] = {
+      ansible_host: host.ip,
+      quorate_pgbouncer_settings: { listen_addr: "*" },
+      quorate_pgbouncer_users: { shop: PASSWORD },
+      quorate_pooler_options: ["--reads", "shop_ro=shop"],
+    };
+    return host;
   }
 
-  get application(): Host {
-    if (this.app === null) throw new Error("the application host is not installed");
-    return this.app;
+  get pooler(): Host {
+    if (this.poolerHost === null) throw new Error("the cluster has no pooler");
+    return this.poolerHost;
   }
 
-  /** Writes through PgBouncer while `operation` runs. @throws if a client sees an error. */
-  async expectNoClientErrors(operation: () => Promise<unknown>): Promise<void> {
-    const insert = "insert into orders select 1";
-    const address = `postgresql://${SHOP}:${SHOP}@127.0.0.1:6432/${SHOP}`;
-    await this.application.run(`psql -qc "create table if not exists orders (n int)" ${address}`);
-    const pgbench = "pgbench --no-vacuum --client=4 --rate=50 --time=8";
-    const clients = this.application.tryRun(`${pgbench} --file=<(echo "${insert}") ${address}`);
-    await delay(CLIENTS_START_MS);
-    await operation();
-    const { code, out } = await clients;
-    if (code !== 0) throw new Error(`a PgBouncer client saw an error: ${out}`);
+  get hosts(): readonly Host[] {
+    return [...new Set([...this.nodes.values(), ...(this.poolerHost === null ? [] : [this.poolerHost])])];
   }
 
-  async copyConfiguration(id: string): Promise<void> {
-    await this.host(id).copyFrom(this.admin, "/root", "quorate.yaml", "/etc/quorate");
+  /** Gives the administrator's machine the command `quorate`, which the role does not need, and n1's configuration. */
+  async installCommand(): Promise<void> {
+    const { host } = this.controller;
+    await host.upload(await this.packages.first(), "/root/command.deb");
+    await host.run("dpkg --install /root/command.deb");
+    await this.fetchConfiguration();
   }
 
-  /** Adds a host that is not yet in the configuration file. */
-  async join(id: string): Promise<void> {
-    await this.admin.run(`sed -i 's/^policy:/  ${id}: { host: ${this.addressOf(id)} }\\n&/' /root/quorate.yaml`);
-    await this.admin.run(`quorate tls init -c /root/quorate.yaml --node ${id}`);
-    await this.add(id);
-    await this.command(`join ${id}`);
+  async fetchConfiguration(): Promise<void> {
+    await this.controller.host.copyFrom(this.host("n1"), "/etc/quorate", "quorate.yaml", ANSIBLE_DIR);
+  }
+
+  /** Creates the tables of the test's clients, and the application's role and database. */
+  async createSchema(): Promise<void> {
+    const leader = this.host((await this.leader()).leader);
+    await leader.run(`quorate psql -- -v ON_ERROR_STOP=1 <<'SQL'
+      create table public.demo_ledger (n bigint primary key);
+      create role shop login password '${PASSWORD}';
+      create database shop owner shop;
+      \\connect shop
+      set role shop;
+      create table orders (n int);\nSQL`);
+    process.env.PGPASSWORD = (await leader.run("quorate password")).trim();
+  }
+
+  /** Reads and writes through PgBouncer while `operation` runs. @throws if a client sees an error. */
+  expectNoClientErrors<T>(operation: () => Promise<T>): Promise<T> {
+    return withoutClientErrors(this.pooler.ip, operation);
   }
 
   host(id: string): Host {
@@ -117,20 +107,26 @@ export class HostCluster {
     return `${this.engine.prefix}.${Number(id.slice(1))}`;
   }
 
-  /** Runs a `quorate` command on the operator's machine. @throws if the exit code is not 0. */
+  /** Runs a `quorate` command on the administrator's machine. @throws if the exit code is not 0. */
   async command(line: string): Promise<string> {
-    const { code, out } = await this.admin.tryRun(`quorate ${line} -c /root/quorate.yaml`);
+    const { code, out } = await this.controller.host.tryRun(`quorate ${line} -c ${CONFIG}`);
     if (code !== 0) throw new Error(`quorate ${line} exited with code ${code}: ${out}`);
     return out;
   }
 
+  async sql(id: string, query: string): Promise<string> {
+    const client = await connect({ host: this.addressOf(id), port: PORT }, CONNECT_MS);
+    try {
+      return String((await client.query({ text: query, rowMode: "array" })).rows[0]);
+    } finally {
+      disconnect(client);
+    }
+  }
+
   async status(): Promise<Status> {
-    const stderrFile = "/tmp/status.stderr";
-    const text = await this.admin.run(`quorate status -o json -c /root/quorate.yaml 2>${stderrFile} || true`);
     // A host that is off or frozen does not respond to a connection attempt. The command must still exit.
-    const exitWarning = await this.admin.run(`grep "did not exit within" ${stderrFile} || true`);
-    if (exitWarning !== "") throw new Error(`status: ${exitWarning}`);
-    return JSON.parse(text) as Status;
+    const script = `quorate status -o json -c ${CONFIG} 2>/tmp/stderr; ! grep "did not exit within" /tmp/stderr >&2`;
+    return JSON.parse(await this.controller.host.run(script)) as Status;
   }
 
   /**
@@ -144,25 +140,24 @@ export class HostCluster {
     });
   }
 
+  /** Waits for a healthy cluster. `followers` are in the order of the inventory. */
+  async leader(): Promise<{ readonly leader: string; readonly term: number; readonly followers: readonly string[] }> {
+    const { leader, term } = await this.healthy();
+    if (leader === null || term === null) throw new Error("the cluster is healthy but has no leader");
+    return { leader, term, followers: Object.keys(this.controller.nodes).filter((id) => id !== leader) };
+  }
+
   async until(what: string, predicate: (status: Status) => boolean): Promise<Status> {
     const deadline = performance.now() + HEALTHY_MS;
     for (;;) {
       const status = await this.status();
       if (predicate(status)) return status;
       if (performance.now() > deadline) {
-        const output = await this.admin.tryRun(`quorate status -c /root/quorate.yaml`);
+        const output = await this.controller.host.tryRun(`quorate status -c ${CONFIG}`);
         throw new Error(`timed out after ${HEALTHY_MS / 1000} s waiting for ${what}:\n${output.out}`);
       }
-      await delay(200);
+      await delay(POLL_MS);
     }
-  }
-
-  /** Reads the superuser's password as described in docs/security/roles.md. */
-  async password(id: string): Promise<string> {
-    const text = await this.host(id).run(
-      `node -p 'require("/var/lib/quorate/shop/${id}/state/credentials.json").superuserPassword'`,
-    );
-    return text.trim();
   }
 
   /** Returns all rows of a node, or null if it does not accept connections. */
@@ -181,21 +176,9 @@ export class HostCluster {
   async journals(): Promise<string> {
     const read = async (host: Host) =>
       `--- ${host.id}\n${await host.run("journalctl -u quorate -u quorate-pooler -o cat --no-pager -n 40").catch(String)}`;
-    const hosts = [...this.nodes.values(), ...(this.app === null ? [] : [this.app])];
-    return (await Promise.all(hosts.map(read))).join("\n");
+    return (await Promise.all(this.hosts.map(read))).join("\n");
   }
 }
 
-/** Runs the lines as an operator would: in the home directory, stopping at the first failure. */
-const script = (lines: readonly string[]): string => ["set -e", "cd /root", ...lines].join("\n");
-
-/** Inserts each section of `more` below its heading, as the page instructs. */
-const mergeIniSections = (file: string, more: string): string =>
-  more.split(/^(?=\[)/m).reduce((text, section) => {
-    const [heading = ""] = section.split("\n", 1);
-    if (!text.includes(`${heading}\n`)) throw new Error(`${BOUNCER_FILE} has no section ${heading}`);
-    return text.replace(`${heading}\n`, () => section);
-  }, file);
-
-const isServing = ({ role, reachable, postgres }: Status["nodes"][number]): boolean =>
-  reachable && postgres === "running" && (role === "leader" || role === "follower");
+const isServing = ({ role, reachable, postgres, voter, streaming }: Status["nodes"][number]): boolean =>
+  reachable && postgres === "running" && voter && (role === "leader" || streaming === true);

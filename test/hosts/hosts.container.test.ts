@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { dockerSkipReason } from "../containers/docker.js";
 import { expectScriptPasses } from "../setup/script.js";
 
-test("systemd hosts installed as the manual describes lose no acknowledged row", { timeout: 60 * 60_000 }, async ({
+test("systemd hosts installed with the Ansible role lose no acknowledged row", { timeout: 60 * 60_000 }, async ({
   skip,
 }) => {
   const noDocker = await dockerSkipReason();

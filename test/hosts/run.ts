@@ -1,149 +1,165 @@
 /**
- * `npm run -s test:hosts` installs three hosts with the commands in docs/installation/install.md. Each is a systemd
- * container with its own address and PostgreSQL server. An application host gets PgBouncer as in
- * docs/connecting/pgbouncer.md. The test then runs the fault scenarios while clients write, and exits with 0 only if no
- * host has lost an acknowledged row.
+ * `npm run -s test:hosts` installs clusters with the Ansible role and the .deb of the working tree. Each host is a
+ * systemd container with its own address. The test then runs operations and faults while clients write, and exits with 0
+ * only if no host has lost an acknowledged row.
  *
- * Requires root and a local Docker engine with the image debian:bookworm-slim. Tests the last commit, not the working
- * tree. The installation alone takes three to five minutes on a busy machine.
+ * Requires root, the tools of `npm run package`, and a local Docker engine with the image debian:bookworm-slim.
  */
-import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, disconnect } from "../../src/local_cluster/client.js";
+import { Command, Option } from "@commander-js/extra-typings";
 import { Ledger } from "../../src/local_cluster/ledger.js";
-import type { VerificationResult } from "../../src/local_cluster/verify.js";
 import { isClean, verifyRows } from "../../src/local_cluster/verify.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../../src/local_cluster/writer.js";
-import { HostCluster, PORT } from "./cluster.js";
-import { docker, Engine } from "./engine.js";
-import { SCENARIOS } from "./scenarios.js";
+import { HostCluster, type Packages, PORT } from "./cluster.js";
+import { Controller } from "./controller.js";
+import { Engine } from "./engine.js";
+import { buildImage } from "./images.js";
+import { installWithNpm, installWithRole, installWithWitness } from "./installations.js";
+import { buildDeb } from "./packages.js";
+import * as playbook from "./playbook_scenarios.js";
+import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
 
-const IMAGE = "quorate-test-host";
 const PREFIX = process.env.QUORATE_TEST_HOSTS_NET ?? "10.213.7";
-const IDS = ["n1", "n2", "n3"];
-const ALL_IDS = [...IDS, "n4"];
-const WRITES_MS = 60_000;
-const CAUGHT_UP_MS = 60_000;
-const CA_CERTIFICATES_DIR = "/usr/local/share/ca-certificates";
+const WAIT_MS = 60_000;
+
+interface Plan {
+  readonly name: string;
+  readonly install: (cluster: HostCluster) => Promise<void>;
+  /** The scenarios by the name that `--only` selects. They run in this order on the same cluster. */
+  readonly parts: Readonly<Record<string, readonly Scenario[]>>;
+}
+
+const PLANS: readonly Plan[] = [
+  {
+    name: "three empty hosts and an application host",
+    install: installWithRole,
+    parts: {
+      install: [playbook.secondRun, leaderLosesPower],
+      settings: [playbook.refusals, playbook.reconfigured, playbook.restarted],
+      upgrade: [playbook.upgraded],
+      faults: FAULTS,
+      members: [playbook.hostReplaced, playbook.grown],
+    },
+  },
+  {
+    name: "three hosts and an application host from npm",
+    install: installWithNpm,
+    parts: { npm: [playbook.takenOver, playbook.secondRun, leaderLosesPower] },
+  },
+  {
+    name: "two data nodes and a witness",
+    install: installWithWitness,
+    parts: { witness: [playbook.secondRun, leaderLosesPower] },
+  },
+];
+
+const PARTS = PLANS.flatMap(({ parts }) => Object.keys(parts));
+const options = new Command("npm run test:hosts --")
+  .addOption(new Option("--only <part...>", "run only these parts").choices(PARTS).default(PARTS))
+  .option("--detect <duration>", "set timings.detect; raise it on a busy machine", "1500ms")
+  .option("--keep", "keep the containers after a failure")
+  .parse()
+  .opts();
 
 const startedAt = performance.now();
 const log = (text: string): void =>
   void process.stdout.write(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(7)} s  ${text}\n`);
 
-/** Collects the files that the image needs from this machine. */
-function buildContext(dir: string): void {
-  mkdirSync(join(dir, "node", "bin"), { recursive: true });
-  mkdirSync(join(dir, "node", "lib", "node_modules"), { recursive: true });
-  mkdirSync(join(dir, "ca"));
-  cpSync(process.execPath, join(dir, "node", "bin", "node"));
-  const npm = execFileSync("npm", ["root", "--global"], {
-    encoding: "utf8",
-    stdio: ["ignore", "pipe", "ignore"],
-  }).trim();
-  cpSync(join(npm, "npm"), join(dir, "node", "lib", "node_modules", "npm"), { recursive: true });
-  for (const name of ["npm", "npx"])
-    symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, join(dir, "node", "bin", name));
-  for (const name of existsSync(CA_CERTIFICATES_DIR) ? readdirSync(CA_CERTIFICATES_DIR) : [])
-    cpSync(join(CA_CERTIFICATES_DIR, name), join(dir, "ca", name), { recursive: true });
-  execFileSync("git", ["bundle", "create", join(dir, "quorate.bundle"), "HEAD"], { stdio: "ignore" });
-}
+const dir = mkdtempSync(join(tmpdir(), "quorate-test-hosts-"));
 
-async function build(): Promise<void> {
-  const dir = mkdtempSync(join(tmpdir(), "quorate-test-hosts-"));
-  try {
-    buildContext(dir);
-    await docker("build", "--quiet", "--tag", IMAGE, "--file", join(import.meta.dirname, "Dockerfile"), dir);
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
+function lazyDeb(release: number): () => Promise<string> {
+  let path: Promise<string> | undefined;
+  return () => (path ??= buildDeb(dir, release));
 }
+const packages: Packages = { first: lazyDeb(1), second: lazyDeb(2) };
 
 async function waitForWrites(ledger: Ledger): Promise<void> {
   const { acked } = ledger.counts();
   await until(() => (ledger.counts().acked > acked + CLIENTS ? true : null), {
     what: "writes to be acknowledged",
-    deadlineMs: WRITES_MS,
+    deadlineMs: WAIT_MS,
     signal: new AbortController().signal,
   });
 }
 
-/** Compares all nodes with the ledger until they agree. At the deadline, returns the last result. */
-async function verifyClusterRows(cluster: HostCluster, ledger: Ledger): Promise<VerificationResult> {
-  const deadline = performance.now() + CAUGHT_UP_MS;
+/** Compares all data nodes with the ledger until they agree. @throws if they do not by the deadline. */
+async function verifyClusterRows(cluster: HostCluster, ledger: Ledger): Promise<void> {
+  const ids = (await cluster.healthy()).nodes
+    .filter(({ id, role }) => cluster.nodes.has(id) && role !== "witness")
+    .map(({ id }) => id);
+  const deadline = performance.now() + WAIT_MS;
   for (;;) {
-    const read = await Promise.all(
-      [...cluster.nodes.keys()].map(async (id) => ({ id, rows: await cluster.rowsOf(id) })),
-    );
-    const nodes = read.map(({ id, rows }) => ({ id, rows: rows ?? [] }));
+    const nodes = await Promise.all(ids.map(async (id) => ({ id, rows: (await cluster.rowsOf(id)) ?? [] })));
     const result = verifyRows(ledger, nodes);
-    const same = new Set(nodes.map(({ rows }) => rows.length)).size === 1;
-    if ((isClean(result) && same) || performance.now() > deadline) return result;
+    const { acked, refused, unknown } = ledger.counts();
+    const summary =
+      `${acked} rows acknowledged, ${result.lost} lost, ${result.duplicated} duplicated, ${result.phantom} phantom; ` +
+      `${refused} refused, ${unknown} unknown; found on ${nodes.map(({ id, rows }) => `${id}: ${rows.length}`).join(", ")}`;
+    if (isClean(result) && new Set(nodes.map(({ rows }) => rows.length)).size === 1) return log(summary);
+    if (performance.now() > deadline) throw new Error(summary);
     await delay(500);
   }
 }
 
-async function runScenarios(engine: Engine, ledger: Ledger): Promise<VerificationResult> {
-  log("installing three hosts as in docs/installation/install.md");
-  const cluster = await HostCluster.install(engine, IDS);
-  const { leader } = await cluster.healthy();
-  log(`bootstrapped: the leader is ${leader}`);
-  process.env.PGPASSWORD = await cluster.password("n1");
-  const client = await connect({ host: cluster.addressOf(leader ?? "n1"), port: PORT });
-  await client.query("create table public.demo_ledger (n bigint primary key)");
-  disconnect(client);
-  log("installing the application host as in docs/connecting/pgbouncer.md");
-  await cluster.addApplication(leader ?? "n1");
-  const addresses = ALL_IDS.map((id) => ({ host: cluster.addressOf(id), port: PORT }));
-  const writer = new Writer({ targets: addresses, ledger, clients: CLIENTS });
+async function runScenarios(cluster: HostCluster, scenarios: readonly Scenario[]): Promise<void> {
+  const ledger = new Ledger(join(mkdtempSync(join(dir, "ledger-")), "ledger.jsonl"));
+  const targets = ["n1", "n2", "n3", "n4"].map((id) => ({ host: cluster.addressOf(id), port: PORT }));
+  const writer = new Writer({ targets, ledger, clients: CLIENTS, pauseMs: 40, retryMs: 200 });
   writer.start();
   try {
-    for (const scenario of SCENARIOS) {
-      await waitForWrites(ledger);
+    await waitForWrites(ledger);
+    for (const scenario of scenarios) {
       log(scenario.name);
-      await scenario.run(cluster);
-      const { leader: newLeader, term } = await cluster.healthy();
+      await scenario.run(cluster, log);
+      const { leader, term } = await cluster.leader();
       await waitForWrites(ledger);
-      log(`  recovered: ${newLeader} is the leader of term ${term}; ${ledger.counts().acked} rows acknowledged so far`);
+      log(`  ok: ${leader} is the leader of term ${term}; ${ledger.counts().acked} rows acknowledged so far`);
     }
-  } catch (error) {
-    process.stdout.write(`${await cluster.journals()}\n`);
-    throw error;
+    await writer.stop();
+    await verifyClusterRows(cluster, ledger);
   } finally {
     await writer.stop();
+    await ledger.close();
   }
-  return verifyClusterRows(cluster, ledger);
 }
 
-await docker("version");
-log("building an image with Debian, systemd, PostgreSQL, Node.js and npm");
-await build();
-const engine = new Engine(`quorate-test-${process.pid}`, PREFIX, IMAGE);
-const dir = mkdtempSync(join(tmpdir(), "quorate-test-hosts-"));
-const ledger = new Ledger(join(dir, "ledger.jsonl"));
-const interrupted = () => void engine.remove().finally(() => process.exit(130));
-process.once("SIGINT", interrupted);
-process.once("SIGTERM", interrupted);
-try {
+async function runPlan({ name, install, parts }: Plan): Promise<void> {
+  const scenarios = Object.entries(parts).flatMap(([part, each]) => (options.only.includes(part) ? each : []));
+  if (scenarios.length === 0) return;
+  log(`installing ${name}`);
+  const engine = new Engine(`quorate-test-${process.pid}`, PREFIX, await buildImage("empty"));
+  const interrupted = () => void engine.remove().finally(() => process.exit(130));
+  process.once("SIGINT", interrupted).once("SIGTERM", interrupted);
   await engine.createNetwork();
-  const result = await runScenarios(engine, ledger);
-  const { acked, refused, unknown } = ledger.counts();
-  log(
-    `${acked} rows acknowledged, ${result.lost} lost, ${result.duplicated} duplicated, ${result.phantom} ` +
-      `phantom; ${refused} refused, ${unknown} unknown`,
-  );
-  log(`rows found: ${result.nodes.map(({ id, rows }) => `${id} ${rows}`).join(", ")}`);
-  process.exitCode = isClean(result) ? 0 : 1;
+  let cluster: HostCluster | undefined;
+  let keep = false;
+  try {
+    const controller = await Controller.start(engine, await buildImage("controller"), join(dir, "ansible.log"));
+    cluster = new HostCluster(engine, controller, packages, options.detect);
+    cluster.configure({});
+    await install(cluster);
+    await runScenarios(cluster, scenarios);
+  } catch (error) {
+    process.stdout.write(`${(await cluster?.journals()) ?? ""}\n`);
+    keep = options.keep === true;
+    throw error;
+  } finally {
+    process.off("SIGINT", interrupted).off("SIGTERM", interrupted);
+    if (keep) log(`the containers and the network ${engine.name} are kept`);
+    else await engine.remove();
+  }
+}
+
+try {
+  for (const plan of PLANS) await runPlan(plan);
+  rmSync(dir, { recursive: true, force: true });
+  log("ok; the images quorate-test-host are kept for the next run");
 } catch (error) {
   process.exitCode = 1;
-  log(`FAILED: ${error instanceof Error ? error.message : String(error)}`);
-} finally {
-  await ledger.close();
-  await engine.remove();
-  if (process.exitCode === 0) rmSync(dir, { recursive: true, force: true });
-  else log(`the ledger is kept in ${dir}`);
+  log(`FAILED: ${error instanceof Error ? error.stack : String(error)}`);
+  log(`the ledger and the output of Ansible are kept in ${dir}`);
 }
-log(`${process.exitCode === 0 ? "ok" : "FAILED"}; the image ${IMAGE} is kept for the next run`);

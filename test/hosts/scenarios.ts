@@ -1,20 +1,13 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { HostCluster } from "./cluster.js";
-import { commands } from "./manual.js";
 
 /** A fault or operation under write load. The cluster is healthy beforehand, and must recover without intervention. */
 export interface Scenario {
   readonly name: string;
-  readonly run: (cluster: HostCluster) => Promise<void>;
+  readonly run: (cluster: HostCluster, log: (text: string) => void) => Promise<void>;
 }
 
 const OUTAGE_MS = 8_000;
-
-async function leaderOf(cluster: HostCluster): Promise<{ readonly leader: string; readonly term: number }> {
-  const { leader, term } = await cluster.healthy();
-  if (leader === null || term === null) throw new Error("the cluster is healthy but has no leader");
-  return { leader, term };
-}
 
 /** Takes the leader out of service for a while. Another node must become the leader meanwhile. */
 function leaderOutage(
@@ -23,7 +16,7 @@ function leaderOutage(
   recover: (c: HostCluster, id: string) => Promise<void>,
 ): Scenario {
   const run = async (cluster: HostCluster): Promise<void> => {
-    const { leader, term } = await leaderOf(cluster);
+    const { leader, term } = await cluster.leader();
     await fail(cluster, leader);
     await cluster.until(
       `a leader other than ${leader}`,
@@ -38,7 +31,7 @@ function leaderOutage(
 const postmasterKilled: Scenario = {
   name: "the leader's postmaster is killed",
   async run(cluster) {
-    const { leader, term } = await leaderOf(cluster);
+    const { leader, term } = await cluster.leader();
     await cluster.host(leader).run(`kill -9 $(head -1 /var/lib/quorate/shop/${leader}/pgdata/postmaster.pid)`);
     await cluster.until("a higher term", (status) => status.established && (status.term ?? 0) > term);
   },
@@ -51,30 +44,26 @@ const others = (cluster: HostCluster, id: string) =>
     .map((other) => cluster.addressOf(other))
     .join(",");
 
-const upgrade: Scenario = {
-  name: "a switchover, then a rolling upgrade as documented, which keeps the term",
+const sidecarsRestarted: Scenario = {
+  name: "a switchover, then a restart of each sidecar, which keeps the term",
   async run(cluster) {
-    const before = await leaderOf(cluster);
+    const before = await cluster.leader();
     await cluster.command("switchover");
-    const { leader, term } = await leaderOf(cluster);
+    const { leader, term } = await cluster.leader();
     if (leader === before.leader) throw new Error("the switchover did not change the leader");
-    const restart = commands("docs/operations/rolling-upgrade.md", "Upgrade Quorate").find((line) =>
-      line.startsWith("systemctl"),
-    );
-    if (restart === undefined) throw new Error("docs/operations/rolling-upgrade.md no longer has the restart command");
     for (const host of cluster.nodes.values()) {
-      await host.run(restart);
+      await host.run("systemctl restart quorate");
       await cluster.healthy();
     }
-    const after = await leaderOf(cluster);
-    if (after.term !== term) throw new Error(`the upgrade changed the term from ${term} to ${after.term}`);
+    const after = await cluster.leader();
+    if (after.term !== term) throw new Error(`the restarts changed the term from ${term} to ${after.term}`);
   },
 };
 
 const poolerRecovers: Scenario = {
   name: "the application host reboots and its pooler hangs; clients see no errors during switchovers",
   async run(cluster) {
-    const app = cluster.application;
+    const app = cluster.pooler;
     const switchover = () => cluster.expectNoClientErrors(() => cluster.command("switchover"));
     await app.shutDown();
     await app.powerOn();
@@ -93,30 +82,10 @@ const poolerRecovers: Scenario = {
   },
 };
 
-const WORK_MEM = "9MB";
-
-const reloaded: Scenario = {
-  name: "a changed setting is reloaded on each host, without a new term or a PostgreSQL restart",
-  async run(cluster) {
-    const before = await leaderOf(cluster);
-    for (const [id, host] of cluster.nodes) {
-      await host.run(`echo 'postgres: { settings: { work_mem: ${WORK_MEM} } }' >>/etc/quorate/quorate.yaml`);
-      const { code, out } = await host.tryRun("quorate reload -o json");
-      if (code !== 0 || !/"postgres_restarted": ?false/.test(out))
-        throw new Error(`reload on ${id} exited with code ${code}: ${out}`);
-      const value = await host.run(`quorate psql --node ${id} -- -XAtc 'show work_mem'`);
-      if (value.trim() !== WORK_MEM) throw new Error(`work_mem on ${id} is ${value}`);
-      await cluster.healthy();
-    }
-    const after = await leaderOf(cluster);
-    if (after.term !== before.term) throw new Error(`the reload changed the term to ${after.term}`);
-  },
-};
-
 const reinitialized: Scenario = {
   name: "quorate reinit clones a follower again",
   async run(cluster) {
-    const { leader } = await leaderOf(cluster);
+    const { leader } = await cluster.leader();
     const [id, host] = [...cluster.nodes].find(([other]) => other !== leader) ?? [];
     if (id === undefined || host === undefined) throw new Error("no follower");
     const pgdata = `/var/lib/quorate/shop/${id}/pgdata`;
@@ -131,7 +100,7 @@ const reinitialized: Scenario = {
 const wiped: Scenario = {
   name: "a follower loses its disk, and rejoins under the same name",
   async run(cluster) {
-    const { leader } = await leaderOf(cluster);
+    const { leader } = await cluster.leader();
     const follower = [...cluster.nodes.keys()].find((id) => id !== leader);
     if (follower === undefined) throw new Error("no follower");
     await cluster
@@ -154,29 +123,17 @@ const powerCut: Scenario = {
   },
 };
 
-const replaced: Scenario = {
-  name: "n4 joins, and n3 is removed",
-  async run(cluster) {
-    await cluster.join("n4");
-    await cluster.command("remove n3");
-    await cluster.host("n3").run("systemctl disable --now quorate");
-    cluster.nodes.delete("n3");
-    for (const id of cluster.nodes.keys()) await cluster.copyConfiguration(id);
-    await cluster.healthy("a cluster of n1, n2, n4", ({ ruleset }) => ruleset?.cohort.toSorted().join() === "n1,n2,n4");
-  },
-};
+export const leaderLosesPower = leaderOutage(
+  "the leader's host loses power",
+  (c, id) => c.host(id).losePower(),
+  (c, id) => c.host(id).powerOn(),
+);
 
-export const SCENARIOS: readonly Scenario[] = [
+export const FAULTS: readonly Scenario[] = [
   postmasterKilled,
-  upgrade,
+  sidecarsRestarted,
   poolerRecovers,
-  reloaded,
   reinitialized,
-  leaderOutage(
-    "the leader's host loses power",
-    (c, id) => c.host(id).losePower(),
-    (c, id) => c.host(id).powerOn(),
-  ),
   leaderOutage(
     "the leader's host is rebooted",
     (c, id) => c.host(id).shutDown(),
@@ -202,5 +159,4 @@ export const SCENARIOS: readonly Scenario[] = [
   ),
   wiped,
   powerCut,
-  replaced,
 ];

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { setTimeout as delay } from "node:timers/promises";
+import pg from "pg";
+import { PASSWORD } from "./controller.js";
+
+const PAUSE_MS = 50;
+/** Longer than PgBouncer lets a client wait. */
+const TIMEOUT_MS = 90_000;
+const WRITE = { database: "shop", query: "insert into orders select 1 from pg_sleep(0.02)" };
+const READ = { database: "shop_ro", query: "select pg_sleep(0.05)" };
+
+/**
+ * Runs two writers and two readers of the standbys through PgBouncer during `operation`. They never retry or reconnect.
+ * @throws if one of them sees an error.
+ */
+export async function withoutClientErrors<T>(host: string, operation: () => Promise<T>): Promise<T> {
+  const errors: string[] = [];
+  let isOver = false;
+  const login = { host, port: 6432, user: "shop", password: PASSWORD };
+  const timeouts = { connectionTimeoutMillis: TIMEOUT_MS, query_timeout: TIMEOUT_MS };
+  const clients = [WRITE, WRITE, READ, READ].map(({ database, query }) => {
+    const client = new pg.Client({ ...login, ...timeouts, database });
+    const record = (error: unknown) => void errors.push(`${new Date().toISOString()} ${database}: ${error}`);
+    client.on("error", record);
+    return { client, query, record };
+  });
+  const loop = async ({ client, query }: (typeof clients)[number]) => {
+    while (!isOver) await client.query(query).then(() => delay(PAUSE_MS));
+    await client.query(query);
+  };
+  try {
+    await Promise.all(clients.map(({ client, query }) => client.connect().then(() => client.query(query))));
+    const loops = clients.map((each) => loop(each).catch(each.record));
+    const result = await operation().finally(() => {
+      isOver = true;
+      return Promise.all(loops);
+    });
+    assert.deepEqual(errors, [], "clients of PgBouncer saw errors");
+    return result;
+  } finally {
+    await Promise.all(clients.map(({ client }) => client.end()));
+  }
+}
