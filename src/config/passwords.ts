@@ -22,6 +22,8 @@ const VARIABLES: Readonly<Record<RoleName, string>> = {
 };
 /** The permission bits for group and others. */
 const GROUP_OTHER_BITS = 0o077;
+/** As for a TLS key, the group may read a file that root owns. Kubernetes mounts secrets this way. */
+const GROUP_OTHER_BITS_IF_ROOT = 0o037;
 const BYTES_MAX = 65_536;
 
 /**
@@ -73,8 +75,8 @@ type FileRead =
 async function readPasswordFile(path: string): Promise<FileRead> {
   const refused = (message: string): FileRead => ({ kind: "refused", message });
   try {
-    const { mode } = await stat(path);
-    if ((mode & GROUP_OTHER_BITS) !== 0) {
+    const { mode, uid } = await stat(path);
+    if ((mode & (uid === 0 ? GROUP_OTHER_BITS_IF_ROOT : GROUP_OTHER_BITS)) !== 0) {
       return refused(
         `${path} has group or world access (mode ${(mode & 0o777).toString(8)}); run \`chmod 600 ` +
           `${shellQuote(path)}\``,

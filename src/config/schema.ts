@@ -54,7 +54,7 @@ const role = (what: string, user: string) =>
       ),
       password_file: key(
         nonEmpty("a path", "specify a file that contains only the password"),
-        `File with mode 0600 that contains only the password. \`QUORATE_${what.toUpperCase()}_PASSWORD\` takes precedence. Without either, the password is generated at bootstrap.`,
+        `File with mode 0600 (or 0640 if root owns it) that contains only the password. \`QUORATE_${what.toUpperCase()}_PASSWORD\` takes precedence. Without either, the password is generated at bootstrap.`,
       ),
     },
     { error: invalidValue(`a valid ${what} role definition`, "use { user: NAME, password_file: PATH }") },

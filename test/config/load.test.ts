@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { chmod, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { chmod, chown, writeFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { inspect } from "node:util";
 import { describe, expect, test } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
@@ -528,7 +528,7 @@ describe("passwords", () => {
   });
 
   describe.each([
-    ["readable by the group", "hunter2", 0o640, /has group or world access \(mode 640\); run `chmod 600/],
+    ["writable by the group", "hunter2", 0o660, /has group or world access \(mode 660\); run `chmod 600/],
     ["empty", "\n", 0o600, /is empty; it must contain the password/],
     ["longer than one line", "hunter2\nx\n", 0o600, /more than one line; it must contain only the password/],
   ])("a file that is %s", (_what, content, mode, message) => {
@@ -543,6 +543,17 @@ describe("passwords", () => {
     test("has a specific message", { tags: ["wording"] }, async () => {
       expect(await loadFile()).toMatchObject({ problems: [{ message: expect.stringMatching(message) }] });
     });
+  });
+
+  test("the group may read the file only if root owns it", async ({ skip }) => {
+    const options = { ...(await withSecret("hunter2", 0o440)), env: {}, secrets: "read" } as const;
+    const isRoot = process.geteuid?.() === 0;
+    if (isRoot) {
+      expect(await loadConfig(options)).toMatchObject({ config: { nodes: expect.any(Array) } });
+      await chown(join(dirname(options.file), "secret"), 65_534, 0);
+    }
+    expect(new Set(refusedAt(await loadConfig(options)))).toEqual(new Set(["8:26 postgres.superuser.password_file"]));
+    skip(!isRoot, "only root can create a file that root owns");
   });
 
   test("a missing file is an error only if secrets are read", async () => {
