@@ -4,6 +4,9 @@ const REQUIRED_VARIABLES: ReadonlySet<string> = new Set([
   "QUORATE_DEMO_HOME",
 ]);
 
+/** With nss_wrapper, these supply the passwd entry that initdb and libpq require. */
+const NSS_WRAPPER_VARIABLES = /^(LD_PRELOAD$|NSS_WRAPPER_)/;
+
 /**
  * Variables that affect PostgreSQL binaries or the `pg` library. Exceptions: those of pgBackRest; PG_OOM_ADJUST_FILE
  * and PG_OOM_ADJUST_VALUE, with which backends drop the postmaster's OOM protection; and PG_CLUSTER_CONF_ROOT, which
@@ -27,7 +30,11 @@ export function removeClientSettings(environment: NodeJS.ProcessEnv): void {
 
 /** Returns the environment for a child process. Messages are in English, because the sidecar parses them. */
 export function childEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return filterEnvironment(environment, (name) => REQUIRED_VARIABLES.has(name));
+  const usesNssWrapper = environment.NSS_WRAPPER_PASSWD !== undefined;
+  return filterEnvironment(
+    environment,
+    (name) => REQUIRED_VARIABLES.has(name) || (usesNssWrapper && NSS_WRAPPER_VARIABLES.test(name)),
+  );
 }
 
 /**

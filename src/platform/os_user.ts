@@ -77,7 +77,7 @@ function currentUser(): OsUser {
   } catch (cause) {
     throw new Error(
       `could not look up user ID ${process.geteuid?.()}: PostgreSQL requires an entry in the passwd database. ` +
-        "Hint: add an entry or run as another user.",
+        "Hint: add an entry, supply one with nss_wrapper, or run as another user.",
       { cause },
     );
   }

@@ -187,6 +187,12 @@ describe("environment of child processes", () => {
     expect(childEnvironment(environment)).toEqual(needed);
   });
 
+  it("contains LD_PRELOAD only if nss_wrapper is in use", () => {
+    const wrapper = { LD_PRELOAD: "libnss_wrapper.so", NSS_WRAPPER_PASSWD: "/passwd", NSS_WRAPPER_GROUP: "/group" };
+    expect(childEnvironment({ ...environment, ...wrapper })).toEqual({ ...needed, ...wrapper });
+    expect(childEnvironment({ ...environment, LD_PRELOAD: "other.so" })).toEqual(needed);
+  });
+
   it("for PostgreSQL, keeps the variables that archive_command may need but no sidecar password", () => {
     expect(
       postgresEnvironment({
