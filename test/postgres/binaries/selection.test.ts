@@ -1,6 +1,6 @@
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { BinarySelector, readDataMajorVersion, selectBinariesFor } from "../../../src/postgres/binaries/selection.js";
 import { tempDir } from "../../temp_dir.js";
 
@@ -63,6 +63,16 @@ describe("binary selection", () => {
     await expect(selectBinariesFor({ dataDir, sources }, 17)).rejects.toMatchObject({
       code: "postgres_not_installed",
       message: expect.stringMatching(/\b17\b.*\b18\.4\b/),
+    });
+  });
+
+  test("in the container image, the error names the build argument", async () => {
+    await installed("18.4");
+    vi.stubEnv("QUORATE_IMAGE_POSTGRES", "18");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(selectBinariesFor({ dataDir: await dataOf("17\n"), sources }, 17)).rejects.toMatchObject({
+      code: "postgres_not_installed",
+      message: expect.stringContaining("POSTGRES=17"),
     });
   });
 
