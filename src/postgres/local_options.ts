@@ -8,6 +8,7 @@ import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { Passwords } from "./roles/role_manager.js";
 import type { LocaleRequirements } from "./server/locale.js";
+import type { LogRotatorOptions } from "./server/log_files.js";
 import type { SafeStartOptions } from "./server/start_options.js";
 import type { ServerAddress } from "./session/server_address.js";
 
@@ -26,6 +27,7 @@ export interface LocalPostgresOptions {
   readonly selectBinaries?: (major: number | null) => Promise<void>;
   /** How much of the server log to keep, including rotated files. Defaults to 64 MB. */
   readonly logKeepBytes?: number;
+  readonly aroundLogRotation?: LogRotatorOptions["aroundLogRotation"];
   /** Receives the duration of each operation and each promotion phase, in milliseconds. */
   readonly timed: (what: string, ms: number) => void;
   /** Replaces all problems reported by `source`. An empty list clears them. */

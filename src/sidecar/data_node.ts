@@ -3,6 +3,7 @@
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { buildWatchdogUpdate } from "../core/sidecar_restart/restart_record.js";
 import type { State } from "../core/state/state.js";
+import { repairDataDirMode } from "../postgres/data_directory/modes.js";
 import { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
@@ -11,6 +12,7 @@ import { containsUnknownData } from "./data_dir_checks.js";
 import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
 import { createLocalPostgres, type Link } from "./postgres.js";
+import { forwardPostgresLog } from "./postgres_log.js";
 import { prepareRestart } from "./shutdown.js";
 
 interface Parts {
@@ -24,7 +26,10 @@ interface Parts {
 export async function createDataNode(parts: Parts): Promise<LocalNode> {
   const { environment, link, log } = parts;
   const isUnknownData = await containsUnknownData(environment);
-  const postgres = createLocalPostgres(parts);
+  // Settings are validated before the first start, and may refer to a TLS key in the data directory.
+  if (!isUnknownData) await repairDataDirMode(environment.dataDir, (text) => log.logger.warn(text));
+  const logForwarder = await forwardPostgresLog(environment.stateDir, log);
+  const postgres = createLocalPostgres({ ...parts, logForwarder });
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
     if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);
@@ -63,6 +68,7 @@ export async function createDataNode(parts: Parts): Promise<LocalNode> {
     end: async (how, cleanly) => {
       await (how === "fence" ? postgres.close(cleanly) : postgres.detach());
       if (how === "fence") watchdog?.stop();
+      await logForwarder?.close();
     },
   };
 }

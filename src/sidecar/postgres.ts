@@ -17,6 +17,7 @@ import type { BinarySelector } from "../postgres/binaries/selection.js";
 import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/locale.js";
+import type { LogForwarder } from "../postgres/server/log_forwarder.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
 import type { SystemClock } from "../runtime/clock.js";
 import type { Loop } from "../runtime/loop.js";
@@ -56,14 +57,19 @@ interface Wiring {
   };
   readonly link: Link;
   readonly log: Log;
+  readonly logForwarder: LogForwarder | null;
 }
 
-export function createLocalPostgres({ config, node, environment, link, log }: Wiring): LocalPostgres {
+export function createLocalPostgres({ config, node, environment, link, log, logForwarder }: Wiring): LocalPostgres {
   const { max_rate_kb_per_s, at_once } = node.rejoin;
   return new LocalPostgres({
     self: node.id,
     incarnation: environment.durable.incarnation,
-    start: buildStartOptions(node, { ...environment, binaries: () => environment.programs.binaries }),
+    start: buildStartOptions(node, {
+      ...environment,
+      binaries: () => environment.programs.binaries,
+      warn: (text) => log.logger.warn(text),
+    }),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
     localeRequirement: () => localeRequirement(config, node, link.loop),
     reserve: postgresReserve({
@@ -93,6 +99,7 @@ export function createLocalPostgres({ config, node, environment, link, log }: Wi
     },
     rewindFromBytes: rewindFromBytes(),
     logKeepBytes: node.log.postgres_kb * 1024,
+    aroundLogRotation: logForwarder?.followRotation.bind(logForwarder),
     clones: { maxRateKbPerS: max_rate_kb_per_s, atOnce: at_once },
     slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
     evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),

@@ -12,6 +12,7 @@ import { initialState } from "../core/state/state.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import { sampleTriggerKey } from "../core/status/recent_samples.js";
 import { isJournal } from "../platform/systemd/journal.js";
+import { repairStateDirMode } from "../postgres/data_directory/modes.js";
 import { SystemClock } from "../runtime/clock.js";
 import { buildHistoryJson } from "../runtime/history_json.js";
 import { Loop } from "../runtime/loop.js";
@@ -89,6 +90,7 @@ async function startSidecar(
   const certificates = await openCertificates(config, node, log, privileged?.tlsFiles ?? DISK_TLS_FILES);
   const problems = new ProblemRegistry();
   const environment = await openEnvironment(config, node, privileged?.programs ?? null, problems.report);
+  await repairStateDirMode(environment.stateDir, (text) => log.logger.warn(text));
   const clock = new SystemClock();
   const link = createLink(clock, problems);
   const { failed, fail } = createFailureSignal();

@@ -5,14 +5,14 @@ import type { SafeStartOptions } from "../postgres/server/start_options.js";
 /** Crash recovery can take a long time, and fencing would only restart it. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;
 
-interface StartEnvironment extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir"> {
+interface StartEnvironment extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir" | "warn"> {
   readonly binaries: () => SafeStartOptions["binaries"];
 }
 
 /** Derives the PostgreSQL start options from the node's configuration. */
 export function buildStartOptions(
   node: NodeConfig,
-  { binaries, user, dataDir, stateDir }: StartEnvironment,
+  { binaries, user, dataDir, stateDir, warn }: StartEnvironment,
 ): SafeStartOptions {
   const { superuser, replication, hba, settings, port } = node.postgres;
   return {
@@ -23,6 +23,7 @@ export function buildStartOptions(
     user,
     dataDir,
     stateDir,
+    ...(warn === undefined ? {} : { warn }),
     port,
     listenAddresses: isLoopback(node.host) ? [node.host] : ["*"],
     hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },

@@ -17,6 +17,13 @@ export interface LogOptions {
 
 export interface Log {
   readonly logger: Logger;
+  /**
+   * Creates a logger for the lines of another program. It ignores `level`, and bypasses `onLine` because such lines can
+   * contain row data.
+   */
+  forwardingLogger(): Logger;
+  /** Whether lines are accumulating in memory because the reader is slow. */
+  isBackedUp(): boolean;
   /** Writes buffered lines. Call it before the process exits. A closed pipe is ignored. */
   flush(): void;
 }
@@ -28,8 +35,31 @@ export function createLog(options: LogOptions): Log {
   const destination = pino.destination({ dest: options.fd ?? STDERR, sync: false });
   // A closed pipe must not terminate the sidecar.
   destination.on("error", () => undefined);
-  const written = options.onLine === undefined ? destination : withLineListener(destination, options.onLine);
-  const logger = pino(
+  let backedUp = false;
+  destination.on("drain", () => {
+    backedUp = false;
+  });
+  const output = {
+    write(line: string) {
+      if (destination.write(line) === false) backedUp = true;
+    },
+  };
+  return {
+    logger: createLogger(options, options.onLine === undefined ? output : withLineListener(output, options.onLine)),
+    forwardingLogger: () => createLogger({ ...options, level: "info" }, output),
+    isBackedUp: () => backedUp,
+    flush: () => {
+      try {
+        destination.flushSync();
+      } catch {
+        // The destination is not open yet or its reader has exited, so there is nowhere to report the error.
+      }
+    },
+  };
+}
+
+function createLogger(options: LogOptions, written: { write(line: string): void }): Logger {
+  return pino(
     {
       level: options.level,
       base: { ...options.base },
@@ -51,16 +81,6 @@ export function createLog(options: LogOptions): Log {
     },
     options.prefixed === true ? withPriorityPrefix(written) : written,
   );
-  return {
-    logger,
-    flush: () => {
-      try {
-        destination.flushSync();
-      } catch {
-        // The destination is not open yet or its reader has exited, so there is nowhere to report the error.
-      }
-    },
-  };
 }
 
 /** Maps pino levels to syslog(3) priorities. */

@@ -1,5 +1,5 @@
 /** @module-tag gate */
-import { chmod, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { readdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { readControlData } from "../../src/postgres/data_directory/control_data.js";
@@ -37,9 +37,9 @@ describe("damaged WAL on PostgreSQL", () => {
     expect([await checkpointDamage(dataDir), await recoveryRangeDamage(dataDir)]).toEqual([null, null]);
 
     expect(await failure({ userSettings: { shared_preload_libraries: "missing" } })).not.toBeInstanceOf(DamagedWal);
-    await chmod(dataDir, 0o777);
+    await rename(join(dataDir, "pg_notify"), join(dataDir, "moved"));
     expect(await failure()).not.toBeInstanceOf(DamagedWal);
-    await chmod(dataDir, 0o700);
+    await rename(join(dataDir, "moved"), join(dataDir, "pg_notify"));
 
     await rm(segmentAt(checkpointLsn + size));
     expect(await checkpointDamage(dataDir)).toBeNull();

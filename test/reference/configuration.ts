@@ -87,6 +87,10 @@ const ENVIRONMENT = [
     "`QUORATE_REWIND_FROM_MB`",
     "Data size in MB from which a diverged node is rewound with `pg_rewind` instead of cloned. Default: 2048.",
   ],
+  [
+    "`QUORATE_FORWARD_POSTGRES_LOG`",
+    "If `on`, the sidecar also logs each new line of the PostgreSQL log, as the event `postgres_log`. Default: `off`, but `on` in the container image.",
+  ],
 ];
 
 export function configurationPage(keys: readonly Key[]): string {

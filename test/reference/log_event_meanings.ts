@@ -20,6 +20,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     postgres_failed: "An operation on the local PostgreSQL server failed.",
     postgres_from_npm:
       "The PostgreSQL binaries come from npm. They receive no security updates and are not meant for production.",
+    postgres_log:
+      "A line of the PostgreSQL log, if `QUORATE_FORWARD_POSTGRES_LOG` is `on`, regardless of `log.level`. A line over 8 kB is cut off and has `truncated`.",
     probe_failed: "A health probe of the local PostgreSQL server failed or timed out.",
     probe_recovered: "A health probe that had failed succeeds again.",
     started_afresh: "PostgreSQL is restarted from the last complete WAL record.",

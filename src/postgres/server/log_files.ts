@@ -22,6 +22,8 @@ export interface LogRotatorOptions {
   readonly logFile: string;
   /** Total size of all files. The log is rotated at a quarter of it. */
   readonly logKeepBytes?: number | undefined;
+  /** Runs each rotation on behalf of a reader of the log. */
+  readonly aroundLogRotation?: ((rotate: () => Promise<number | null>) => Promise<void>) | undefined;
   readonly warn: (text: string, cause: unknown) => void;
   /** Aborted when the sidecar shuts down. An interrupted copy is repeated later. */
   readonly shutdownSignal: AbortSignal;
@@ -42,9 +44,10 @@ export class LogRotator {
     // Do not pile up checks on a hung disk.
     if (this.checking) return;
     this.checking = true;
-    const { logFile, logKeepBytes = LOG_KEEP_BYTES, warn } = this.options;
+    const { logFile, logKeepBytes = LOG_KEEP_BYTES, aroundLogRotation, warn } = this.options;
+    const rotate = () => rotateIfNeeded(logFile, Math.ceil(logKeepBytes / LOG_FILES));
     try {
-      await rotateIfNeeded(logFile, Math.ceil(logKeepBytes / LOG_FILES));
+      await (aroundLogRotation?.(rotate) ?? rotate());
       this.failure = "";
     } catch (error) {
       const failure = errorMessage(error);
@@ -57,15 +60,19 @@ export class LogRotator {
   }
 }
 
-/** Rotates the log if it exceeds `fileBytes`, and returns whether it did. */
-export async function rotateIfNeeded(logFile: string, fileBytes: number): Promise<boolean> {
-  if ((await logSize(logFile)) <= fileBytes) return false;
+/**
+ * Rotates the log if it exceeds `fileBytes`.
+ * @returns the offset in the old log at which the rotated file begins, or null if the log was not rotated.
+ */
+export async function rotateIfNeeded(logFile: string, fileBytes: number): Promise<number | null> {
+  const begin = (await logSize(logFile)) - fileBytes;
+  if (begin <= 0) return null;
   const copy = `${logFile}.copy`;
   // A copy left by a crashed sidecar may be the only remaining record of these lines.
   if ((await logSize(copy)) > 0) await shift(logFile, copy);
   const log = await open(logFile, "r+");
   try {
-    await copyTail(log, copy, fileBytes).catch(async (error: unknown) => {
+    await copyTail(log, copy, begin, fileBytes * ROTATED_FILES).catch(async (error: unknown) => {
       await rm(copy, { force: true });
       // On a full disk, freeing space matters more than keeping old lines.
       if (!hasCode(error, "ENOSPC", "EDQUOT")) throw error;
@@ -77,7 +84,7 @@ export async function rotateIfNeeded(logFile: string, fileBytes: number): Promis
   }
   await shift(logFile, copy);
   await removeExcessFiles(logFile, fileBytes * ROTATED_FILES);
-  return true;
+  return begin;
 }
 
 /** Removes the oldest files beyond the size limit. A file can be oversized if PostgreSQL wrote much during the copy. */
@@ -94,14 +101,14 @@ async function shift(logFile: string, copy: string): Promise<void> {
   await renameIfExists(copy, `${logFile}.1`);
 }
 
-/** Copies the last `bytes`, plus whatever PostgreSQL appends meanwhile. */
-async function copyTail(log: FileHandle, to: string, bytes: number): Promise<void> {
+/** Copies the log from `begin`, including whatever PostgreSQL appends meanwhile. */
+async function copyTail(log: FileHandle, to: string, begin: number, bytesMax: number): Promise<void> {
   const { O_WRONLY, O_CREAT, O_TRUNC, O_NOFOLLOW } = constants;
   const part = await open(to, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0o600);
   try {
-    let offset = Math.max(0, (await log.stat()).size - bytes);
+    let offset = begin;
     const chunk = Buffer.alloc(CHUNK_BYTES);
-    const limit = offset + bytes * ROTATED_FILES;
+    const limit = begin + bytesMax;
     while (offset < limit) {
       const { bytesRead } = await log.read(chunk, 0, CHUNK_BYTES, offset);
       if (bytesRead === 0) return;

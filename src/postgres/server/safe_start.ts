@@ -10,6 +10,7 @@ import type { Binaries } from "../binaries/binaries.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
 import { checkDisksMounted, createMissingTablespaceDir } from "../data_directory/missing_disks.js";
+import { repairDataDirMode } from "../data_directory/modes.js";
 import { type NormalizeReport, normalize } from "../data_directory/normalize.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { checkpointDamage, DamagedWal, recoveryRangeDamage } from "../data_directory/wal_damage.js";
@@ -111,6 +112,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
         "choose another data_dir.",
     );
   await checkDisksMounted(dataDir);
+  await repairDataDirMode(dataDir, options.warn);
   await sweepOrphans({ dataDir });
   const paths = await preparePaths(options);
   await createMissingTablespaceDir(paths.logFile, options.user);

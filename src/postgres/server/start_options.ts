@@ -23,6 +23,8 @@ export interface SafeStartOptions {
   readonly synchronousStandbyNames?: string;
   /** Maximum WAL that a slot retains, in kB; 4 GB by default. */
   readonly slotWalKeepKb?: number;
+  /** Reports that the mode of the data directory was repaired. */
+  readonly warn?: (text: string) => void;
   readonly fast?: boolean;
   /** 60 s by default, since crash recovery can take long. */
   readonly deadlineMs?: number;

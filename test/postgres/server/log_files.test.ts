@@ -12,10 +12,10 @@ describe("PostgreSQL log rotation", () => {
     const log = join(await tempDir(), "postgres.log");
     const postgres = await open(log, "a");
     onTestFinished(() => postgres.close());
-    expect(await rotateIfNeeded(log, 1200)).toBe(false);
+    expect(await rotateIfNeeded(log, 1200)).toBeNull();
     for (let round = 0; round < LOG_FILES + 2; round++) {
       await postgres.appendFile(lines(round * 110, (round + 1) * 110));
-      expect(await rotateIfNeeded(log, 1200)).toBe(true);
+      expect(await rotateIfNeeded(log, 1200)).toBeGreaterThan(0);
       expect(await readFile(log, "utf8")).toBe("");
     }
     await postgres.appendFile("the next line\n");
