@@ -49,7 +49,11 @@ services:
   # Exits after creating the certificates.
   certificates:
     image: quorate
-    build: { context: ., dockerfile: deploy/docker/Dockerfile }
+    build:
+      context: .
+      dockerfile: deploy/docker/Dockerfile
+      # Existing volumes need the major version that created them. For another, put POSTGRES=18 in .env before the first start.
+      args: { POSTGRES: "${POSTGRES:-15}" }
     user: root
     entrypoint: ["sh", "/certificates.sh"]
     command: []

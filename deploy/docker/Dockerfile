@@ -2,8 +2,9 @@
 #
 #   docker build -f deploy/docker/Dockerfile -t quorate .
 #
-# The Debian release determines the PostgreSQL version: --build-arg BASE=node:22-trixie-slim --build-arg POSTGRES=17
-ARG BASE=node:20-bookworm-slim
+# --build-arg POSTGRES=15 selects the major version of PostgreSQL, which must match the data in existing volumes.
+# The base stays on Debian 12, because another glibc may sort text differently, which would corrupt existing indexes.
+ARG BASE=node:24-bookworm-slim
 
 FROM ${BASE} AS package
 # Docker caches this stage. To remove it: docker image prune --filter label=quorate=build
@@ -17,24 +18,18 @@ RUN npm pack --silent --pack-destination /tmp \
  && find /program -regex '.*\.\([cm]?ts\|map\)' -delete
 
 FROM ${BASE}
-ARG POSTGRES=15
-# The UID and GID are fixed, because they own the files in the volumes.
-# LLVM is excluded because it is half of the installed size; PostgreSQL then runs without JIT.
-# create_main_cluster keeps the Debian package from creating its own cluster.
-RUN printf 'path-exclude=%s\n' '/usr/lib/*/libLLVM*' '/usr/lib/llvm*' '/usr/lib/*/libz3.so*' \
-      '/usr/lib/postgresql/*/llvmjit*' '/usr/lib/postgresql/*/bitcode/*' \
-      '/usr/share/man/*' '/usr/share/locale/*' '/usr/share/doc/*' > /etc/dpkg/dpkg.cfg.d/quorate \
- && printf 'path-include=%s\n' '/usr/share/doc/*/copyright' >> /etc/dpkg/dpkg.cfg.d/quorate \
- && groupadd --system --gid 999 postgres \
- && useradd --system --uid 999 --gid postgres --home-dir /var/lib/postgresql --shell /bin/bash postgres \
- && apt-get update \
- && apt-get install -y --no-install-recommends postgresql-common tini \
- && echo 'create_main_cluster = false' >> /etc/postgresql-common/createcluster.conf \
- && apt-get install -y --no-install-recommends "postgresql-${POSTGRES}" pgbouncer \
- && apt-get clean && rm -rf /var/lib/apt/lists/*
-RUN install -d -o postgres -g postgres /var/lib/quorate /etc/quorate/tls
-COPY --from=package /program /usr/local
-USER postgres
+ARG POSTGRES=18
+COPY deploy/docker/install_postgres.sh /usr/local/src/
+RUN sh /usr/local/src/install_postgres.sh "${POSTGRES}"
+# Docker and OpenShift give an arbitrary UID the group 0.
+RUN install -d -o postgres -g 0 -m 775 /var/lib/quorate /var/lib/postgresql /var/run/postgresql \
+ && install -d -o postgres -g postgres /etc/quorate/tls \
+ && for name in quorate psql pgbouncer; do ln -s ../lib/quorate-launcher "/usr/local/bin/$name"; done
+COPY deploy/docker/launcher.sh /usr/local/lib/quorate-launcher
+COPY --from=package /program/lib /usr/local/lib
+ENV QUORATE_IMAGE_POSTGRES=${POSTGRES} QUORATE_FORWARD_POSTGRES_LOG=on
+# Numeric, so that Kubernetes can verify runAsNonRoot.
+USER 999
 # `quorate report` writes to the working directory.
 WORKDIR /var/lib/postgresql
 VOLUME /var/lib/quorate

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
 import { shutdownCause } from "../../src/sidecar/shutdown.js";
 import { byDepth } from "../depth.js";
 import { FIRST_RELEASED, hasReleased } from "../pg/cluster/released.js";
@@ -6,8 +6,9 @@ import { ContainerCluster } from "./cluster.js";
 import { dockerSkipReason } from "./docker.js";
 import { buildImages, CURRENT_IMAGE, RELEASED_IMAGE } from "./images.js";
 import { ContainerLoad } from "./load.js";
+import { asRoot, NODES, RestrictedContainers, UID } from "./restricted.js";
 
-/** All tests share one cluster under load, because starting it takes longer than most of them. */
+/** The tests share the image and one cluster under load, because creating these takes longer than most tests. */
 
 const NO_DOCKER = await dockerSkipReason();
 /** The upgrade test needs a second image, from which the cluster starts. */
@@ -23,6 +24,15 @@ const log = (what: string) =>
 
 /** The states as `pg_controldata` prints them. */
 const CLEAN_STATES = ["shut down", "shut down in recovery"];
+
+const SHUT_DOWN = "database system is shut down";
+
+/** Returns the forwarded lines of the PostgreSQL log. @throws if any line of the output is not JSON. */
+function postgresLines(output: string): readonly string[] {
+  const lines = output.trimEnd().split("\n");
+  const events = lines.map((line) => JSON.parse(line) as { readonly mark?: string; readonly msg: string });
+  return events.filter(({ mark }) => mark === "postgres_log").map(({ msg }) => msg);
+}
 
 let cluster: ContainerCluster;
 let load: ContainerLoad;
@@ -96,6 +106,7 @@ scenario("`docker stop` of the leader switches over and shuts PostgreSQL down cl
   expect(await cluster.stop(leader), "exit code (137 if Docker had to kill the container)").toBe(0);
   const [, state] = /^Database cluster state: +(.*?)\s*$/m.exec(await cluster.controlData(leader)) ?? [];
   expect(CLEAN_STATES).toContain(state);
+  expect(postgresLines(await cluster.output(leader)).at(-1)).toContain(SHUT_DOWN);
   const successor = await successorOf(leader);
   expect(await cluster.causeOfTerm(successor)).toContain(shutdownCause(leader));
   await cluster.start(leader);
@@ -119,4 +130,75 @@ scenario("the cluster recovers when all containers restart at once", async () =>
   const ids = cluster.nodes.map(({ id }) => id);
   await Promise.all(ids.map((id) => cluster.stop(id)));
   await Promise.all(ids.map((id) => cluster.start(id)));
+});
+
+describe("with a UID that has no passwd entry and a read-only root file system", () => {
+  const containers = new RestrictedContainers();
+  const PATIENTLY = { timeout: 180_000, interval: 1000 };
+  const sql = (query: string) => containers.exec("n1", "quorate", "psql", "--", "-qAtc", query);
+  const healthy = () => expect.poll(() => containers.exec("n2", "quorate", "status"), PATIENTLY).toBeTruthy();
+
+  beforeAll(async () => {
+    if (NO_DOCKER !== null) return;
+    await containers.create();
+    return () => containers.remove();
+  });
+
+  function restricted(name: string, run: () => Promise<void>): void {
+    test(name, async ({ skip }) => {
+      skip(NO_DOCKER !== null, NO_DOCKER ?? "");
+      onTestFailed(async () => {
+        for (const id of [...NODES, "pooler"]) process.stderr.write(`--- ${id}\n${await containers.output(id)}`);
+      });
+      await run();
+    });
+  }
+
+  restricted("the nodes bootstrap and clone, and commands work through `docker exec`", async () => {
+    await healthy();
+    expect(await containers.exec("n1", "id", "-u")).toBe(UID);
+    await expect(containers.exec("n1", "getent", "passwd", UID)).rejects.toMatchObject({ code: 2 });
+    await expect(containers.exec("n1", "touch", "/tmp/file")).rejects.toMatchObject({ code: 1 });
+    await sql("create table t as select 42 as n");
+    const pooler = "postgresql://postgres:hunter2@127.0.0.1:6432/postgres";
+    await expect.poll(() => containers.exec("pooler", "psql", "-Atc", "table t", pooler), PATIENTLY).toBe("42");
+    await containers.exec("n1", "quorate", "config", "check");
+  });
+
+  restricted("the nodes restart after `fsGroup` has widened all modes, and repeat no line of the log", async () => {
+    const forwarded = async () => (await Promise.all(NODES.map((id) => containers.output(id)))).flatMap(postgresLines);
+    const count = async (word: string) => (await forwarded()).filter((line) => line.endsWith(`  ${word}`)).length;
+    await sql("do $$ begin raise log 'before'; end $$");
+    await expect.poll(() => count("before"), PATIENTLY).toBe(1);
+    for (const id of NODES) await containers.control("kill", id);
+    for (const id of NODES) {
+      await containers.onVolume(id, "chmod -R g+rwX .; find . -type d -exec chmod g+s {} +");
+      await containers.control("start", id);
+    }
+    await healthy();
+    expect(await sql("table t")).toBe("42");
+    await sql("do $$ begin raise log 'after'; end $$");
+    await expect.poll(() => count("after"), PATIENTLY).toBe(1);
+    expect(await count("before")).toBe(1);
+  });
+
+  restricted("data of another major version is refused and left unchanged", async () => {
+    const other = (await containers.exec("n2", "printenv", "QUORATE_IMAGE_POSTGRES")) === "15" ? "18" : "15";
+    await containers.control("kill", "n2");
+    await containers.onVolume("n2", `echo ${other} > pgdata/PG_VERSION`);
+    const checksum = () => containers.onVolume("n2", "tar --sort=name -c pgdata state/credentials.json | sha256sum");
+    const before = await checksum();
+    await containers.control("start", "n2");
+    expect(await containers.control("wait", "n2")).toBe("1");
+    const output = await containers.output("n2");
+    expect(output).toContain("postgres_not_installed");
+    expect(output).toContain(`POSTGRES=${other}`);
+    expect(await checksum()).toBe(before);
+  });
+});
+
+test("the build refuses an unsupported major version", async ({ skip }) => {
+  skip(NO_DOCKER !== null, NO_DOCKER ?? "");
+  const failure = { code: 1, stderr: expect.stringContaining("POSTGRES") };
+  await expect(asRoot([], "sh /usr/local/src/install_postgres.sh 14")).rejects.toMatchObject(failure);
 });

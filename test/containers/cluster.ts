@@ -168,6 +168,12 @@ export class ContainerCluster {
     }
   }
 
+  /** Everything that a node's container has printed. */
+  async output(id: string): Promise<string> {
+    const { stdout, stderr } = await run("docker", ["logs", (await this.#container(id)).id], { maxBuffer: 2 ** 26 });
+    return `${stdout}${stderr}`;
+  }
+
   /** The last log lines of every container, for a failure report. */
   async logs(): Promise<string> {
     const read = async ({ Id, Names, Status }: { Id: string; Names: string[]; Status: string }) => {

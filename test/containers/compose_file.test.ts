@@ -29,3 +29,9 @@ test("the image passes --stop-postgres, so that docker stop switches over under 
   const commands = [...image.matchAll(/^CMD (.*)$/gm)].map(([, json = ""]) => JSON.parse(json));
   expect(commands).toEqual([["run", "--stop-postgres"]]);
 });
+
+test("docker-compose.yml keeps PostgreSQL 15 by default, which existing volumes need", () => {
+  expect(parse(readFileSync("docker-compose.yml", "utf8"))).toMatchObject({
+    services: { certificates: { build: { args: { POSTGRES: `\${POSTGRES:-15}` } } } },
+  });
+});

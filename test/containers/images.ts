@@ -11,6 +11,10 @@ export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 export const CURRENT_IMAGE = "quorate-test:today";
 export const RELEASED_IMAGE = "quorate-test:released";
 
+/** Without access to a registry or to PostgreSQL's Apt repository, these replace the defaults of the Dockerfile. */
+const { QUORATE_TEST_IMAGE_BASE: BASE, QUORATE_TEST_IMAGE_POSTGRES: POSTGRES } = process.env;
+const BUILD_ARGS = { ...(BASE ? { BASE } : {}), ...(POSTGRES ? { POSTGRES } : {}) };
+
 const KEPT = { deleteOnExit: false };
 
 /** Builds the images, and removes the previous images with the same names. */
@@ -20,7 +24,9 @@ export async function buildImages({ released }: { readonly released: boolean }):
   // The released image is based on the current one, so it must be removed first.
   if ((await idOf(RELEASED_IMAGE)) !== undefined) await dockerode.getImage(RELEASED_IMAGE).remove();
   const before = await idOf(CURRENT_IMAGE);
-  await GenericContainer.fromDockerfile(ROOT, "deploy/docker/Dockerfile").build(CURRENT_IMAGE, KEPT);
+  await GenericContainer.fromDockerfile(ROOT, "deploy/docker/Dockerfile")
+    .withBuildArgs(BUILD_ARGS)
+    .build(CURRENT_IMAGE, KEPT);
   if (before !== undefined && before !== (await idOf(CURRENT_IMAGE))) await dockerode.getImage(before).remove();
   // Prune the build stage, which any source change invalidates.
   await dockerode.pruneImages({ filters: { dangling: ["true"], label: ["quorate=build"] } });

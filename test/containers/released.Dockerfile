@@ -1,8 +1,8 @@
-# The image of today with the program of the released version, whose package lacked the libraries that an image needs.
-ARG TODAY
-FROM ${TODAY}
+# The current image with the code of the released version, whose package lacked the libraries that an image needs.
+ARG CURRENT_IMAGE
+FROM ${CURRENT_IMAGE}
 USER root
-# Its command was dist/main.js itself. That of today needs files which it has not.
+# The released entry point was dist/main.js. The current one imports files that the release lacks.
 RUN cd /usr/local/lib/node_modules/quorate && rm -r dist && printf '#!/usr/bin/env node\nimport "../dist/main.js";\n' > bin/quorate.js
 COPY . /usr/local/lib/node_modules/quorate/
 USER postgres
