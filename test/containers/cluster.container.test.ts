@@ -41,17 +41,16 @@ beforeAll(async () => {
   if (NO_DOCKER !== null) return;
   await buildImages({ released });
   log("built the image");
+});
+
+async function startCluster(): Promise<void> {
+  if (NO_DOCKER !== null) return;
   cluster = await ContainerCluster.create();
   await cluster.up(released ? RELEASED_IMAGE : CURRENT_IMAGE);
   const { leader } = await cluster.healthy();
   load = await ContainerLoad.start(cluster, leader, await cluster.password());
   log("the three containers formed a cluster and accept writes");
-});
-
-afterAll(async () => {
-  await load?.stop();
-  await cluster?.remove();
-});
+}
 
 /**
  * Checks that the cluster is healthy and accepts writes, and that each node has every acknowledged row exactly once.
@@ -88,60 +87,70 @@ async function successorOf(old: string): Promise<string> {
   return leader;
 }
 
-scenario(
-  "a rolling upgrade from the released version succeeds",
-  async () => {
+describe("the cluster of docker-compose.yml", () => {
+  beforeAll(startCluster);
+  afterAll(async () => {
+    await load?.stop();
+    await cluster?.remove();
+  });
+
+  scenario(
+    "a rolling upgrade from the released version succeeds",
+    async () => {
+      const { leader } = await cluster.healthy();
+      const followers = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader);
+      for (const id of [...followers, leader]) {
+        await cluster.up(CURRENT_IMAGE, [id]);
+        await expectHealthyAndConsistent();
+      }
+    },
+    released ? null : NO_UPGRADE,
+  );
+
+  scenario("`docker stop` of the leader switches over and shuts PostgreSQL down cleanly", async () => {
     const { leader } = await cluster.healthy();
-    const followers = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader);
-    for (const id of [...followers, leader]) {
-      await cluster.up(CURRENT_IMAGE, [id]);
-      await expectHealthyAndConsistent();
-    }
-  },
-  released ? null : NO_UPGRADE,
-);
+    expect(await cluster.stop(leader), "exit code (137 if Docker had to kill the container)").toBe(0);
+    const [, state] = /^Database cluster state: +(.*?)\s*$/m.exec(await cluster.controlData(leader)) ?? [];
+    expect(CLEAN_STATES).toContain(state);
+    expect(postgresLines(await cluster.output(leader)).at(-1)).toContain(SHUT_DOWN);
+    const successor = await successorOf(leader);
+    expect(await cluster.causeOfTerm(successor)).toContain(shutdownCause(leader));
+    await cluster.start(leader);
+  });
 
-scenario("`docker stop` of the leader switches over and shuts PostgreSQL down cleanly", async () => {
-  const { leader } = await cluster.healthy();
-  expect(await cluster.stop(leader), "exit code (137 if Docker had to kill the container)").toBe(0);
-  const [, state] = /^Database cluster state: +(.*?)\s*$/m.exec(await cluster.controlData(leader)) ?? [];
-  expect(CLEAN_STATES).toContain(state);
-  expect(postgresLines(await cluster.output(leader)).at(-1)).toContain(SHUT_DOWN);
-  const successor = await successorOf(leader);
-  expect(await cluster.causeOfTerm(successor)).toContain(shutdownCause(leader));
-  await cluster.start(leader);
-});
+  scenario("`docker kill` of the leader causes a failover", async () => {
+    const { leader } = await cluster.healthy();
+    await cluster.kill(leader);
+    await successorOf(leader);
+    await cluster.start(leader);
+  });
 
-scenario("`docker kill` of the leader causes a failover", async () => {
-  const { leader } = await cluster.healthy();
-  await cluster.kill(leader);
-  await successorOf(leader);
-  await cluster.start(leader);
-});
+  scenario("the leader is disconnected from the network, and rejoins after a failover", async () => {
+    const { leader } = await cluster.healthy();
+    await cluster.disconnect(leader);
+    await successorOf(leader);
+    await cluster.reconnect(leader);
+  });
 
-scenario("the leader is disconnected from the network, and rejoins after a failover", async () => {
-  const { leader } = await cluster.healthy();
-  await cluster.disconnect(leader);
-  await successorOf(leader);
-  await cluster.reconnect(leader);
-});
-
-scenario("the cluster recovers when all containers restart at once", async () => {
-  const ids = cluster.nodes.map(({ id }) => id);
-  await Promise.all(ids.map((id) => cluster.stop(id)));
-  await Promise.all(ids.map((id) => cluster.start(id)));
+  scenario("the cluster recovers when all containers restart at once", async () => {
+    const ids = cluster.nodes.map(({ id }) => id);
+    await Promise.all(ids.map((id) => cluster.stop(id)));
+    await Promise.all(ids.map((id) => cluster.start(id)));
+  });
 });
 
 describe("with a UID that has no passwd entry and a read-only root file system", () => {
   const containers = new RestrictedContainers();
-  const PATIENTLY = { timeout: 180_000, interval: 1000 };
+  const PATIENTLY = { timeout: 180_000, interval: 2000 };
   const sql = (query: string) => containers.exec("n1", "quorate", "psql", "--", "-qAtc", query);
   const healthy = () => expect.poll(() => containers.exec("n2", "quorate", "status"), PATIENTLY).toBeTruthy();
 
   beforeAll(async () => {
     if (NO_DOCKER !== null) return;
     await containers.create();
-    return () => containers.remove();
+  });
+  afterAll(async () => {
+    if (NO_DOCKER === null) await containers.remove();
   });
 
   function restricted(name: string, run: () => Promise<void>): void {
@@ -166,7 +175,9 @@ describe("with a UID that has no passwd entry and a read-only root file system",
   });
 
   restricted("the nodes restart after `fsGroup` has widened all modes, and repeat no line of the log", async () => {
-    const forwarded = async () => (await Promise.all(NODES.map((id) => containers.output(id)))).flatMap(postgresLines);
+    // Before it starts logging, the sidecar prints a plain-text warning that two nodes cannot fail over.
+    const output = async (id: string) => (await containers.output(id)).replaceAll(/^\/etc\/quorate\/.*\n/gm, "");
+    const forwarded = async () => (await Promise.all(NODES.map(output))).flatMap(postgresLines);
     const count = async (word: string) => (await forwarded()).filter((line) => line.endsWith(`  ${word}`)).length;
     await sql("do $$ begin raise log 'before'; end $$");
     await expect.poll(() => count("before"), PATIENTLY).toBe(1);

@@ -24,7 +24,7 @@ const HEALTHY_MS = 300_000;
 const EVERY_MS = 500;
 /** A busy machine can stall a sidecar for longer than the default timeout, which would cause a spurious failover. */
 const TIMINGS = "timings: { detect: 4s }\n";
-const LOG_LINES = "40";
+const LOG_LINES = "200";
 
 /** The three nodes of docker-compose.yml, each with a published port. */
 export class ContainerCluster {
