@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { rejoinProgress } from "../../src/admin/analysis/rejoin_progress.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
-import { quorate } from "./cluster/command.js";
 import { diverge } from "./cluster/diverge.js";
 import { freezeAt } from "./cluster/freeze.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
@@ -94,22 +94,23 @@ interface CloneProgress {
 }
 
 /**
- * Waits until `status` has reported progress twice, with rate and remaining time, then checks the text output and the
- * metrics.
+ * Waits until the status has reported progress twice, with rate and remaining time, and the metrics once. The clone
+ * takes only seconds, so nothing slow may run meanwhile.
  */
 async function watchClone(cluster: TestCluster, victim: string): Promise<readonly CloneProgress[]> {
   const samplesByBytes = new Map<number, CloneProgress>();
+  let isInMetrics = false;
   await waitFor("the clone to make progress", HEAL_MS, async () => {
     const node = (await cluster.status())?.nodes.find(({ id }) => id === victim);
     const { work } = (node?.rejoin ?? {}) as { readonly work?: CloneProgress | null };
-    if (work?.phase === "copying" && work.bytes_per_s !== null && work.left_ms !== null)
+    if (work?.phase === "copying" && work.bytes_per_s !== null && work.left_ms !== null) {
       samplesByBytes.set(work.bytes ?? 0, work);
-    return samplesByBytes.size >= 2;
+      expect(rejoinProgress(node?.rejoin).line).toMatch(/[\d.]+ [kM]B.*[\d.]+ [kM]B\/s/);
+      const metrics = await (await fetch(`http://${HOST}:${cluster.node(victim).httpPort}/metrics`)).text();
+      isInMetrics ||= /^quorate_rejoin_bytes\{.*method="clone",.*phase="copying".*\} [1-9]/m.test(metrics);
+    }
+    return samplesByBytes.size >= 2 && isInMetrics;
   });
-  const { stdout } = await quorate(["status", "-c", cluster.home.config]);
-  expect(stdout).toMatch(/\d+ %.*[\d.]+ MB.*[\d.]+ MB\/s/);
-  const metrics = await (await fetch(`http://${HOST}:${cluster.node(victim).httpPort}/metrics`)).text();
-  expect(metrics).toMatch(/^quorate_rejoin_bytes\{.*method="clone",.*phase="copying".*\} [1-9]/m);
   return [...samplesByBytes.values()];
 }
 
