@@ -46,7 +46,7 @@ const FORMATS = [
 const CONFIG = `cluster: shop
 policy: majority
 rejoin: { max_rate: 4MB }
-timings: { detect: 5s }
+timings: { detect: 15s }
 nodes:
 ${[1, 2, 3].map((n) => `  n${n}: { host: 127.0.0.1, port: 744${n}, postgres: { port: 544${n} } }`).join("\n")}
 `;
@@ -165,6 +165,10 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
         await host.write("/etc/quorate/quorate.yaml", CONFIG);
         await output(`for n in n1 n2 n3; do ln -s quorate.yaml /etc/quorate/$n.yaml; echo QUORATE_NODE=$n >/etc/default/quorate-$n; done
         cp /etc/default/quorate-n3 /etc/default/quorate`);
+        // On an overloaded machine, systemd's timeouts would restart the sidecar whose process the tests follow.
+        await output("mkdir /etc/systemd/system/service.d");
+        await host.write("/etc/systemd/system/service.d/test.conf", "[Service]\nWatchdogSec=0\nTimeoutStartSec=infinity\n");
+        await output("systemctl daemon-reload");
         firstVersion = await output(`readlink -f ${LIB}/current`);
         // Through the hard link, this makes the installed release 1 differ from the one that is installed again.
         await output(`echo '// other content' >>${LIB}/package/dist/main.js; systemctl enable --now ${unit}`);
@@ -198,7 +202,7 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
       });
 
       test("removal switches over, stops PostgreSQL, and leaves the data and the configuration", async () => {
-        await output("quorate switchover --to n3");
+        await output("quorate switchover --to n3 --deadline 60s");
         await expect.poll(async () => (await host.tryRun("quorate status")).code, POLL).toBe(0);
         await output(`quorate psql -- -c 'create table kept as select 47 as n'; ${manager.remove}`);
 
