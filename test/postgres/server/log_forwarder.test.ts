@@ -15,7 +15,11 @@ async function forwarding(before: string | null) {
   const forwarder = await LogForwarder.start({ logFile, write, isBackedUp, warn });
   onTestFinished(() => forwarder.close());
   return {
-    ...{ logFile, lines, warn, isBackedUp, forwarder },
+    logFile,
+    lines,
+    warn,
+    isBackedUp,
+    forwarder,
     append: (text: string | Buffer) => appendFile(logFile, text),
     rotate: (bytes: number) => forwarder.followRotation(() => rotateIfNeeded(logFile, bytes)),
     expectLines: (expected: readonly string[]) => expect.poll(() => lines).toEqual(expected),
