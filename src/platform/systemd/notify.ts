@@ -17,6 +17,9 @@ export interface NotifyOptions {
  */
 const SEND_DEADLINE_MS = 5000;
 
+/** After a failed probe, the next ones follow sooner by this factor, so that several fit before systemd's timeout. */
+const RETRIES_PER_INTERVAL = 10;
+
 export class ServiceManager {
   private readonly options: NotifyOptions;
   private warned = false;
@@ -92,9 +95,9 @@ export class SystemdWatchdog {
     if (this.timer !== null) clearTimeout(this.timer);
   }
 
-  private schedule(intervalMs: number): void {
+  private schedule(intervalMs: number, delayMs = intervalMs): void {
     if (this.stopped) return;
-    this.timer = setTimeout(() => void this.sendKeepalive(intervalMs), intervalMs);
+    this.timer = setTimeout(() => void this.sendKeepalive(intervalMs), delayMs);
   }
 
   private async sendKeepalive(intervalMs: number): Promise<void> {
@@ -105,6 +108,6 @@ export class SystemdWatchdog {
     if (this.stopped) return;
     if (line === null) this.warn("main loop is unresponsive; not sending the systemd watchdog keepalive");
     else void this.manager.send({ WATCHDOG: "1", STATUS: line });
-    this.schedule(intervalMs);
+    this.schedule(intervalMs, line === null ? intervalMs / RETRIES_PER_INTERVAL : intervalMs);
   }
 }

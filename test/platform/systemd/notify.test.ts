@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { fstatSync, openSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { isJournal } from "../../../src/platform/systemd/journal.js";
 import { ServiceManager, SystemdWatchdog } from "../../../src/platform/systemd/notify.js";
 import { tempDir } from "../../temp_dir.js";
@@ -83,6 +83,19 @@ describe("systemd watchdog", () => {
     responsive = true;
     await socket.until("keepalives to resume", () => keepalives() >= received + 2);
     watchdog.stop();
+  });
+
+  test("sends a keepalive before systemd's timeout although one probe failed", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { manager } = createManager("/some/socket", { WATCHDOG_USEC: "30000000" }, "true");
+    const send = vi.spyOn(manager, "send").mockResolvedValue();
+    const probe = vi.fn<() => Promise<string | null>>().mockResolvedValueOnce(null).mockResolvedValue("leader");
+    const watchdog = new SystemdWatchdog(manager, probe, () => undefined);
+    watchdog.start();
+    await vi.advanceTimersByTimeAsync(20_000);
+    watchdog.stop();
+    expect(send.mock.calls).toEqual([[{ WATCHDOG: "1", STATUS: "leader" }]]);
   });
 
   test("sends nothing after it is stopped", async () => {
