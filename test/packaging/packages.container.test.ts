@@ -167,7 +167,10 @@ describe("packages", firstSkip(NEEDS_LINUX, TOOLS), () => {
         cp /etc/default/quorate-n3 /etc/default/quorate`);
         // On an overloaded machine, systemd's timeouts would restart the sidecar whose process the tests follow.
         await output("mkdir /etc/systemd/system/service.d");
-        await host.write("/etc/systemd/system/service.d/test.conf", "[Service]\nWatchdogSec=0\nTimeoutStartSec=infinity\n");
+        await host.write(
+          "/etc/systemd/system/service.d/test.conf",
+          "[Service]\nWatchdogSec=0\nTimeoutStartSec=infinity\n",
+        );
         await output("systemctl daemon-reload");
         firstVersion = await output(`readlink -f ${LIB}/current`);
         // Through the hard link, this makes the installed release 1 differ from the one that is installed again.
