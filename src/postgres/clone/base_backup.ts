@@ -180,7 +180,7 @@ async function buildStartMessage(
     source,
     applicationName,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
-    layout: { cloneDir, tablespacesDir, replaces, parts },
+    places: { cloneDir, tablespacesDir, replaces, parts },
     major,
     command: backupCommand(options, false),
     commandForLongPaths: backupCommand(options, true),

@@ -4,13 +4,14 @@ import type { BackupRangeText } from "./clone_marker.js";
 
 /**
  * Messages between the sidecar and the child process that writes a clone. They are sent as JSON, which has no bigint.
+ * The field names are a released interface: after an upgrade with npm, a running sidecar forks the new version's child.
  */
 export interface StartBackup {
   readonly source: BackupSource;
   readonly applicationName: string;
   readonly connectTimeoutMs: number;
   /** The locations that the clone is written to. */
-  readonly layout: CloneLayout;
+  readonly places: CloneLayout;
   /** The major version of this node's binaries. */
   readonly major: number;
   /** The BASE_BACKUP command. */

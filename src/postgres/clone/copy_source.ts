@@ -67,7 +67,7 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
   let lastReportMs = 0;
   const backup = new BackupQuery({
     command: start.command,
-    dir: start.layout.cloneDir,
+    dir: start.places.cloneDir,
     onTablespaces: (sourceTablespaces) => prepareLocations(start, sourceTablespaces),
     onBytes: (receivedBytes, totalBytes) => {
       const nowMs = performance.now();
@@ -111,7 +111,7 @@ function prepareLocations(
   start: StartBackup,
   sourceTablespaces: readonly BackupTablespace[],
 ): readonly CloneLocation[] {
-  const { layout, keepFreeBytes, command, commandForLongPaths } = start;
+  const { places: layout, keepFreeBytes, command, commandForLongPaths } = start;
   if (command !== commandForLongPaths && sourceTablespaces.some(({ path }) => Buffer.byteLength(path) > LINK_BYTES_MAX))
     throw Object.assign(new Error("a tablespace path is too long for a symbolic link in a tar archive"), {
       code: LONG_PATHS,
