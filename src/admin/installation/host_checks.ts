@@ -129,8 +129,17 @@ async function findPostgresService(
 
 /** Warns about a PostgreSQL service that was stopped but not disabled, and could take the port at the next boot. */
 export async function checkStoppedPostgres(host: SetupHost, { postgres }: NodeConfig): Promise<string | null> {
-  const unit = "postgresql.service";
-  if ((await unitProperty(host, unit, "UnitFileState")) !== "enabled") return null;
-  if ((await unitProperty(host, unit, "ActiveState")) === "active") return null;
-  return `${unit} is stopped but enabled, and may take port ${postgres.port} at the next boot. Hint: run systemctl disable ${unit}`;
+  const isEnabled = async (unit: string) => (await unitProperty(host, unit, "UnitFileState"))?.startsWith("enabled");
+  const list = ["list-units", "--all", "--type=service", "--state=inactive,failed", "--plain", "--no-legend"];
+  const stopped = (await host.run("systemctl", [...list, "postgresql*"])).stdout.match(/^postgresql\S*/gm) ?? [];
+  for (const unit of stopped) {
+    // Debian's instances are started by postgresql.service, and cannot be disabled individually.
+    const isInstance = unit.includes("@");
+    if (!(await isEnabled(unit)) || (isInstance && !(await isEnabled("postgresql.service")))) continue;
+    return (
+      `${unit} is stopped but enabled, and may take port ${postgres.port} at the next boot. Hint: run systemctl ` +
+      `${isInstance ? "mask" : "disable"} ${unit}`
+    );
+  }
+  return null;
 }

@@ -21,7 +21,7 @@ import {
   requirePostgres,
 } from "./host_checks.js";
 import { CONFIG_FILE, NODE_TLS_DIR, nodeOfEnvironmentFile, TLS_FILES, tlsPathsIn } from "./layout.js";
-import { NewFiles, readIfExists, replaceFile, writeFailed } from "./new_files.js";
+import { NewFiles, readIfExists, replaceFile, requireTrustedPath, writeFailed } from "./new_files.js";
 
 export interface SetupRequest {
   readonly bundle: string;
@@ -46,6 +46,8 @@ export async function setUpHost(context: AdminContext, host: SetupHost, request:
   const bundle = await readBundle(context, request.bundle, host.configDir);
   const { config, node } = bundle;
   const missing = await findMissingFiles(host, bundle);
+  for (const path of [config.file, host.environmentFile, ...missing.map((file) => file.path)])
+    requireTrustedPath(context, path);
   const isRunning = (await unitProperty(host, UNIT, "ActiveState")) === "active";
   const warnings = [await checkAddress(config, node, context.hosts), await checkStoppedPostgres(host, node)];
   const postgres = node.witness ? null : await requirePostgres(host, node);

@@ -107,6 +107,26 @@ describe("quorate setup", () => {
     await expectRefusal(4, "already_configured");
   });
 
+  test("does not write into a directory that another user can modify", async ({ skip }) => {
+    skip(process.geteuid?.() !== 0, "needs root");
+    const { host, expectRefusal } = await start();
+    await mkdir(host.configDir);
+    await chown(host.configDir, 54_321, 54_321);
+    await expectRefusal(4, "untrusted_path");
+  });
+
+  test.each([
+    [DEBIAN_UNIT, "enabled-runtime", 1],
+    [DEBIAN_UNIT, "masked", 0],
+    ["postgresql-17.service", "enabled", 1],
+    ["postgresql-17.service", "disabled", 0],
+  ])("warns if the stopped %s starts at boot: %s", async (unit, state, warnings) => {
+    const { setup, replies } = await start();
+    replies.set("--state=inactive", () => `${unit} loaded inactive dead`);
+    replies.set(`UnitFileState --value ${unit}`, () => state).set("UnitFileState", () => "enabled");
+    expect(JSON.parse((await setup(["--no-start"])).stdout).warnings).toHaveLength(warnings);
+  });
+
   test("needs root, the unit and PostgreSQL", async () => {
     const { expectRefusal, replies } = await start();
     await expectRefusal(4, "not_root", [], { isRoot: false });
