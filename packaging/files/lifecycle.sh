@@ -82,6 +82,26 @@ packaged_units() {
   done
 }
 
+has_postgres_process() {
+  for file in $(grep -lsF "/$1" /proc/[0-9]*/cgroup); do
+    if grep -qsxE 'postgres|postmaster' "${file%cgroup}comm"; then return 0; fi
+  done
+  return 1
+}
+
+# A stopped unit may still contain PostgreSQL, until the fencing watchdog stops it.
+wait_for_postgres_to_stop() {
+  seconds=60
+  while has_postgres_process "$1"; do
+    if [ "$seconds" -eq 0 ]; then
+      echo "could not remove quorate: the PostgreSQL server of $1 is still running. Hint: see systemctl status $1." >&2
+      return 1
+    fi
+    seconds=$((seconds - 1))
+    sleep 1
+  done
+}
+
 # A service must not outlive its unit file, whatever policy-rc.d allows: systemd would lose KillMode=process, and later
 # send SIGTERM to every backend, which makes commits without a quorum visible. A failure here cancels the removal.
 before_removal() {
@@ -95,6 +115,7 @@ before_removal() {
         systemctl kill --kill-who=main --signal=HUP "$unit"
       fi
       systemctl stop "$unit"
+      wait_for_postgres_to_stop "$unit"
     done
     # The pooler agent stops last, because it pauses clients during the switchover.
     if [ -n "$pooler" ]; then systemctl stop "$pooler"; fi
