@@ -92,7 +92,10 @@ function installationHint(major: number | null): string {
       "install PostgreSQL, or set postgres.bin_dir. In a checkout, npm ci also installs PostgreSQL unless optional " +
       "packages are omitted."
     );
-  return `this image contains PostgreSQL ${imageMajor}. Rebuild it with --build-arg POSTGRES=${major}.`;
+  return (
+    `this image contains PostgreSQL ${imageMajor}. Rebuild it with --build-arg POSTGRES=${major}, on the Debian ` +
+    "release (BASE) that created the data."
+  );
 }
 
 async function candidates(source: BinariesSource, options: FindBinariesOptions, problems: string[]): Promise<string[]> {
