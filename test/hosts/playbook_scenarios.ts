@@ -81,8 +81,8 @@ export const restarted: Scenario = {
   async run(cluster) {
     cluster.configure({ max_connections: 150, archive_command: "/bin/true" });
     await cluster.expectNoClientErrors(() => cluster.controller.playbook());
-    const query = "select current_setting('max_connections'), current_setting('archive_command')";
-    for (const id of cluster.nodes.keys()) assert.match(await cluster.sql(id, query), /^150,.*\/bin\/true/);
+    const query = "select current_setting('max_connections'), current_setting('archive_mode')";
+    for (const id of cluster.nodes.keys()) assert.equal(await cluster.sql(id, query), "150,on");
   },
 };
 

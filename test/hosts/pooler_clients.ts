@@ -30,6 +30,8 @@ export async function withoutClientErrors<T>(host: string, operation: () => Prom
   };
   try {
     await Promise.all(clients.map(({ client, query }) => client.connect().then(() => client.query(query))));
+    const reader = await clients.at(-1)?.client.query("select pg_is_in_recovery() as standby");
+    assert.deepEqual(reader?.rows, [{ standby: true }]);
     const loops = clients.map((each) => loop(each).catch(each.record));
     const result = await operation().finally(() => {
       isOver = true;

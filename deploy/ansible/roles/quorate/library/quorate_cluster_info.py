@@ -82,6 +82,8 @@ def notes_of(status):
         name = each.get("id") or each["name"]
         if each.get("why_not"):
             notes.append("%s: %s" % (name, each["why_not"]))
+        if each.get("pending_restart"):
+            notes.append("%s: a restart is pending. Hint: run the playbook again" % name)
         for problem in each.get("troubles") or each.get("problems") or []:
             notes.append("%s: %s. Hint: %s" % (name, problem["text"], problem["next"]))
     return notes

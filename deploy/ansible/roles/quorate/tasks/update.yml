@@ -54,6 +54,8 @@
     wait_for: "{{ 'healthy' if quorate_gate.healthy else 'streaming' }}"
     timeout: "{{ quorate_health_timeout }}"
     clone_timeout: "{{ quorate_clone_timeout }}"
+  register: quorate_back
+  failed_when: quorate_back is failed or quorate_name in quorate_back.pending_restart
 
 - name: Verify that the node runs the installed files
   quorate_host_info: "{{ quorate_host_query | combine({'require_current': true}) }}" # noqa: args[module]
