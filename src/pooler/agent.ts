@@ -51,6 +51,8 @@ const PROBE_INTERVAL_MS = 250;
 const PROBE_TIMEOUT_MS = 1_000;
 /** Transactions that end within this time are not reported. */
 const REPORT_TRANSACTIONS_AFTER_MS = 300;
+/** How long a starting agent waits for the first report of each node before it routes reads without that node. */
+const FIRST_REPORTS_MS = 2_000;
 
 export class Agent {
   private routing: RoutingState;
@@ -65,6 +67,9 @@ export class Agent {
   /** The last response to a pause request. `held` is null if the clients cannot be paused. */
   private lastResponse: { readonly askedMs: number; readonly held: boolean | null } | null = null;
   private probing = false;
+  private readonly startedMs = performance.now();
+  /** The nodes whose first connection has neither delivered a route nor failed. */
+  private readonly unreported: Set<string>;
 
   constructor(private readonly options: AgentOptions) {
     const { from, file } = options;
@@ -89,6 +94,7 @@ export class Agent {
     });
     this.pooler = { id: randomUUID(), name: options.name };
     this.setClusters(options.config, options.targetCluster?.config);
+    this.unreported = new Set(options.reads.length > 0 ? this.routes.keys() : []);
     this.timer = setInterval(() => this.poll(), PROBE_INTERVAL_MS);
   }
 
@@ -156,7 +162,12 @@ export class Agent {
       );
     const { standalone } = this.routing;
     const moved = standalone?.isCutOver === true ? { migratedFrom: standalone } : {};
-    const targets: Targets | null = leader === null ? null : { leader, readers: readersOf(this.routing), ...moved };
+    // Each incomplete list of readers would be another RELOAD. One that closes a connection during its login makes
+    // PgBouncer reject the next client.
+    if (event.kind !== "time") this.unreported.delete(event.node);
+    if (pausedSinceMs !== null || performance.now() - this.startedMs > FIRST_REPORTS_MS) this.unreported.clear();
+    const targets: Targets | null =
+      leader === null || this.unreported.size > 0 ? null : { leader, readers: readersOf(this.routing), ...moved };
     this.bouncer.setDesiredState({ hold: pausedSinceMs !== null, targets });
     this.respond();
     this.followerDrain.update(this.routing.nodes);

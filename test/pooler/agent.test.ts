@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { Agent } from "../../src/pooler/agent.js";
 import type { ReadName } from "../../src/pooler/hosts_file.js";
@@ -51,6 +51,24 @@ test("routes to a leader that was added to the configuration at run time", async
   await expect.poll(() => agent.statusText).toContain("n2");
   const text = () => readFile(join(pgbouncer.address.directory, "quorate.ini"), "utf8");
   await expect.poll(text).toContain("port=5002");
+});
+
+test("loads the first route only once all followers have reported", async () => {
+  const sidecars = [await fakeSidecar(), await fakeSidecar(), await fakeSidecar()] as const;
+  const nodes = sidecars.map(({ port }, index) => ({ id: `n${index + 1}`, port }));
+  // The wait for the reports must not expire on a busy machine.
+  const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  onTestFinished(() => clock.mockRestore());
+  const { agent, pgbouncer } = await startTestAgent(nodes, 60_000, [{ name: "shop_ro", database: "shop" }]);
+  sidecars[0].desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
+  sidecars[1].desk.publish({ state: "reads", term: 2n, askedMs: null, port: 5002 });
+  await expect.poll(() => agent.statusText).toContain("n1");
+  await expect.poll(() => pgbouncer.queries).toContain("RESUME");
+  sidecars[2].desk.publish({ state: "reads", term: 2n, askedMs: null, port: 5002 });
+  const text = () => readFile(join(pgbouncer.address.directory, "quorate.ini"), "utf8").catch(String);
+  await expect.poll(text).toContain(`host=${HOST},${HOST} `);
+  await agent.close();
+  expect(pgbouncer.queries.filter((query) => query === "RELOAD")).toHaveLength(1);
 });
 
 test("resends the pause response after the connection to the leader is lost", async () => {
