@@ -9,12 +9,13 @@ import { buildStartOptions } from "../start_options.js";
 
 /**
  * Validates a node's configuration on this host: first that a sidecar started as root can read the TLS files, then that
- * PostgreSQL accepts the settings. Permanently drops root privileges, if any.
+ * PostgreSQL accepts the settings. On a data node, permanently drops root privileges, if any.
  * @throws if no PostgreSQL binaries are available.
  */
 export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]> {
   const unreadable = await checkTlsFileAccess(node);
-  if (unreadable.length > 0) return unreadable;
+  // A witness host may have no PostgreSQL.
+  if (unreadable.length > 0 || node.witness) return unreadable;
   const { user, binaries } = await resolveUserAndBinaries(node);
   const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
   const refused = await validateConfiguration(
@@ -32,10 +33,11 @@ async function checkTlsFileAccess(node: NodeConfig): Promise<readonly Refusal[]>
 }
 
 /**
- * Returns why the next sidecar would restart the running PostgreSQL server, or null if it would not. Permanently drops
- * root privileges, if any.
+ * Returns why the next sidecar would restart the running PostgreSQL server, or null if it would not. On a data node,
+ * permanently drops root privileges, if any.
  */
 export async function postgresRestartReason(node: NodeConfig): Promise<string | null> {
+  if (node.witness) return null;
   const { user, binaries } = await resolveUserAndBinaries(node);
   const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
   const postmaster = await findAdoptablePostmaster(
