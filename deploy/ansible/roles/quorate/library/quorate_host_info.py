@@ -18,17 +18,22 @@ description:
   - Changes nothing. Fails if the host has data or a configuration that the role must not replace.
   - A package is I(outdated) if it must be installed. A process is I(stale) if it does not use the installed files.
 options:
-  cluster: {description: Name of the cluster., required: true}
-  node: {description: Name of this host's node. Empty if it has none., required: true}
-  witness: {description: Whether the node is a witness., type: bool, required: true}
-  data_dir: {description: The node's data_dir., required: true}
-  pooler_dir: {description: Configuration directory of the pooler agent. Empty if the host has none., required: true}
-  staged_package: {description: Path of the .deb or .rpm on this host., required: true}
-  postgresql_version: {description: Major version or minor release., required: true}
-  postgresql_bin_dir: {description: The node's postgres.bin_dir., required: true}
-  postgresql_data_dir: {description: The node's postgres.data_dir. Empty for the default., required: true}
-  postgresql_port: {description: The node's postgres.port., type: int, required: true}
-  postgresql_packages: {description: Packages of a data node., type: list, elements: str, required: true}
+  inventory:
+    description: What the inventory describes for this host.
+    type: dict
+    required: true
+    suboptions:
+      cluster: {description: Name of the cluster., required: true}
+      node: {description: Name of this host's node. Empty if it has none., required: true}
+      witness: {description: Whether the node is a witness., type: bool, required: true}
+      data_dir: {description: The node's data_dir., required: true}
+      pooler_dir: {description: Configuration directory of the pooler agent. Empty if the host has none., required: true}
+      staged_package: {description: Path of the .deb or .rpm on this host., required: true}
+      postgresql_version: {description: Major version or minor release., required: true}
+      postgresql_bin_dir: {description: The node's postgres.bin_dir., required: true}
+      postgresql_data_dir: {description: The node's postgres.data_dir. Empty for the default., required: true}
+      postgresql_port: {description: The node's postgres.port., type: int, required: true}
+      postgresql_packages: {description: Packages of a data node., type: list, elements: str, required: true}
   require_current: {description: Fail if the sidecar or PostgreSQL is stale., type: bool, default: false}
 """
 
@@ -67,7 +72,7 @@ def is_listening(port):
 class Host:
     def __init__(self, module):
         self.module = module
-        self.params = module.params
+        self.params = module.params["inventory"]
         self.name = self.params["node"]
         self.is_deb = self.params["staged_package"].endswith(".deb")
         self.is_witness = self.params["witness"]
@@ -264,8 +269,13 @@ def main():
     spec["witness"] = {"type": "bool", "required": True}
     spec["postgresql_port"] = {"type": "int", "required": True}
     spec["postgresql_packages"] = {"type": "list", "elements": "str", "required": True}
-    spec["require_current"] = {"type": "bool", "default": False}
-    module = AnsibleModule(argument_spec=spec, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={
+            "inventory": {"type": "dict", "required": True, "options": spec},
+            "require_current": {"type": "bool", "default": False},
+        },
+        supports_check_mode=True,
+    )
     host = Host(module)
     if not module.get_bin_path("apt-get" if host.is_deb else "dnf"):
         host.refuse("wrong_package_format", "this host cannot install quorate_package. Hint: use a .deb with apt, an .rpm with dnf.")

@@ -31,7 +31,7 @@ argument_specs:
       quorate_config:
         description:
           - Top-level keys of quorate.yaml; see docs/reference/configuration.md. C(policy) defaults to C(majority).
-          - The role sets C(cluster), C(nodes), C(tls) and C(founded).
+          - The role sets C(cluster), C(nodes), C(tls) and C(founded). C(--diff) and C(-v) print values of the file.
         type: dict
         default: {}
       quorate_node_config:

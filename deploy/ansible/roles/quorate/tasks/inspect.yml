@@ -20,7 +20,8 @@
       error code: invalid_inventory
 
 - name: Inspect the host
-  quorate_host_info: "{{ quorate_host_query }}" # noqa: args[module]
+  quorate_host_info:
+    inventory: "{{ quorate_host_query }}"
   register: quorate_host
 
 - name: Collect the nodes of the inventory

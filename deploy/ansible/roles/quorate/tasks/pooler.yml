@@ -17,7 +17,8 @@
       when: quorate_host.pooler.has_pgbouncer or not ansible_check_mode
 
     - name: Inspect the pooler
-      quorate_host_info: "{{ quorate_host_query }}" # noqa: args[module]
+      quorate_host_info:
+        inventory: "{{ quorate_host_query }}"
       register: quorate_pooler_host
 
     # The agent's start time shows whether PgBouncer was reloaded after the last change of its files. PgBouncer keeps

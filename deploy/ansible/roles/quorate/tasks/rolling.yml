@@ -1,6 +1,7 @@
 ---
 - name: Inspect the started node
-  quorate_host_info: "{{ quorate_host_query }}" # noqa: args[module]
+  quorate_host_info:
+    inventory: "{{ quorate_host_query }}"
   register: quorate_started_host
   when: quorate_started | default(false) and not ansible_check_mode
 

@@ -12,7 +12,8 @@
   ansible.builtin.import_tasks: configure.yml
 
 - name: Inspect the updated node
-  quorate_host_info: "{{ quorate_host_query }}" # noqa: args[module]
+  quorate_host_info:
+    inventory: "{{ quorate_host_query }}"
   register: quorate_updated
 
 # A sidecar restart would also start the new binaries, but this command first switches over and drains the poolers.
@@ -58,4 +59,6 @@
   failed_when: quorate_back is failed or quorate_name in quorate_back.pending_restart
 
 - name: Verify that the node runs the installed files
-  quorate_host_info: "{{ quorate_host_query | combine({'require_current': true}) }}" # noqa: args[module]
+  quorate_host_info:
+    inventory: "{{ quorate_host_query }}"
+    require_current: true
