@@ -30,6 +30,9 @@ export async function installWithRole(cluster: HostCluster): Promise<void> {
   await controller.host.run(`test ! -e ${ANSIBLE_DIR}/quorate-tls`);
   await expectNoProgram(cluster.hosts, "node nodejs npm psql pg_ctlcluster pgbouncer quorate");
   await controller.expectRefusal("bootstrap_needs_all_nodes", "--limit n1,n2");
+  // The controller's record is all that remains after every host has been reinstalled.
+  await controller.host.run("mkdir ~/lost-tls && touch ~/lost-tls/founded");
+  await controller.expectRefusal("no_node_has_data", "-e 'quorate_tls_dir=~/lost-tls'");
 
   await controller.playbook();
   await expectNoProgram(cluster.hosts, "node nodejs npm");
@@ -88,7 +91,7 @@ async function installNpmRelease(host: Host, prefix: string): Promise<void> {
     npm install -g --offline /root/quorate.tgz && test -L ${prefix}/bin/quorate`);
 }
 
-/** Runs the commands of docs/install.md and docs/clients.md in the old release. Its `founded: true` is left out. */
+/** Runs the installation commands of the old release's manual. Its `founded: true` is left out. */
 export async function installWithNpm(cluster: HostCluster): Promise<void> {
   const image = await buildImage("postgres");
   for (const id of IDS) await cluster.addNode(id, image);

@@ -133,9 +133,11 @@ export const hostReplaced: Scenario = {
     const unreachable = await controller.tryPlaybook("--timeout 3");
     assert.deepEqual([unreachable.code === 0, unreachable.changed], [false, []]);
     const host = await cluster.addNode(id);
-    await controller.playbook(`--limit ${id}`);
+    const { code, out } = await controller.tryPlaybook(`--limit ${id}`);
+    assert.equal(code, 0, out.slice(-4000));
     await host.run("grep -qx 'founded: true' /etc/quorate/quorate.yaml");
-    assert.doesNotMatch(await host.run("ls /etc/quorate"), /~/, "the first file had to be replaced");
+    assert.equal(out.match(/^\+founded: true$/gm)?.length, 1);
+    assert.equal(out.match(/^TASK .*write quorate\.yaml/gm)?.length, 1, "the first file had to be replaced");
   },
 };
 
@@ -167,6 +169,7 @@ export const takenOver: Scenario = {
     const ca = await controller.host.run(`cat ${TLS_DIR}/ca.crt`);
     await controller.usePackage(await cluster.packages.first());
     controller.vars.quorate_postgresql_version = "15";
+    await controller.expectRefusal("config_keys_missing", `-e '{"quorate_config": {}}'`);
     assert.equal((await controller.playbook("--check")).length, cluster.hosts.length);
     await cluster.expectNoClientErrors(() => controller.playbook());
     assert.deepEqual([(await pids(cluster)).postmasters, (await cluster.leader()).term], [before.postmasters, term]);

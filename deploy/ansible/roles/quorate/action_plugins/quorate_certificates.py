@@ -71,6 +71,13 @@ def private_pem(key):
     return key.private_bytes(PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
 
 
+def is_encrypted_file(path):
+    if not os.path.exists(path):
+        return False
+    with open(path, "rb") as file:
+        return file.read().startswith(b"$ANSIBLE_VAULT")
+
+
 def write(path, content):
     os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
     with open(os.open(path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
@@ -87,8 +94,9 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         _, self.args = self.validate_argument_spec(ARGUMENTS)
         self.dir = os.path.abspath(self.args["dir"])
+        self.warnings = []
         written = self.record_bootstrap() if self.args["founded"] else self.maintain()
-        return {"changed": bool(written), "written": written, "dir": self.dir}
+        return {"changed": bool(written), "written": written, "dir": self.dir, "warnings": self.warnings}
 
     def path(self, *names):
         return os.path.join(self.dir, *names)
@@ -193,6 +201,8 @@ class ActionModule(ActionBase):
             if isinstance(extension.value, x509.SubjectKeyIdentifier):
                 identifier = x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(extension.value)
                 cert = cert.add_extension(identifier, critical=False)
+        if is_encrypted_file(self.path(name, "tls.key")):
+            self.warnings.append("the renewed %s is not encrypted. Hint: run ansible-vault encrypt." % self.path(name, "tls.key"))
         write(self.path(name, "ca.crt"), self.read("ca.crt"))
         write(self.path(name, "tls.key"), private_pem(key))
         write(self.path(name, "tls.crt"), cert.sign(ca_key, hashes.SHA256()).public_bytes(PEM))

@@ -113,7 +113,7 @@ def main():
         if now - progressed > params["timeout"]:
             module.fail_json(
                 msg="timed out waiting for the cluster: %s. Hint: run quorate status, fix the cause, and run the "
-                "playbook again. error code: cluster_not_ready" % "; ".join(lacks),
+                "playbook again. The role rewrites the configuration of a node whose sidecar you stop. error code: cluster_not_ready" % "; ".join(lacks),
                 notes=notes_of(status) + ([error] if error else []),
             )
         time.sleep(1)

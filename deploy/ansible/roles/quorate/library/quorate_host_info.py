@@ -34,11 +34,14 @@ options:
       postgresql_data_dir: {description: The node's postgres.data_dir. Empty for the default., required: true}
       postgresql_port: {description: The node's postgres.port., type: int, required: true}
       postgresql_packages: {description: Packages of a data node., type: list, elements: str, required: true}
-  require_current: {description: Fail if the sidecar or PostgreSQL is stale., type: bool, default: false}
+  require_current: {description: Fail if a package is outdated or a process is stale., type: bool, default: false}
 """
 
 CONFIG = "/etc/quorate/quorate.yaml"
 CURRENT_VERSION = "/usr/lib/quorate/current"
+UNTRUSTED_SIZE_MAX = 1 << 20
+FIRST_NUMBER = r"\A\d{1,10}\b"
+CERTIFICATE = r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----"
 NPM_PREFIXES = ("/usr", "/usr/local")
 SIDECAR, AGENT, PGBOUNCER = "quorate.service", "quorate-pooler.service", "pgbouncer.service"
 
@@ -50,6 +53,14 @@ def read(path):
             return file.read()
     except (FileNotFoundError, NotADirectoryError, ProcessLookupError):
         return ""
+
+
+def extract(path, pattern):
+    """For a file that another user can replace with a link or a FIFO. Returns only the text that matches."""
+    if not os.path.isfile(path):
+        return ""
+    with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK), encoding="utf-8", errors="replace") as file:
+        return "\n".join(re.findall(pattern, file.read(UNTRUSTED_SIZE_MAX)))
 
 
 def started_before(pid, paths):
@@ -128,7 +139,7 @@ class Host:
             return {"outdated": False, "stale": False}
         versions = [self.installed_version(package) for package in self.params["postgresql_packages"]]
         wanted = re.escape(self.params["postgresql_version"]) + r"\b"
-        pid = read(self.pgdata + "/postmaster.pid").partition("\n")[0]
+        pid = extract(self.pgdata + "/postmaster.pid", FIRST_NUMBER)
         return {
             "outdated": None in versions or not all(re.match(wanted, version) for version in versions[:2]),
             "stale": pid.isdigit() and started_before(int(pid), [self.bin_dir + "/postgres"]),
@@ -226,7 +237,7 @@ class Host:
                         "%s has %s: %s, but the inventory results in %s. The role does not change this key. Hint: correct "
                         "the inventory, or change the node by hand first." % (CONFIG, key, installed[key], value),
                     )
-        major = read(self.pgdata + "/PG_VERSION").strip()
+        major = extract(self.pgdata + "/PG_VERSION", FIRST_NUMBER)
         if major and major != self.params["postgresql_version"].partition(".")[0]:
             self.refuse(
                 "major_version_differs",
@@ -242,17 +253,29 @@ class Host:
         if not self.has_state() and not self.is_running(SIDECAR):
             self.check_port()
 
+    def check_pgbouncer(self):
+        """The role would change the pool mode and the user list of a PgBouncer that serves other clients."""
+        lines = extract("/etc/pgbouncer/pgbouncer.ini", r"(?m)^[ \t]*[^;#\s].*")
+        databases = re.search(r"(?ms)^\s*\[databases\][^\n]*\n(.*?)(?=^\s*\[|\Z)", lines)
+        if databases and databases.group(1).strip() and "/etc/pgbouncer/quorate.ini" not in lines:
+            self.refuse(
+                "pgbouncer_in_use",
+                "pgbouncer.ini already has database entries. Hint: set up the agent by hand first "
+                "(docs/connecting/pgbouncer.md#existing-database-entries).",
+            )
+
     def describe(self):
         config = read(CONFIG)
         directories = {"/etc/quorate", self.params["pooler_dir"] or "/etc/quorate"}
         tls_dir = "/etc/quorate/tls"
         return {
             "founded": re.search(r"^founded:\s*[\"']?(true|yes|on)\b", config, re.M | re.I) is not None,
+            "has_config": os.path.exists(CONFIG),
             "managed": config.startswith("# Managed by Ansible"),
             "config_sha1": hashlib.sha1(config.encode()).hexdigest(),
             "has_data": bool(self.name) and os.path.exists(self.pgdata + "/PG_VERSION"),
             "has_postgres_user": any(user.pw_name == "postgres" for user in pwd.getpwall()),
-            "cas": [text for text in (read(each + "/tls/ca.crt") for each in sorted(directories)) if text],
+            "cas": [text for text in (extract(each + "/tls/ca.crt", CERTIFICATE) for each in sorted(directories)) if text],
             "tls_owner": pwd.getpwuid(os.stat(tls_dir).st_uid if os.path.isdir(tls_dir) else 0).pw_name,
             "package_outdated": self.is_package_outdated(),
             "sidecar": self.service(SIDECAR, [CONFIG]),
@@ -281,7 +304,15 @@ def main():
         host.refuse("wrong_package_format", "this host cannot install quorate_package. Hint: use a .deb with apt, an .rpm with dnf.")
     if host.name:
         host.check_node()
+    if host.params["pooler_dir"]:
+        host.check_pgbouncer()
     result = host.describe()
+    if module.params["require_current"] and (result["package_outdated"] or result["postgresql"]["outdated"]):
+        host.refuse(
+            "not_installed",
+            "the package manager did not install the requested version of Quorate or PostgreSQL. Hint: the role does "
+            "not downgrade packages.",
+        )
     if module.params["require_current"] and (result["sidecar"]["stale"] or result["postgresql"]["stale"]):
         host.refuse(
             "still_stale",

@@ -9,7 +9,7 @@ argument_specs:
         type: str
         required: true
       quorate_package:
-        description: Quorate's .deb or .rpm, as a path on the controller or a URL. A newer package starts a rolling upgrade.
+        description: Quorate's .deb or .rpm, as a path on the controller or a URL. A higher version starts a rolling upgrade.
         type: str
         required: true
       quorate_package_checksum:
@@ -40,6 +40,14 @@ argument_specs:
           - C(host) defaults to C(ansible_host), or else to the inventory name.
         type: dict
         default: {}
+      quorate_config_diff:
+        description: Whether C(--diff) prints quorate.yaml. Disable it if the file, which pooler hosts also get, has secrets.
+        type: bool
+        default: true
+      quorate_discard_config_keys:
+        description: Replace a hand-written quorate.yaml even if it has keys that the inventory lacks.
+        type: bool
+        default: false
       quorate_node_name:
         description: Name of this host's node. Set it in the inventory. Defaults to the inventory name.
         type: str
@@ -55,6 +63,7 @@ argument_specs:
         description:
           - Directory on the controller with the CA and all certificates, as C(quorate tls init) writes it.
           - Defaults to C(quorate-tls) next to the inventory. Its keys may be encrypted with Ansible Vault.
+          - A renewal writes new keys unencrypted, and warns.
         type: path
       quorate_tls_days:
         description: Validity of new certificates, in days.

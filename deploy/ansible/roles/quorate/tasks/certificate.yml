@@ -10,8 +10,9 @@
       ansible.builtin.file:
         path: "{{ quorate_dir }}/tls"
         state: directory
-        owner: "{{ quorate_owner }}"
-        mode: "0700"
+        # Root writes into the directory, so PgBouncer's user must not own it.
+        owner: "{{ 'root' if quorate_source == 'pooler' else quorate_owner }}"
+        mode: "{{ '0755' if quorate_source == 'pooler' else '0700' }}"
 
     - name: Copy the certificate and its key
       ansible.builtin.copy:

@@ -28,3 +28,4 @@
     mode: "0640"
     backup: "{{ not quorate_host.managed }}"
     validate: /usr/bin/quorate config check %s --node {{ quorate_name }}
+  diff: "{{ ansible_diff_mode and quorate_config_diff }}"

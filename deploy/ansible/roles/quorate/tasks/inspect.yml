@@ -51,7 +51,7 @@
   ansible.builtin.set_fact:
     quorate_founded: >-
       {{ quorate_before.members | length > 0 or quorate_hosts | map(attribute='founded') is any
-         or (quorate_tls_dir ~ '/founded') is exists }}
+         or ((quorate_tls_dir | expandvars | expanduser) ~ '/founded') is exists }}
   run_once: true # noqa: run-once[task]
 
 - name: Check that the inventory matches the cluster
@@ -79,3 +79,23 @@
         cluster {{ quorate_cluster }} was bootstrapped before, but no node has data. Hint: mount the disks, or restore a
         backup. To bootstrap an empty cluster instead, stop the sidecars, and delete {{ quorate_tls_dir }}/founded on the
         controller, and /etc/quorate/quorate.yaml and the data_dir on each host.
+
+- name: Check that no key of a hand-written configuration is lost
+  when: quorate_is_node and quorate_host.has_config and not quorate_host.managed and not quorate_discard_config_keys
+  block:
+    - name: Read the hand-written configuration
+      ansible.builtin.slurp:
+        src: /etc/quorate/quorate.yaml
+      register: quorate_handwritten
+      no_log: true
+
+    - name: Refuse to discard keys
+      ansible.builtin.fail:
+        msg: >-
+          /etc/quorate/quorate.yaml has keys that the inventory lacks: {{ quorate_lost_keys | join(', ') }}. Hint: add
+          them to quorate_config or quorate_node_config, or set quorate_discard_config_keys. error code: config_keys_missing
+      when: quorate_lost_keys | length > 0
+      vars:
+        quorate_lost_keys: >-
+          {{ quorate_handwritten.content | b64decode | from_yaml | quorate_missing_keys(quorate_config_text | from_yaml)
+             | reject('eq', 'founded') | list }}

@@ -8,9 +8,12 @@
     - name: Prepare the certificates and the package
       ansible.builtin.import_tasks: prepare.yml
 
-    - name: Set up the nodes that are not running
+    # Sidecars that could not bootstrap are restarted, because the inventory may have been corrected.
+    - name: Set up the nodes that are not in service
       ansible.builtin.include_tasks: start.yml
-      when: quorate_is_node and not quorate_host.sidecar.running
+      when:
+        - quorate_is_node
+        - not quorate_host.sidecar.running or not (quorate_founded or quorate_hosts | map(attribute='has_data') is any)
 
     - name: Complete the bootstrap and add new members
       ansible.builtin.import_tasks: members.yml

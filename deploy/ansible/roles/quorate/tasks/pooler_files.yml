@@ -18,6 +18,7 @@
     group: "{{ quorate_user }}"
     mode: "0640"
     backup: "{{ not quorate_host.managed }}"
+  diff: "{{ ansible_diff_mode and quorate_config_diff }}"
 
 - name: Set the agent's options
   ansible.builtin.lineinfile:
@@ -69,6 +70,7 @@
     dest: /etc/pgbouncer/userlist.txt
     owner: "{{ quorate_user }}"
     mode: "0600"
+    backup: "{{ not quorate_host.managed }}"
   no_log: true
   diff: false
   when: quorate_pgbouncer_users | length > 0

@@ -1,5 +1,5 @@
 ---
-# A node that is not running serves no client, so all such nodes are set up at once.
+# These nodes serve no client, so they are all set up at once.
 - name: Install and configure the node
   ansible.builtin.import_tasks: configure.yml
 
@@ -16,7 +16,7 @@
 - name: Start the sidecar
   ansible.builtin.systemd:
     name: quorate
-    state: started
+    state: "{{ 'restarted' if quorate_host.sidecar.running else 'started' }}"
     enabled: true
   when: not ansible_check_mode
 

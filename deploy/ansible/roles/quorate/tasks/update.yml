@@ -32,11 +32,13 @@
       failed_when: >-
         quorate_reloaded.rc != 0 and (quorate_reloaded.rc != 4 or (quorate_reloaded.stdout | from_json).refusal.code != 'starts_anew')
 
-    - name: Switch over and reload, because the reload restarts PostgreSQL on the leader
-      ansible.builtin.command: "{{ item }}"
-      loop:
-        - /usr/bin/quorate switchover --reason Ansible --config /etc/quorate/quorate.yaml --json
-        - "{{ quorate_reload }}"
+    - name: Switch over, because the reload restarts PostgreSQL on the leader
+      ansible.builtin.command: /usr/bin/quorate switchover --reason Ansible --config /etc/quorate/quorate.yaml --json
+      changed_when: true
+      when: quorate_reloaded.rc == 4
+
+    - name: Reload the former leader
+      ansible.builtin.command: "{{ quorate_reload }}"
       changed_when: true
       when: quorate_reloaded.rc == 4
 
