@@ -9,7 +9,8 @@ const WAITING =
   "select count(*) from pg_stat_activity where wait_event = 'SyncRep' and backend_type = 'client backend'";
 
 describe("no client reads undecided rows after a leader dies with commits waiting for a quorum", () => {
-  const shared = sharedCluster();
+  // The leader must keep its lease until the test has seen the waiting commits.
+  const shared = sharedCluster({ detect: "4s" });
 
   test("rows that only the old leader has are discarded unread when it reclones", async () => {
     const cluster = shared();

@@ -18,7 +18,7 @@ export async function dedicatedCluster(
   return cluster;
 }
 
-/** One cluster for all tests of a file. Each test must leave it healthy. */
+/** One cluster for all tests of a file. Each test must leave it healthy. After a failed test, it is replaced. */
 export function sharedCluster(
   overrides: Partial<ClusterPlan> = {},
   customizeNodes?: CustomizeNodes,
@@ -27,8 +27,17 @@ export function sharedCluster(
   beforeAll(async () => {
     cluster = await TestCluster.bootstrap(overrides, customizeNodes);
   });
-  beforeEach(({ onTestFailed }) => {
-    onTestFailed(() => printLogs(requireCluster(cluster)));
+  let isSuspect = false;
+  beforeEach(async ({ onTestFailed }) => {
+    if (isSuspect) {
+      isSuspect = false;
+      await requireCluster(cluster).destroy();
+      cluster = await TestCluster.bootstrap(overrides, customizeNodes);
+    }
+    onTestFailed(() => {
+      isSuspect = true;
+      printLogs(requireCluster(cluster));
+    });
   });
   afterAll(async () => {
     if (cluster !== null) await checkAndDestroy(cluster);
