@@ -60,8 +60,7 @@ describe("archiving with pgBackRest", NEEDS_BACKREST, () => {
     await insert(cluster, third, 5);
     cluster.start(failedPromotion.node);
     await cluster.untilHealthy();
-    await cluster.killPostmaster(third);
-    const fourth = await cluster.untilLeader([third]);
+    const fourth = await cluster.crashLeader(third);
     await insert(cluster, fourth, 6);
     const status = await cluster.untilHealthy();
     // A slow host may need more than one term for a failover.

@@ -12,8 +12,7 @@ describe("a process or node is killed under load", () => {
     const cluster = shared();
     const load = await loadOn(cluster, "saturating");
     const victim = await cluster.leader();
-    await cluster.killPostmaster(victim);
-    const successor = await cluster.untilLeader([victim]);
+    const successor = await cluster.crashLeader(victim);
     await load.stopAndVerify();
     await expectHistory(cluster, victim, successor);
   });

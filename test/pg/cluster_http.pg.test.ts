@@ -53,8 +53,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
       prober.passing("/replica").join() === cluster.others(leader).join();
     try {
       await waitFor("each node to report its role", HEAL_MS, rolesMatch(oldLeader));
-      await cluster.killPostmaster(oldLeader);
-      const next = await cluster.untilLeader([oldLeader]);
+      const next = await cluster.crashLeader(oldLeader);
       await waitFor("the new leader's /primary", HEAL_MS, () => prober.passing("/primary").join() === next);
       await cluster.untilHealthy();
       await waitFor("each node to report its new role", HEAL_MS, rolesMatch(next));
@@ -177,8 +176,7 @@ describe("interfaces for load balancers, monitoring and systemd", () => {
     await waitFor("writers to reach the leader", HEAL_MS, routesWritesTo(oldLeader));
     await waitFor("readers to reach a follower", HEAL_MS, routesReadsExcept(oldLeader));
     const session = await connect({ host: HOST, port: ports.primary }, HEAL_MS);
-    await cluster.killPostmaster(oldLeader);
-    const next = await cluster.untilLeader([oldLeader]);
+    const next = await cluster.crashLeader(oldLeader);
     await waitFor("writers to reach the new leader", HEAL_MS, routesWritesTo(next));
     await expect(session.query("select 1")).rejects.toThrow();
     disconnect(session);

@@ -27,16 +27,16 @@ async function upstreamOf(cluster: TestCluster, id: string): Promise<string | nu
 }
 
 test("fails over during a DNS outage", NEEDS_NAMESPACE, async (context) => {
-  const { cluster, dns, leader } = await bootstrapWithDns(context);
+  const { cluster, dns, leader, term } = await bootstrapWithDns(context);
   const load = await loadOn(cluster);
   const unblockLookups = await dns.blockLookups();
   await dns.breakResolution();
   await load.expectProgress();
   await cluster.killPostmaster(leader);
-  const failover = cluster.untilLeader([leader]).then(() => load.expectProgress());
+  const failover = cluster.untilLeaderAfter(term).then(() => load.expectProgress());
   await within("a failover without a DNS lookup", FAILOVER_MS, failover);
   unblockLookups();
-  // The old leader also finds the new leader without DNS.
+  // All nodes, including the crashed one, find the leader without DNS.
   await cluster.untilHealthy();
   await dns.restoreResolution();
   await load.stopAndVerify();

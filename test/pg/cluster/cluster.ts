@@ -293,6 +293,16 @@ export class TestCluster {
     return leader;
   }
 
+  /** Kills the leader's postmaster, again if that node is reelected, and returns the other node that takes over. */
+  async crashLeader(id: string): Promise<string> {
+    for (;;) {
+      const { term } = await this.untilStatus(`${id} to be the leader`, (now) => now.leader === id && now.established);
+      await this.killPostmaster(id);
+      const next = await this.untilLeaderAfter(term);
+      if (next !== id) return next;
+    }
+  }
+
   /** Waits until the cluster is healthy and returns its leader. */
   async leader(): Promise<string> {
     return (await this.untilHealthy()).leader;
