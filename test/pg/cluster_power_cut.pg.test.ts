@@ -1,9 +1,10 @@
 /** @module-tag gate */
 /** These tests verify that the power cuts of the nemesis really discard unsynced data. */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { controlFilesAfterCut, LoopDisk, powerCutUnsupportedReason, withTemporaryDisk } from "./cluster/loop_disk.js";
 import { onLoopDisks } from "./cluster/power.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
@@ -16,6 +17,15 @@ test("a power cut keeps a synced file and drops an unsynced one", async () => {
   const { synced, unsynced } = await withTemporaryDisk(controlFilesAfterCut);
   expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);
 });
+
+test("a power cut works while another mount namespace still has the file system", () =>
+  withTemporaryDisk(async (disk) => {
+    const holder = spawn("unshare", ["--mount", "sh", "-c", "echo; exec sleep 600"]);
+    onTestFinished(() => void holder.kill());
+    await once(holder.stdout, "data");
+    const { synced, unsynced } = await controlFilesAfterCut(disk);
+    expect([synced, unsynced ?? ""]).toEqual(["synced", ""]);
+  }));
 
 test("another file system at the mount point is not shut down", () =>
   withTemporaryDisk(async (outer) => {

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, statSync } from "node:fs";
-import { mkdtemp, realpath, rm, rmdir, truncate, writeFile } from "node:fs/promises";
+import { mkdtemp, realpath, rename, rm, rmdir, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { waitFor } from "./waiting.js";
@@ -47,6 +47,12 @@ export class LoopDisk {
   async cutPower(): Promise<void> {
     this.shutDown();
     await this.unmount();
+    // A mount namespace that was created meanwhile, by another test or a container, keeps the file system alive.
+    // Mounting the same image would return that file system, which is shut down.
+    if (run("losetup", ["--associated", this.image]) !== "") {
+      run("cp", ["--sparse=always", this.image, `${this.image}.copy`]);
+      await rename(`${this.image}.copy`, this.image);
+    }
     this.mount();
   }
 
