@@ -123,7 +123,11 @@ test("lets only the confirmed last leader leave as primary, and resumes an inter
   // A refusal leaves the node unchanged.
   cluster.start(follower);
   await cluster.untilStatus("the follower to respond", ({ paused }) => paused);
-  const dryRun = await leave(cluster, leader, "--dry-run");
+  // A sidecar that is still starting may respond too late, and then counts as unreachable.
+  const dryRun = await waitForValue("leave to reach the follower", HEAL_MS, async () => {
+    const attempt = await leave(cluster, leader, "--dry-run");
+    return attempt.refused === "silent" ? null : attempt;
+  });
   expect(dryRun.json, dryRun.stderr).toMatchObject({ ok: true, dry_run: true, as: "primary", kept: [] });
   expect(cluster.postgresOf(leader)).toEqual([]);
   expect(existsSync(join(cluster.node(leader).dataDir, "state", "quorate.state"))).toBe(true);

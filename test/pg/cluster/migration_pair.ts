@@ -133,7 +133,9 @@ export class MigrationPair {
   async restoredSchema(): Promise<string> {
     await this.target.query("create database restored");
     const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.target.uri}restored`];
-    execFileSync(join(this.binDir, "psql"), args, { input: this.dumpSchema(this.source) });
+    // Some minor releases store this column option, which an older release of the target's version rejects.
+    const input = this.dumpSchema(this.source).replaceAll(/^ALTER .* SET \(pg_attver=\d+\);\n/gm, "");
+    execFileSync(join(this.binDir, "psql"), args, { input });
     return this.dumpSchema(this.target, "restored");
   }
 }
