@@ -30,6 +30,9 @@ export async function installWithRole(cluster: HostCluster): Promise<void> {
   await controller.host.run(`test ! -e ${ANSIBLE_DIR}/quorate-tls`);
   await expectNoProgram(cluster.hosts, "node nodejs npm psql pg_ctlcluster pgbouncer quorate");
   await controller.expectRefusal("bootstrap_needs_all_nodes", "--limit n1,n2");
+  // Only this file distinguishes a cluster whose hosts were all wiped from a new one.
+  await controller.host.run("mkdir /root/wiped && touch /root/wiped/founded");
+  await controller.expectRefusal("no_node_has_data", "-e quorate_tls_dir=/root/wiped");
   // The controller's record is all that remains after every host has been reinstalled.
   await controller.host.run("mkdir ~/lost-tls && touch ~/lost-tls/founded");
   await controller.expectRefusal("no_node_has_data", "-e 'quorate_tls_dir=~/lost-tls'");
