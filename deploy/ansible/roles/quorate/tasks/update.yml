@@ -28,6 +28,10 @@
     - name: Reload the node
       ansible.builtin.command: "{{ quorate_reload }}"
       register: quorate_reloaded
+      # On a busy host, the status query that precedes the reload can time out.
+      until: quorate_reloaded.rc != 3
+      retries: 3
+      delay: 2
       changed_when: quorate_reloaded.rc == 0
       failed_when: >-
         quorate_reloaded.rc != 0 and (quorate_reloaded.rc != 4 or (quorate_reloaded.stdout | from_json).refusal.code != 'starts_anew')
