@@ -98,7 +98,8 @@ export class Host {
   /** Copies a file or directory from another host, through this machine. */
   async copyFrom(source: Host, dir: string, name: string, to: string = dir): Promise<void> {
     const script = `docker exec ${source.container} tar -C ${dir} -cf - ${name} | docker exec -i ${this.container} tar -C ${to} -xf -`;
-    await execute("bash", ["-o", "pipefail", "-c", script], { timeout: CALL_MS });
+    // Bash reads ~/.bashrc if its standard input is a socket, as the pipes of Node.js are.
+    await execute("bash", ["--norc", "-o", "pipefail", "-c", script], { timeout: CALL_MS });
   }
 
   /** Copies a file or directory from this machine. `to` must not be in /tmp or /run, which `docker cp` cannot reach. */

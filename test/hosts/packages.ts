@@ -28,7 +28,7 @@ export async function packNpmRelease(): Promise<string> {
   const cwd = mkdtempSync(join(CACHE, "packing-"));
   try {
     const script = 'git -C "$1" archive "$2" | tar -x && npm pack --silent && mv quorate-*.tgz package.tgz';
-    await execute("bash", ["-o", "pipefail", "-c", script, "bash", ROOT, NPM_RELEASE], { cwd });
+    await execute("bash", ["--norc", "-o", "pipefail", "-c", script, "bash", ROOT, NPM_RELEASE], { cwd });
     renameSync(join(cwd, "package.tgz"), path);
   } finally {
     rmSync(cwd, { recursive: true, force: true });
