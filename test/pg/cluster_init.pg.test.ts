@@ -1,3 +1,4 @@
+/** @module-tag gate */
 import { appendFile, cp, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
