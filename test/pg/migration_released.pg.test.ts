@@ -33,6 +33,8 @@ async function startReleased(pair: MigrationPair, endpoints: { readonly from: En
   const directory = await extractCommit(await tempDir(), RELEASE);
   const { start }: { start: Command } = await import(join(directory, "src/move/start.ts"));
   const { turn }: { turn: Command } = await import(join(directory, "src/move/turn.ts"));
+  // That release passes this column option of 15.20 to a target that may reject it. Older tables do not have it.
+  await pair.run("update pg_attribute set attoptions = null where attoptions::text like '{pg_attver=%'");
   const noop = async () => undefined;
   const request = {
     from: { ...endpoints.from, name: "the old side" },
