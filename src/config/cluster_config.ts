@@ -80,6 +80,20 @@ export interface NodeConfig {
   };
 }
 
+/** Changes that the sidecars apply without a command. */
+export interface AutomaticConfig {
+  readonly reload: boolean;
+  readonly membership: boolean;
+  readonly zone: boolean;
+}
+
+/** Names of objects in the pod's namespace. Each node's name is the name of its pod. */
+export interface KubernetesConfig {
+  readonly service: string;
+  readonly config_map: string;
+  readonly bootstrap_config_map: string;
+}
+
 /** A complete quorate.yaml, validated and with defaults applied. */
 export interface ClusterConfig {
   readonly cluster: string;
@@ -91,6 +105,10 @@ export interface ClusterConfig {
   readonly founded: boolean;
   /** The file sets `founded: false` explicitly: this is a new cluster, regardless of other data on the hosts. */
   readonly declaredNew: boolean;
+  /** Undefined if the file lacks the section, as in the configuration that older sidecars report. */
+  readonly automatic?: AutomaticConfig | undefined;
+  /** Undefined outside Kubernetes. */
+  readonly kubernetes?: KubernetesConfig | undefined;
   readonly timings: Timings;
   /** The path as given on the command line. */
   readonly file: string;

@@ -99,6 +99,8 @@ const CLUSTER: Allowlist = {
   insecure: "all",
   founded: "all",
   declaredNew: "all",
+  automatic: "all",
+  kubernetes: "all",
   timings: "all",
 };
 

@@ -128,6 +128,16 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
     insecure: top.insecure ?? false,
     founded: top.founded ?? false,
     declaredNew: top.founded === false,
+    automatic: top.automatic && {
+      reload: top.automatic.reload ?? false,
+      membership: top.automatic.membership ?? false,
+      zone: top.automatic.zone ?? false,
+    },
+    kubernetes: top.kubernetes && {
+      service: top.kubernetes.service ?? "",
+      config_map: top.kubernetes.config_map ?? "",
+      bootstrap_config_map: top.kubernetes.bootstrap_config_map ?? "",
+    },
     timings: deriveTimings(top.timings?.detect ?? DETECT_DEFAULT_MS),
     file,
   };

@@ -1,4 +1,6 @@
 import * as z from "zod";
+import { automatic, kubernetes } from "./automation_schema.js";
+import { key } from "./key.js";
 import {
   booleanKey,
   duration,
@@ -20,19 +22,6 @@ import {
  * key does not hide other errors; cross_checks.ts checks required keys and compares values. Each message has the form
  * "error; hint".
  */
-
-/** A value as it would be written in the file, or a phrase for a default that depends on other values. */
-export type KeyDefault = { readonly value: string | number | boolean } | { readonly text: string } | "required";
-
-/**
- * An optional key with its entry in docs/reference/configuration.md. This is `describe()` without the copy of the type,
- * which every command would pay for at startup. resolve.ts applies the defaults.
- */
-function key<T extends z.ZodType>(type: T, description: string, keyDefault?: KeyDefault) {
-  const optional = type.optional();
-  z.globalRegistry.add(optional, { description, keyDefault });
-  return optional;
-}
 
 /** Priorities start at 1. A node that must never become leader uses `lead: false` instead. */
 const PRIORITY_MAX = 1000;
@@ -327,6 +316,8 @@ export const fileSchema = z.strictObject(
       "Declares that the cluster has been bootstrapped. Set it to `true` on every host once the cluster exists: a node without data then waits for a leader to clone from, and never bootstraps a second cluster. An explicit `false` allows a bootstrap on hosts that have data under another cluster name.",
       { text: "not set" },
     ),
+    automatic: key(automatic, "Changes that the sidecars apply without a command. Set them on every host."),
+    kubernetes: key(kubernetes, "Objects in the pod's namespace. The Helm chart sets this section."),
   },
   { error: invalidValue("a valid configuration", "the file must be a map that begins with `cluster: NAME`") },
 );
@@ -349,4 +340,6 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   callbacks: ["on_role_change", "on_start", "on_stop"],
   timings: ["detect"],
   log: ["level", "postgres"],
+  automatic: keys(automatic.shape),
+  kubernetes: keys(kubernetes.shape),
 };

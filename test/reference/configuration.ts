@@ -1,5 +1,5 @@
 /** docs/reference/configuration.md, from the descriptions in the zod schema. */
-import type { KeyDefault } from "../../src/config/schema.js";
+import type { KeyDefault } from "../../src/config/key.js";
 import { formatKilobytes } from "../../src/config/units.js";
 import type { Annotated } from "./json_schema.js";
 import { code, codeBlock, page, paragraph, requireNone, table } from "./markdown.js";

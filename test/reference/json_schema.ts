@@ -2,7 +2,8 @@
  * docs/reference/quorate.schema.json: the zod schema, widened to every spelling that the configuration reader accepts.
  */
 import * as z from "zod";
-import { fileSchema, type KeyDefault } from "../../src/config/schema.js";
+import type { KeyDefault } from "../../src/config/key.js";
+import { fileSchema } from "../../src/config/schema.js";
 import type { ValueForm } from "../../src/config/value_types.js";
 import { MEMBERS_MAX } from "../../src/core/limits.js";
 import { PRESET_NAMES } from "../../src/core/ruleset/read_policy.js";
