@@ -59,6 +59,8 @@ const MAY_IMPORT = {
     "postgres/wal_stream",
     "postgres/monitoring/disk_space",
   ],
+  // The Kubernetes API client, and the objects that a sidecar maintains with it.
+  kubernetes: [],
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
     "api/status_snapshot(_parts)?",
@@ -66,6 +68,7 @@ const MAY_IMPORT = {
     "runtime",
     "config",
     "http",
+    "kubernetes",
     "no_debugger",
     "postgres",
     "store",
