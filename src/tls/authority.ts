@@ -15,7 +15,7 @@ export interface CertificatePair {
 export interface CertificateRequest {
   readonly cluster: string;
   readonly identity: Identity;
-  /** The node's host names and addresses, for other software. Quorate does not verify them. */
+  /** The holder's host names and addresses, for other software such as libpq. Quorate does not verify them. */
   readonly hosts: readonly string[];
   readonly days: number;
   readonly nowMs: number;
@@ -50,8 +50,8 @@ export async function newAuthority(cluster: string, nowMs: number): Promise<Cert
 }
 
 /**
- * Issues a certificate that expires no later than the CA. A node's certificate is valid for client and server
- * authentication, any other only for client authentication.
+ * Issues a certificate that expires no later than the CA. A certificate for nodes, or for a pooler with host names,
+ * is valid for client and server authentication, any other only for client authentication.
  * @throws Error if the CA key was not created by `newAuthority`.
  */
 export async function issue(
@@ -62,14 +62,15 @@ export async function issue(
   const signingKey = await importPrivateKey(authority.key);
   const keys = await newKeys();
   const usages = [x509.ExtendedKeyUsage.clientAuth];
-  if (identity.kind === "node") usages.push(x509.ExtendedKeyUsage.serverAuth);
+  const isServer = identity.kind === "pooler" ? hosts.length > 0 : identity.kind !== "admin";
+  if (isServer) usages.push(x509.ExtendedKeyUsage.serverAuth);
   const names: x509.JsonGeneralNames = [
     { type: "url", value: uriOf(cluster, identity) },
     ...hosts.map((value) => ({ type: isIP(value) === 0 ? ("dns" as const) : ("ip" as const), value })),
   ];
   const cert = await x509.X509CertificateGenerator.create({
     serialNumber: newSerial(),
-    subject: [{ CN: [identity.kind === "node" ? identity.node : "admin"] }, { O: [cluster] }],
+    subject: [{ CN: [identity.kind === "node" ? identity.node : identity.kind] }, { O: [cluster] }],
     issuer: issuer.subjectName,
     notBefore: new Date(nowMs - BACKDATED_MS),
     notAfter: new Date(Math.min(nowMs + days * DAY_MS, issuer.notAfter.getTime())),

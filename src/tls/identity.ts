@@ -1,11 +1,13 @@
 /**
  * The identity in a certificate is a URI among its subject alternative names: `quorate://shop/node/n1` for a node,
- * `quorate://shop/admin` for an administrator, and `quorate://shop/pooler` for a pooler agent, which runs on
- * application hosts. The URI includes the cluster name, so one CA can serve several clusters. Host names are ignored,
- * so a node can change its address and keep its certificate.
+ * `quorate://shop/nodes` for any node, `quorate://shop/admin` for an administrator, and `quorate://shop/pooler` for a
+ * pooler agent, which runs on application hosts. The URI includes the cluster name, so one CA can serve several
+ * clusters. Host names are ignored, so a node can change its address and keep its certificate.
  */
 export type Identity =
   | { readonly kind: "node"; readonly node: string }
+  /** For nodes that cannot keep their keys from each other, such as the pods of a StatefulSet. */
+  | { readonly kind: "nodes" }
   | { readonly kind: "admin" }
   | { readonly kind: "pooler" };
 
@@ -36,11 +38,16 @@ export function urisOf(subjectAltName: string | undefined): readonly string[] {
 
 /** Returns null unless the certificate has exactly one identity for this cluster. */
 export function identityOf(subjectAltName: string | undefined, cluster: string): Identity | null {
-  const clusterUris = urisOf(subjectAltName).filter((uri) => uri.startsWith(`quorate://${cluster}/`));
-  const [uri, another] = clusterUris;
+  const prefix = `quorate://${cluster}/`;
+  const [uri, another] = urisOf(subjectAltName).filter((name) => name.startsWith(prefix));
   if (uri === undefined || another !== undefined) return null;
-  for (const kind of ["admin", "pooler"] as const) if (uri === uriOf(cluster, { kind })) return { kind };
-  const node = /^[^/]+\/\/[^/]+\/node\/([A-Za-z][A-Za-z0-9_.-]{0,39})$/.exec(uri)?.[1];
+  return parseIdentity(uri.slice(prefix.length));
+}
+
+/** Parses the part of the URI after the cluster name, such as `node/n1`. */
+export function parseIdentity(path: string): Identity | null {
+  if (path === "nodes" || path === "admin" || path === "pooler") return { kind: path };
+  const node = /^node\/([A-Za-z][A-Za-z0-9_.-]{0,39})$/.exec(path)?.[1];
   return node === undefined ? null : { kind: "node", node };
 }
 
@@ -68,6 +75,7 @@ export function describeNodeMismatch(
 ): string | undefined {
   const identity = identityOf(subjectAltName, cluster);
   if (identity === null) return describeClusterMismatch(subjectAltName, cluster);
+  if (identity.kind === "nodes") return undefined;
   if (identity.kind === "admin") return `was issued to an administrator, not to node ${node}`;
   if (identity.kind === "pooler") return `was issued to a pooler, not to node ${node}`;
   return identity.node === node ? undefined : `was issued to node ${identity.node}, not to node ${node}`;

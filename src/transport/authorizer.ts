@@ -65,7 +65,8 @@ export class Authorizer {
     if (authentication !== "by_certificate") return this.checkLocalUser(call);
     const identity = identityOf(namesOf(call), cluster);
     if (identity === null) return GONE;
-    if (identity.kind === "admin") return undefined;
+    // The shared certificate does not identify its holder, so membership cannot restrict it.
+    if (identity.kind === "admin" || identity.kind === "nodes") return undefined;
     if (identity.kind === "pooler") return POOLER_ONLY;
     const role = membership(identity.node);
     if (role === "member" || (role === "witness" && scope === "sidecar" && identity.node === self)) return undefined;
@@ -84,8 +85,7 @@ export class Authorizer {
     if (authentication !== "by_certificate") return this.checkLocalUser(call);
     const identity = identityOf(namesOf(call), cluster);
     if (identity === null) return GONE;
-    if (identity.kind === "admin" || identity.kind === "pooler" || membership(identity.node) !== "none")
-      return undefined;
+    if (identity.kind !== "node" || membership(identity.node) !== "none") return undefined;
     const reason =
       `permission denied: the certificate was issued to ${identity.node}, which is not a member. Hint: create a ` +
       "pooler certificate with quorate tls init --pooler.";

@@ -6,7 +6,7 @@ import type { CertificatePair } from "../../src/tls/authority.js";
 import { CertificateReloader } from "../../src/tls/certificate_reloader.js";
 import { describeUpcomingExpiry, readMaterial, type TlsMaterial, type TlsPaths } from "../../src/tls/material.js";
 import { tempDir } from "../temp_dir.js";
-import { ADMIN, authority, DAY_MS, material, node } from "../transport/certificates.js";
+import { ADMIN, authority, certManagerMaterial, DAY_MS, material, NODES, node } from "../transport/certificates.js";
 import { until } from "../transport/test_peers.js";
 
 let ca: CertificatePair;
@@ -46,6 +46,14 @@ describe("certificate validation", () => {
     const paths = await writeMaterial(await material({ by: ca, identity: ADMIN }));
     expect(await problems(paths, { cluster: "shop", node: null })).toEqual([]);
     expect(await problems(paths)).toEqual(["cert: wrong_identity", "cert: wrong_key_usage"]);
+  });
+
+  test("accepts a certificate for all nodes, also from cert-manager, for any node and for the CLI", async () => {
+    for (const shared of [await material({ by: ca, identity: NODES }), await certManagerMaterial(ca)]) {
+      const paths = await writeMaterial(shared);
+      for (const id of ["n1", "n2", null]) expect(await problems(paths, { cluster: "shop", node: id })).toEqual([]);
+      expect(await problems(paths, { cluster: "bank", node: "n1" })).toEqual(["cert: wrong_identity"]);
+    }
   });
 
   test.each([

@@ -32,3 +32,14 @@ test("members and administrators can send administrative requests, other nodes c
   expect(callers.checkAdmin(caller(`URI:${uriOf("shop", { kind: "admin" })}`))).toBeUndefined();
   expect(callers.checkAdmin(ofNode("n2"))).toContain("n2");
 });
+
+test("the certificate for all nodes has every privilege, and the certificate of one node keeps its limits", () => {
+  const shared = caller("URI:quorate://shop/nodes");
+  for (const sender of ["n1", "n2"]) expect(callers.checkSender(shared, sender)).toBeUndefined();
+  expect(callers.checkAdmin(shared)).toBeUndefined();
+  expect(callers.checkPooler(shared)).toBeUndefined();
+  expect(callers.checkReader(shared)).toBeUndefined();
+  expect(callers.checkSender(ofNode("nodes"), "n1")).toBeDefined();
+  expect(callers.checkAdmin(ofNode("nodes"))).toBeDefined();
+  expect(callers.checkAdmin(caller("URI:quorate://bank/nodes"))).toBeDefined();
+});
