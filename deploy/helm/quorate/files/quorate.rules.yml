@@ -1,0 +1,99 @@
+# Prometheus alerting rules for the metrics that each sidecar serves at :8008/metrics. `job` must match your scrape configuration.
+# Validate with: promtool check rules quorate.rules.yml
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateSidecarDown
+        expr: up{job="quorate"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Sidecar {{ $labels.instance }} is unreachable"
+          action: "Check `systemctl status quorate` and `journalctl -u quorate` on that host. A node without a sidecar cannot vote in elections."
+
+      - alert: QuorateNoPrimary
+        expr: max by (cluster) (quorate_primary) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has no primary that accepts writes"
+          action: "Run `quorate status` to see which nodes are down and which are needed for a quorum."
+
+      - alert: QuorateTwoPrimaries
+        expr: sum by (cluster) (quorate_primary) > 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "More than one node of cluster {{ $labels.cluster }} reports that it is the primary"
+          action: "Only one of them has a quorum. Writes to the other are not acknowledged, but reads from it may be stale. Check for a network partition."
+
+      - alert: QuoratePolicyNotSatisfied
+        expr: min by (cluster) (quorate_policy_satisfied) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Commits in cluster {{ $labels.cluster }} are blocked: too few standbys are streaming for a quorum"
+          action: "Start the missing followers; `quorate status` lists them."
+
+      - alert: QuorateNoFailureTolerated
+        expr: min by (cluster) (quorate_failures_tolerated) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} cannot tolerate another node failure"
+          action: "Restore the node that is down or lagging, or add a node."
+
+      - alert: QuorateMemberUnreachable
+        expr: min by (cluster, member) (quorate_member_reachable) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Member {{ $labels.member }} of cluster {{ $labels.cluster }} is unreachable from at least one other node"
+          action: "If it is unreachable from only some nodes, check the network between them."
+
+      - alert: QuorateMemberLags
+        expr: max by (cluster, member) (quorate_member_lag_bytes) > 67108864
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Member {{ $labels.member }} of cluster {{ $labels.cluster }} has a replication lag of {{ $value | humanize1024 }}B"
+          action: "Check its disk and the network. A lagging follower does not help to acknowledge commits."
+
+      - alert: QuorateSlowFailoverExpected
+        expr: max by (cluster) (quorate_expected_failover_seconds) > 30
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A failover of cluster {{ $labels.cluster }} would take about {{ $value | humanizeDuration }}"
+          action: "The standby that would be elected has replay lag; `quorate status` identifies it. Check its disk, its CPU, and queries that conflict with recovery."
+
+      - alert: QuorateDiskFillsUp
+        expr: quorate_free_bytes < 1073741824 or predict_linear(quorate_free_bytes[1h], 14400) < 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node }} of cluster {{ $labels.cluster }} is running out of disk space"
+          action: "Enlarge the disk or remove data. With 32 MB free, the node no longer counts toward fault tolerance, and a leader switches over."
+
+      - alert: QuorateMemberDoesNotVote
+        expr: min by (cluster, member) (quorate_member_voter) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Member {{ $labels.member }} of cluster {{ $labels.cluster }} cannot vote in elections"
+          action: "Run `quorate status` for the reason: the node lost data, was wiped, or was restored from a snapshot."
+
+      - alert: QuorateElectionsRepeat
+        expr: sum by (cluster) (increase(quorate_elections_total{result="begun"}[1h])) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanize }} elections were started in cluster {{ $labels.cluster }} in the last hour"
+          action: "Each election can restart a healthy primary. The log events `suspected` and `recruiting` give the cause. On heavily loaded hosts, increase timings.detect."
+
+      - alert: QuorateSidecarStuck
+        expr: quorate_loop_fresh == 0 or histogram_quantile(0.99, rate(quorate_promise_fsync_seconds_bucket[15m])) > 0.25
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The sidecar of node {{ $labels.node }} in cluster {{ $labels.cluster }} is unresponsive or has high fsync latency"
+          action: "A state file write must complete within a quarter of timings.detect, or the node fences itself. Check the disk of data_dir."

@@ -1,0 +1,22 @@
+-- Creates the roles and the database that do not exist yet. It never changes an existing password, and never connects
+-- to a database that an application owns. psql runs it as the superuser after each installation and upgrade.
+\set ON_ERROR_STOP on
+\getenv pooler_password POOLER_PASSWORD
+\getenv app_password APP_PASSWORD
+
+\if :{?pooler_password}
+  select format('create role quorate_pooler login password %L', :'pooler_password')
+   where to_regrole('quorate_pooler') is null \gexec
+  -- PgBouncer looks up a password in the database that the client asks for. New databases are copies of template1.
+  \connect template1
+  \ir pooler.sql
+  \connect postgres
+  \ir pooler.sql
+\endif
+
+\if :{?app_password}
+  select format('create role %I login password %L', :'username', :'app_password')
+   where not exists (select from pg_roles where rolname = :'username') \gexec
+  select format('create database %I owner %I', :'database', :'username')
+   where not exists (select from pg_database where datname = :'database') \gexec
+\endif

@@ -1,0 +1,104 @@
+{{- $secrets := include "quorate.secrets" . | fromYaml }}
+{{- $sets := list (dict "component" "database" "name" .Release.Name "replicas" .Values.replicas "size" .Values.storage.size "tls" $secrets.tls "values" .Values) }}
+{{- if .Values.witness.enabled }}
+  {{- $sets = append $sets (dict "component" "witness" "name" (print .Release.Name "-witness") "replicas" 1 "size" .Values.witness.storageSize "tls" $secrets.witnessTls "values" .Values.witness) }}
+{{- end }}
+{{- range $sets }}
+{{- $hasData := eq .component "database" }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "quorate.metadata" (list $ .name .component) | nindent 2 }}
+spec:
+  serviceName: {{ $.Release.Name }}
+  replicas: {{ .replicas }}
+  # No pod becomes ready before the others run.
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  selector:
+    matchLabels: {{- include "quorate.selector" (list $ .component) | nindent 6 }}
+  # Nothing here depends on replicas or on the configuration, so changing those replaces no pod.
+  template:
+    metadata: {{- include "quorate.podMetadata" (list $ .component dict) | nindent 6 }}
+    spec:
+      {{- include "quorate.pod" $ | nindent 6 }}
+      {{- include "quorate.scheduling" .values | indent 6 }}
+      serviceAccountName: {{ $.Release.Name }}
+      # Enough for a switchover, and for leaving the cluster in a scale-down.
+      terminationGracePeriodSeconds: 120
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector: {{- include "quorate.memberSelector" $ | nindent 12 }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ if or $.Values.zones.required (contains "zone" (toJson $.Values.policy)) }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          labelSelector: {{- include "quorate.memberSelector" $ | nindent 12 }}
+      containers:
+        - name: quorate
+          {{- include "quorate.container" $ | nindent 10 }}
+          workingDir: /tmp
+          env:
+            - { name: QUORATE_NODE, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            {{- range .values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - { name: postgres, containerPort: 5432 }
+            - { name: grpc, containerPort: 7432 }
+            - { name: http, containerPort: 8008 }
+          startupProbe: { httpGet: { path: /liveness, port: http }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 600 }
+          livenessProbe: { httpGet: { path: /liveness, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+          readinessProbe:
+            httpGet: { path: "/readiness?member=true&lag=16MB", port: http }
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 3
+          resources: {{ toJson .values.resources }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/quorate }
+            - { name: config, mountPath: /etc/quorate }
+            - { name: tls, mountPath: /run/quorate/tls }
+            - { name: tmp, mountPath: /tmp }
+            {{- if $hasData }}
+            - { name: superuser, mountPath: /run/quorate/superuser }
+            - { name: shm, mountPath: /dev/shm }
+            {{- end }}
+            {{- range .values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - { name: config, configMap: { name: {{ $.Release.Name }} } }
+        - { name: tls, secret: { secretName: {{ .tls }}, defaultMode: 288 } } # 0440
+        - { name: tmp, emptyDir: {} }
+        {{- if $hasData }}
+        - { name: superuser, secret: { secretName: {{ $secrets.superuser }}, defaultMode: 288 } }
+        # Parallel queries need more than the default of 64 MB.
+        - { name: shm, emptyDir: { medium: Memory } }
+        {{- end }}
+        {{- range .values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  # The claims are kept after a scale-down and after helm uninstall.
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $.Values.storage.className }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources: { requests: { storage: {{ .size }} } }
+{{- end }}
+{{- if .Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{- include "quorate.metadata" (list . .Release.Name "database") | nindent 2 }}
+spec:
+  minAvailable: {{ include "quorate.minAvailable" . }}
+  selector: {{- include "quorate.memberSelector" . | nindent 4 }}
+{{- end }}

@@ -1,0 +1,34 @@
+{{- $metadata := include "quorate.metadata" (list . .Release.Name "database") | fromYaml }}
+{{- $_ := merge $metadata.labels .Values.monitoring.labels }}
+{{- if .Values.monitoring.podMonitor }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata: {{ toJson $metadata }}
+spec:
+  selector: {{- include "quorate.memberSelector" . | nindent 4 }}
+  podMetricsEndpoints:
+    - port: http
+      relabelings:
+        - { action: replace, targetLabel: job, replacement: quorate }
+        - { action: replace, targetLabel: release, replacement: {{ .Release.Name }} }
+{{- end }}
+{{- if .Values.monitoring.prometheusRule }}
+{{- /* A copy of deploy/quorate.rules.yml, because a chart cannot read files outside its directory. */}}
+{{- $rules := .Files.Get "files/quorate.rules.yml" | fromYaml }}
+{{- $scope := printf "namespace=%q,release=%q" .Release.Namespace .Release.Name }}
+{{- range $rules.groups }}
+  {{- range .rules }}
+    {{- $scoped := regexReplaceAll "\\b(up|quorate_\\w+)\\b" .expr (printf "${1}{%s}" $scope) | replace "}{" "," }}
+    {{- $_ := set . "expr" $scoped }}
+    {{- $_ := set .labels "namespace" $.Release.Namespace }}
+    {{- if contains "systemctl" .annotations.action }}
+      {{- $_ := set .annotations "action" "Check `kubectl describe pod {{ $labels.pod }}` and `kubectl logs {{ $labels.pod }}`." }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata: {{ toJson $metadata }}
+spec: {{- toYaml $rules | nindent 2 }}
+{{- end }}

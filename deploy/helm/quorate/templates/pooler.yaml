@@ -1,0 +1,101 @@
+{{- if .Values.pooler.replicas }}
+{{- $name := print .Release.Name "-pooler" }}
+{{- $secrets := include "quorate.secrets" . | fromYaml }}
+{{- $settings := mergeOverwrite (.Files.Get "files/pgbouncer.yaml" | fromYaml) .Values.pooler.settings }}
+{{- $include := "/var/run/postgresql/quorate.ini" }}
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "quorate.metadata" (list . $name "pooler") | nindent 2 }}
+data:
+  pgbouncer.ini: |
+    [databases]
+    %include {{ $include }}
+
+    [pgbouncer]
+    {{- range $key, $value := $settings }}
+    {{ $key }} = {{ if kindIs "string" $value }}{{ $value }}{{ else }}{{ toJson $value }}{{ end }}
+    {{- end }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "quorate.metadata" (list . $name "pooler") | nindent 2 }}
+spec:
+  replicas: {{ .Values.pooler.replicas }}
+  strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } }
+  selector:
+    matchLabels: {{- include "quorate.selector" (list . "pooler") | nindent 6 }}
+  template:
+    metadata: {{- include "quorate.podMetadata" (list . "pooler" (dict "checksum/settings" (toJson $settings | sha256sum))) | nindent 6 }}
+    spec:
+      {{- include "quorate.pod" . | nindent 6 }}
+      {{- include "quorate.scheduling" .Values.pooler | indent 6 }}
+      automountServiceAccountToken: false
+      # The agent's guard process must see PgBouncer, to resume its clients if the agent dies.
+      shareProcessNamespace: true
+      terminationGracePeriodSeconds: {{ add .Values.pooler.drainSeconds 45 }}
+      topologySpreadConstraints:
+        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+        - topologyKey: {{ . }}
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels: {{- include "quorate.selector" (list $ "pooler") | nindent 14 }}
+        {{- end }}
+      initContainers:
+        # A sidecar container: it starts before PgBouncer, which includes its file, and stops after it.
+        - name: agent
+          restartPolicy: Always
+          {{- include "quorate.container" . | nindent 10 }}
+          args: [pooler, --file, {{ $include }}]
+          startupProbe: { exec: { command: [test, -f, {{ $include }}] }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 120 }
+          resources: {{ toJson .Values.pooler.agentResources }}
+          volumeMounts: &mounts
+            - { name: config, mountPath: /etc/quorate }
+            - { name: pgbouncer, mountPath: /etc/pgbouncer }
+            - { name: tls, mountPath: /run/quorate/tls }
+            - { name: auth, mountPath: /run/quorate/auth }
+            - { name: run, mountPath: /var/run/postgresql }
+      containers:
+        - name: pgbouncer
+          {{- include "quorate.container" . | nindent 10 }}
+          command: [pgbouncer, /etc/pgbouncer/pgbouncer.ini]
+          ports: [{ name: postgres, containerPort: 6432 }]
+          readinessProbe: { tcpSocket: { port: postgres }, periodSeconds: 2 }
+          lifecycle:
+            preStop:
+              exec: { command: [quorate, pooler, --file, {{ $include }}, --drain, {{ int .Values.pooler.drainSeconds }}s] }
+          resources: {{ toJson .Values.pooler.resources }}
+          volumeMounts: *mounts
+      volumes:
+        - { name: config, configMap: { name: {{ .Release.Name }} } }
+        - { name: pgbouncer, configMap: { name: {{ $name }} } }
+        - { name: tls, secret: { secretName: {{ $secrets.poolerTls }}, defaultMode: 288 } } # 0440
+        - { name: auth, secret: { secretName: {{ $secrets.poolerAuth }}, defaultMode: 288 } }
+        - { name: run, emptyDir: { medium: Memory } }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "quorate.metadata" (list . $name "pooler") | nindent 2 }}
+  {{- with .Values.pooler.serviceAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  ports: [{ name: postgres, port: 5432, targetPort: postgres }]
+  selector: {{- include "quorate.selector" (list . "pooler") | nindent 4 }}
+  {{- with .Values.pooler.serviceSpec }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- if .Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{- include "quorate.metadata" (list . $name "pooler") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- include "quorate.selector" (list . "pooler") | nindent 6 }}
+{{- end }}
+{{- end }}

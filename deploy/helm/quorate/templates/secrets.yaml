@@ -1,0 +1,103 @@
+{{- /* Helm cannot write a URI into a certificate, and its random values change with every helm template. */}}
+{{- $name := print .Release.Name "-secrets" }}
+{{- $secrets := include "quorate.secrets" . | fromYaml }}
+{{- $args := list }}
+{{- $generated := list }}
+{{- if not (or .Values.tls.existingSecret .Values.tls.certManager.issuerRef) }}
+  {{- $args = append $args (print "--ca=" .Release.Name "-ca") }}
+  {{- $generated = append $generated (print .Release.Name "-ca") }}
+  {{- range include "quorate.certificates" . | fromJsonArray }}
+    {{- $args = append $args (print "--certificate=" .secret "=" (prepend .dnsNames .identity | join ",")) }}
+    {{- $generated = append $generated .secret }}
+  {{- end }}
+{{- end }}
+{{- if not .Values.superuser.existingSecret }}
+  {{- $args = append $args (print "--password=" $secrets.superuser) }}
+  {{- $generated = append $generated $secrets.superuser }}
+{{- end }}
+{{- if and .Values.pooler.replicas (not .Values.pooler.existingAuthSecret) }}
+  {{- $args = append $args (print "--password=" $secrets.poolerAuth "=quorate_pooler") }}
+  {{- $generated = append $generated $secrets.poolerAuth }}
+{{- end }}
+{{- if and .Values.app.enabled (not .Values.app.existingSecret) }}
+  {{- $options := ternary "" "&target_session_attrs=read-write" (gt (int .Values.pooler.replicas) 0) }}
+  {{- $uri := printf "postgresql://%s@%s:5432/%s?sslmode=require%s" .Values.app.username (include "quorate.clientHost" .) .Values.app.database $options }}
+  {{- $args = append $args (print "--connection=" $secrets.app "=" $uri) }}
+  {{- $generated = append $generated $secrets.app }}
+{{- end }}
+
+{{- define "quorate.secretsJob" -}}
+{{- $ := first . -}}
+template:
+  metadata:
+    labels: {{- include "quorate.selector" (list $ "secrets") | nindent 6 }}
+  spec:
+    {{- include "quorate.pod" $ | nindent 4 }}
+    {{- include "quorate.scheduling" (pick $.Values "tolerations") | indent 4 }}
+    restartPolicy: Never
+    serviceAccountName: {{ $.Release.Name }}-secrets
+    containers:
+      - name: secrets
+        {{- include "quorate.container" $ | nindent 8 }}
+        {{- include "quorate.jobResources" $ | nindent 8 }}
+        args: {{- concat (list "kubernetes" "secrets" (print "--cluster=" $.Release.Name)) (last .) | toYaml | nindent 10 }}
+{{- end }}
+
+{{- if $generated }}
+{{- $job := include "quorate.secretsJob" (list . $args) }}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
+rules:
+  - { apiGroups: [""], resources: [secrets], verbs: [get, create, patch], resourceNames: {{ toJson $generated }} }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
+subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }]
+---
+# A Job cannot be changed, so its name depends on its content.
+apiVersion: batch/v1
+kind: Job
+metadata: {{- include "quorate.metadata" (list . (print $name "-" (sha256sum $job | trunc 8)) "secrets") | nindent 2 }}
+spec: {{- $job | nindent 2 }}
+---
+# Renews certificates that have less than a third of their validity left.
+apiVersion: batch/v1
+kind: CronJob
+metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
+spec:
+  schedule: "17 3 * * 2"
+  concurrencyPolicy: Replace
+  successfulJobsHistoryLimit: 1
+  jobTemplate:
+    spec: {{- $job | nindent 6 }}
+{{- end }}
+
+{{- with .Values.tls.certManager.issuerRef }}
+{{- range include "quorate.certificates" $ | fromJsonArray }}
+{{- if not .existing }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: {{- include "quorate.metadata" (list $ .secret "secrets") | nindent 2 }}
+spec:
+  secretName: {{ .secret }}
+  issuerRef: {{ toJson $.Values.tls.certManager.issuerRef }}
+  uris: ["quorate://{{ $.Release.Name }}/{{ .identity }}"]
+  {{- with .dnsNames }}
+  dnsNames: {{ toJson . }}
+  {{- end }}
+  usages: [digital signature, server auth, client auth]
+  privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Always }
+  # Quorate warns 30 days before a certificate expires.
+  duration: 2160h
+  renewBefore: 1080h
+{{- end }}
+{{- end }}
+{{- end }}
