@@ -40,7 +40,7 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   if (is("leader")) return local.leads;
   if (path === "/" || is("master", "primary", "read-write")) return servesWrites(local);
   if (is("liveness")) return true;
-  if (is("readiness")) return isReady(query, view);
+  if (is("readiness")) return requiresMember(query) ? isReadyMember(query, view) : isReady(query, view);
   const tagged = () => hasTags(query, local);
   const replica = () =>
     servesReads(local) &&
@@ -59,9 +59,30 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
 
 function isReady(query: URLSearchParams, view: View): boolean {
   if (servesWrites(view.local)) return true;
-  if (!servesReads(view.local) || !view.local.status.streaming) return false;
+  return servesReads(view.local) && isCaughtUp(query, query.get("mode") === "write" ? "write" : "apply", view);
+}
+
+function isCaughtUp(query: URLSearchParams, mode: "write" | "apply", view: View): boolean {
   const limit = parseByteSize(query.get("lag") ?? "") ?? READINESS_LAG_BYTES;
-  return isLagWithin(limit, query.get("mode") === "write" ? "write" : "apply", view) === true;
+  return view.local.status.streaming && isLagWithin(limit, mode, view) === true;
+}
+
+/** A misspelled value selects the stricter check. */
+function requiresMember(query: URLSearchParams): boolean {
+  return query.has("member") && query.get("member") !== "false";
+}
+
+/**
+ * Whether the cluster can rely on this node while another one is stopped, as a PodDisruptionBudget assumes of every
+ * ready pod. Without an established leader no node passes, so the budget allows no eviction.
+ */
+function isReadyMember(query: URLSearchParams, view: View): boolean {
+  const { id, status } = view.local;
+  const { established, ruleset, nodes } = view.cluster();
+  if (!established || ruleset === null || nodes.find((node) => node.id === id)?.voter !== true) return false;
+  // A change in progress can still end with either ruleset.
+  if (![ruleset, ...(ruleset.also ?? [])].every(({ cohort }) => cohort.includes(id))) return false;
+  return status.witness === undefined ? isReady(query, view) : isCaughtUp(query, "write", view);
 }
 
 /** Applies the `?lag=` and `?replication_state=` filters of Patroni's `/replica`. */

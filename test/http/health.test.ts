@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { isHealthy, parseByteSize } from "../../src/http/health.js";
 import type { View } from "../../src/http/view.js";
-import { detachedStandby, follower, leader, row } from "./fake_view.js";
+import { CLUSTER, detachedStandby, follower, leader, row, STATUS } from "./fake_view.js";
 
 function ok(url: string, view: View): boolean {
   const [path = "", search = ""] = url.split("?");
@@ -81,6 +81,32 @@ describe("health endpoints", () => {
     expect(ok("/readiness", behind("0/4EFFFFF"))).toBe(false);
     expect(ok("/readiness?mode=write", behind("0/4EFFFFF"))).toBe(true);
     expect(ok("/readiness?lag=16MB", behind("0/4EFFFFF"))).toBe(true);
+  });
+
+  test("/readiness?member=true also requires a vote in every ruleset in effect, and an established leader", () => {
+    const ready = (view: View) => ok("/readiness?member=true", view);
+    expect([leader(), follower()].map(ready)).toEqual([true, true]);
+    const wiped = follower({}, { nodes: [row("n1"), row("n2", { voter: false })] });
+    const ruleset = CLUSTER.ruleset as NonNullable<typeof CLUSTER.ruleset>;
+    const joining = follower({}, { ruleset: { ...ruleset, also: [{ ...ruleset, cohort: ["n1", "n3"] }] } });
+    const notReady = [wiped, joining, follower({}, { established: false })];
+    expect(notReady.map(ready)).toEqual([false, false, false]);
+    expect(notReady.map((view) => ok("/readiness?member=false", view))).toEqual([true, true, true]);
+    expect(ok("/readiness?member=True", wiped)).toBe(false);
+    expect([detachedStandby(), follower({ alive: false }), leader({ leads: false })].some(ready)).toBe(false);
+  });
+
+  test("/readiness?member=true passes on a witness that streams within the lag limit", () => {
+    const witness = (streaming: boolean, flushed: string) =>
+      follower(
+        { standby: false, clientAccessOpen: false, status: { ...STATUS, streaming, witness: { from: 0n } } },
+        { nodes: [row("n1", { flush_lsn: "0/5000000" }), row("n2", { flush_lsn: flushed, replay_lsn: null })] },
+      );
+    expect(ok("/readiness?member=true", witness(true, "0/5000000"))).toBe(true);
+    expect(ok("/readiness?member=true", witness(false, "0/5000000"))).toBe(false);
+    expect(ok("/readiness?member=true", witness(true, "0/4800000"))).toBe(false);
+    expect(ok("/readiness?member=true&lag=16MB", witness(true, "0/4800000"))).toBe(true);
+    expect(ok("/readiness", witness(true, "0/5000000"))).toBe(false);
   });
 
   test("?replication_state= and ?tag_NAME= apply to followers, but not to /primary", () => {
