@@ -30,6 +30,7 @@ const MAY_IMPORT = {
     "config",
     "drawing",
     "feed/(api|login|running_feed)",
+    "kubernetes/(api|secrets)",
     "migration/api",
     "platform",
     "telemetry",
@@ -60,7 +61,7 @@ const MAY_IMPORT = {
     "postgres/monitoring/disk_space",
   ],
   // The Kubernetes API client, and the objects that a sidecar maintains with it.
-  kubernetes: [],
+  kubernetes: ["platform", "tls"],
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
     "api/status_snapshot(_parts)?",

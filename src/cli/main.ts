@@ -33,6 +33,10 @@ const BUILTIN_COMMANDS: readonly CommandModule[] = [
   commandModule(["init"], async () => (await import("./commands/init.js")).registerInit),
   commandModule(["config"], async () => (await import("./commands/config_check.js")).registerConfigCheck),
   commandModule(["tls"], async () => (await import("./commands/tls_init.js")).registerTlsInit),
+  commandModule(
+    ["kubernetes"],
+    async () => (await import("./commands/kubernetes_secrets.js")).registerKubernetesSecrets,
+  ),
   commandModule(["completion"], async () => (await import("./commands/completion.js")).registerCompletion, {
     describesAll: true,
   }),

@@ -23,7 +23,8 @@ export interface CertificateRequest {
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
-const AUTHORITY_DAYS = 3650;
+/** Ten years, including leap days. */
+const AUTHORITY_DAYS = 3653;
 /** Certificates are backdated so that a host with a slow clock accepts them immediately. */
 const BACKDATED_MS = 3_600_000;
 const SERIAL_BYTES = 16;
@@ -46,7 +47,7 @@ export async function newAuthority(cluster: string, nowMs: number): Promise<Cert
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  return { cert: cert.toString("pem"), key: await exportPrivateKey(keys.privateKey) };
+  return { cert: `${cert.toString("pem")}\n`, key: await exportPrivateKey(keys.privateKey) };
 }
 
 /**
@@ -86,7 +87,15 @@ export async function issue(
       await x509.AuthorityKeyIdentifierExtension.create(issuer),
     ],
   });
-  return { cert: cert.toString("pem"), key: await exportPrivateKey(keys.privateKey) };
+  return { cert: `${cert.toString("pem")}\n`, key: await exportPrivateKey(keys.privateKey) };
+}
+
+/** Whether `issue` can sign with this CA key. */
+export function canIssue(key: string): Promise<boolean> {
+  return importPrivateKey(key).then(
+    () => true,
+    () => false,
+  );
 }
 
 function newKeys(): Promise<webcrypto.CryptoKeyPair> {

@@ -180,7 +180,7 @@ function checkCertificate(leaf: X509Certificate, { cluster, node, nowMs }: Expec
 }
 
 /** Parses all certificates in a PEM text. Returns none if any of them is invalid. */
-function parseCertificates(pem: string): readonly X509Certificate[] {
+export function parseCertificates(pem: string): readonly X509Certificate[] {
   try {
     return (pem.match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
   } catch {

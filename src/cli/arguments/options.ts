@@ -1,12 +1,13 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { CONFIG_OPTION_HELP, missingConfigMessage } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { type LoadOptions, type LoadResult, loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
+import { parseDuration } from "../../config/units.js";
 import { redactText } from "../../telemetry/redact.js";
 import type { CliContext } from "../context.js";
 
@@ -124,4 +125,19 @@ export function addClientOptions(command: Command): Command {
     .option("-U, --user <name>", "database user name (default: the superuser)")
     .option("-d, --database <name>", "database name", "postgres")
     .option("--prefer-standby", "connect to a standby if one is available; requires libpq 14 or later", false);
+}
+
+const DAYS_MAX = 3650;
+
+export function parseCertificateDays(text: string): number {
+  const days = Number(text);
+  if (!Number.isInteger(days) || days < 1 || days > DAYS_MAX)
+    throw new InvalidArgumentError(`Expected an integer from 1 to ${DAYS_MAX}.`);
+  return days;
+}
+
+export function parseDurationOption(text: string): number {
+  const ms = parseDuration(text);
+  if (ms === undefined) throw new InvalidArgumentError("Expected a duration such as 30s or 5m.");
+  return ms;
 }

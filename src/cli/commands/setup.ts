@@ -1,10 +1,9 @@
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import { writeLines } from "../../admin/context.js";
 import type { SetupHost } from "../../admin/installation/host.js";
 import { setUpHost } from "../../admin/installation/setup.js";
 import type { SetupJson } from "../../api/installation_schemas.js";
-import { parseDuration } from "../../config/units.js";
-import { addOutputOption, type OutputFormat } from "../arguments/options.js";
+import { addOutputOption, type OutputFormat, parseDurationOption } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 import { renderFields, writeJson } from "../output/render.js";
 
@@ -37,7 +36,7 @@ export function registerSetup(host: SetupHost): RegisterCommand {
       .description("install a bundle from quorate init on this host, and start the service")
       .argument("<bundle>", "directory with this host's copy of bundles/NODE")
       .option("--disable-postgresql", "stop and mask an empty PostgreSQL service that occupies the port")
-      .option("--wait <duration>", "wait this long for the bootstrap, to set `founded: true`", parseWait)
+      .option("--wait <duration>", "wait this long for the bootstrap, to set `founded: true`", parseDurationOption)
       .addOption(new Option("--no-start", "do not enable or start the service").conflicts("wait"));
     addOutputOption(command)
       .addHelpText("after", EXAMPLES)
@@ -52,12 +51,6 @@ export function registerSetup(host: SetupHost): RegisterCommand {
         else writeLines(context.stdout, render(result, bundle));
       });
   };
-}
-
-function parseWait(text: string): number {
-  const ms = parseDuration(text);
-  if (ms === undefined) throw new InvalidArgumentError("Expected a duration such as 30s or 5m.");
-  return ms;
 }
 
 function render(

@@ -1,5 +1,5 @@
 import { dirname, join, relative, resolve } from "node:path";
-import { type Command, InvalidArgumentError } from "commander";
+import type { Command } from "commander";
 import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
@@ -8,11 +8,9 @@ import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isNodeName, NODE_NAME_HINT } from "../../core/ruleset/node_names.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { CertificateDirResult, IssuedCertificate } from "../../tls/certificate_dir.js";
-import { addOutputOption, type OutputFormat, requireConfig } from "../arguments/options.js";
+import { addOutputOption, type OutputFormat, parseCertificateDays, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { renderTable, writeJson } from "../output/render.js";
-
-const DAYS_MAX = 3650;
 
 const EXAMPLES = `
 Examples:
@@ -50,17 +48,10 @@ export function registerTlsInit(program: Command, context: CliContext): void {
     .option("--node <id...>", "create certificates only for these nodes")
     .option("--pooler", "create only a certificate for quorate pooler, without administrative privileges")
     .option("--renew", "replace existing certificates")
-    .option("--days <n>", "certificate validity in days", parseDays, CERTIFICATE_DAYS);
+    .option("--days <n>", "certificate validity in days", parseCertificateDays, CERTIFICATE_DAYS);
   addOutputOption(init)
     .addHelpText("after", EXAMPLES)
     .action((options: InitOptions) => tlsInit(context, options));
-}
-
-function parseDays(text: string): number {
-  const days = Number(text);
-  if (!Number.isInteger(days) || days < 1 || days > DAYS_MAX)
-    throw new InvalidArgumentError(`Expected an integer from 1 to ${DAYS_MAX}.`);
-  return days;
 }
 
 async function tlsInit(context: CliContext, options: InitOptions): Promise<void> {
