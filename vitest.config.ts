@@ -7,6 +7,7 @@ import { V8_FLAGS } from "./test/sim/running/v8_flags.js";
 
 /** A backstop against a hang. The waits inside the tests have their own deadlines. */
 const PG_TIMEOUT_MS = 600_000;
+const KUBERNETES_TIMEOUT_MS = 1_200_000;
 const UNIT_TIMEOUT_MS = 20_000;
 const LONG_TIMEOUT_MS = 120_000;
 const CPUS = availableParallelism();
@@ -39,7 +40,7 @@ const PROJECTS: readonly Options[] = [
     ...withoutPostgres,
     name: "unit",
     include: ["test/**/*.test.ts"],
-    exclude: ["test/**/*.{smoke,long,pg,alone,container}.test.ts"],
+    exclude: ["test/**/*.{smoke,long,pg,alone,container,kubernetes}.test.ts"],
   },
   { ...withPostgres, name: "smoke", include: ["test/**/*.smoke.test.ts"] },
   {
@@ -60,6 +61,14 @@ const PROJECTS: readonly Options[] = [
     maxWorkers: 1,
     // The tests remove what they create. Ryuk would do so too, but its image may be unavailable.
     env: { TESTCONTAINERS_RYUK_DISABLED: "true" },
+  },
+  {
+    tags,
+    name: "kubernetes",
+    include: ["test/kubernetes/**/*.kubernetes.test.ts"],
+    maxWorkers: 1,
+    testTimeout: KUBERNETES_TIMEOUT_MS,
+    hookTimeout: KUBERNETES_TIMEOUT_MS,
   },
 ];
 

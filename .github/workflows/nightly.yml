@@ -31,3 +31,24 @@ jobs:
       - uses: ./.github/actions/packaging
       # As root, so that the tests of mounts, loop devices and privileges are not skipped.
       - run: sudo -E env "PATH=$PATH" npm run -s test:all -- --shard ${{ matrix.shard }}
+
+  kubernetes:
+    name: Kubernetes
+    # The runner's image includes kind, kubectl and Helm.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      QUORATE_TEST_KUBERNETES_IMAGE: quorate:test
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci --no-audit --no-fund
+      - run: docker build -f deploy/docker/Dockerfile -t "$QUORATE_TEST_KUBERNETES_IMAGE" .
+      # Four nodes on one kernel can exceed the default limits.
+      - run: sudo sysctl fs.inotify.max_user_instances=1024 fs.inotify.max_user_watches=524288
+      - run: kind create cluster --config test/kubernetes/cluster/kind.yaml --wait 5m
+      - run: kind load docker-image --name quorate "$QUORATE_TEST_KUBERNETES_IMAGE"
+      - run: npm run -s test:kubernetes
