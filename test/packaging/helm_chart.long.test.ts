@@ -1,0 +1,157 @@
+/** The manifests that the chart renders. `npm run test:kubernetes` runs them. */
+
+import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { parse, parseAllDocuments } from "yaml";
+import { initialRuleset } from "../../src/config/initial_ruleset.js";
+import { loadConfig } from "../../src/config/load.js";
+import { buildInitialRuleset } from "../../src/core/proposal/decide.js";
+import { faultToleranceOf } from "../../src/core/quorum/fault_tolerance.js";
+import { needsPrograms } from "./prerequisites.js";
+
+const CHART = "deploy/helm/quorate";
+const read = (path: string) => readFileSync(path, "utf8");
+
+function template(values: object, release = "pg") {
+  const args = ["template", release, CHART, "--namespace", "shop", "--kube-version", "1.29.0", "--values", "-"];
+  return spawnSync("helm", args, { input: JSON.stringify(values), encoding: "utf8" });
+}
+
+/** The objects by `Kind/name`. */
+function render(values: object) {
+  const { status, stdout, stderr } = template(values);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+  const objects = parseAllDocuments(stdout).flatMap((document) => document.toJS() ?? []);
+  return Object.fromEntries(objects.map((object) => [`${object.kind}/${object.metadata.name}`, object]));
+}
+
+async function configOf(objects: ReturnType<typeof render>) {
+  const text = objects["ConfigMap/pg"].data["quorate.yaml"];
+  const result = await loadConfig({ file: "/etc/quorate/quorate.yaml", text, env: {}, secrets: "skip" });
+  if (result.kind === "refused") throw new Error(JSON.stringify(result.problems));
+  return result.config;
+}
+
+test("the chart has the version and the alerting rules of the package", () => {
+  const { version } = JSON.parse(read("package.json"));
+  expect(parse(read(`${CHART}/Chart.yaml`))).toMatchObject({ version, appVersion: version });
+  expect(read(`${CHART}/files/quorate.rules.yml`)).toBe(read("deploy/quorate.rules.yml"));
+});
+
+describe("the Helm chart", needsPrograms("helm"), () => {
+  test("renders the same manifests each time, and no Secret", () => {
+    expect(template({}).stdout).toBe(template({}).stdout);
+    expect(Object.keys(render({})).filter((name) => name.startsWith("Secret/"))).toEqual([]);
+  });
+
+  test("passes settings to the sidecar and to PgBouncer unchanged", async () => {
+    const objects = render({
+      postgres: { settings: { max_connections: 1_000_000, jit: false, random_page_cost: 1.1, ssl: false } },
+      config: { timings: { detect: "3s" }, nodes: { "pg-1": { priority: 5 } } },
+      pooler: { settings: { max_client_conn: 1_000_000, query_wait_timeout: 0 } },
+    });
+    const config = await configOf(objects);
+    expect(config.timings.detect_ms).toBe(3000);
+    expect(config.nodes[1]).toMatchObject({
+      host: "pg-1.shop.svc",
+      priority: 5,
+      postgres: { settings: { max_connections: "1000000", jit: "off", random_page_cost: "1.1", ssl: "off" } },
+    });
+    expect(objects["ConfigMap/pg-pooler"].data["pgbouncer.ini"].split("\n")).toEqual(
+      expect.arrayContaining(["max_client_conn = 1000000", "query_wait_timeout = 0"]),
+    );
+  });
+
+  test("replaces no pod when replicas or settings change", () => {
+    const pods = (values: object) => {
+      const objects = render(values);
+      return [objects["StatefulSet/pg"].spec.template, objects["Deployment/pg-pooler"].spec.template];
+    };
+    expect(pods({ replicas: 5, postgres: { settings: { work_mem: "8MB" } } })).toEqual(pods({}));
+  });
+
+  test.each([
+    { replicas: 2 },
+    { replicas: 3 },
+    { replicas: 4 },
+    { replicas: 5 },
+    { replicas: 2, witness: { enabled: true } },
+    { replicas: 4, witness: { enabled: true } },
+    { replicas: 3, policy: "all" },
+    { replicas: 5, policy: "semi_sync" },
+    { replicas: 5, policy: { at_least: 4 } },
+    { replicas: 3, policy: { zones: 2 } },
+    { replicas: 3, policy: { zones: 3 } },
+    { replicas: 6, policy: { zones: 2 } },
+  ])("permits the evictions that the policy tolerates: %j", async (values) => {
+    const objects = render(values);
+    const config = await configOf(objects);
+    const nodes = config.nodes.map((node, index) => ({ ...node, labels: { zone: `z${index % 3}` } }));
+    const ruleset = buildInitialRuleset(
+      { ...initialRuleset({ ...config, nodes }), policy: config.policy },
+      nodes.map(({ id }) => ({ id, incarnation: id })),
+    );
+    const evictions = nodes.length - objects["PodDisruptionBudget/pg"].spec.minAvailable;
+    expect(evictions).toBe(faultToleranceOf(ruleset).nodes);
+  });
+
+  test("grants access only to named objects, except for reading nodes", () => {
+    const roles = (values: object) => Object.values(render(values)).filter(({ kind }) => kind.endsWith("Role"));
+    const unnamed = (values: object) =>
+      roles(values)
+        .flatMap(({ rules }) => rules)
+        .filter((rule) => !rule.resourceNames);
+    expect(unnamed({})).toEqual([{ apiGroups: [""], resources: ["nodes"], verbs: ["get"] }]);
+    expect(unnamed({ zones: { clusterRole: false } })).toEqual([]);
+  });
+
+  test("generates nothing if every Secret exists", () => {
+    const objects = render({
+      superuser: { existingSecret: "a" },
+      app: { existingSecret: "b" },
+      tls: { existingSecret: "c" },
+      pooler: { existingTlsSecret: "d", existingAuthSecret: "e" },
+    });
+    expect(Object.keys(objects).filter((name) => name.includes("pg-secrets"))).toEqual([]);
+    expect(JSON.stringify(objects)).not.toMatch(/"pg-(superuser|app|tls|pooler-tls|pooler-auth)"/);
+  });
+
+  test("asks cert-manager for one identity per certificate, and creates no CA", () => {
+    const objects = render({ witness: { enabled: true }, tls: { certManager: { issuerRef: { name: "ca" } } } });
+    const certificates = Object.values(objects).filter(({ kind }) => kind === "Certificate");
+    expect(Object.fromEntries(certificates.map(({ spec }) => [spec.secretName, spec.uris]))).toEqual({
+      "pg-tls": ["quorate://pg/nodes"],
+      "pg-pooler-tls": ["quorate://pg/pooler"],
+      "pg-witness-tls": ["quorate://pg/node/pg-witness-0"],
+    });
+    expect(objects["Role/pg-secrets"].rules[0].resourceNames).toEqual(["pg-superuser", "pg-pooler-auth", "pg-app"]);
+  });
+
+  test("limits every alert to the metrics of its release", () => {
+    const { spec } = render({ monitoring: { podMonitor: true, prometheusRule: true } })["PrometheusRule/pg"];
+    const expressions: string[] = spec.groups[0].rules.map(({ expr }: { expr: string }) => expr);
+    expect(expressions).toHaveLength(parse(read("deploy/quorate.rules.yml")).groups[0].rules.length);
+    for (const expression of expressions) {
+      expect(expression).toContain('{namespace="shop",release="pg"');
+      expect(expression).not.toMatch(/\bquorate_\w+\b(?!\{namespace)|\}\{/);
+    }
+  });
+
+  test.each([
+    ["replicas", { replicas: 1 }],
+    ["replica", { replica: 3 }],
+    ["policy", { policy: "most" }],
+    ["policy", { policy: { at_least: 4 } }],
+    ["zones.report", { policy: { zones: 2 }, zones: { report: false } }],
+    ["pooler.existingTlsSecret", { tls: { existingSecret: "mine" } }],
+    ["username", { app: { username: "postgres" } }],
+    ["data_dir", { config: { data_dir: "/tmp/elsewhere" } }],
+  ])("rejects a wrong value and names it: %s in %j", (name, values) => {
+    expect(template(values)).toMatchObject({ status: 1, stdout: "", stderr: expect.stringContaining(name) });
+  });
+
+  test("rejects a release name that is no valid node name", () => {
+    expect(template({}, "1pg")).toMatchObject({ status: 1, stderr: expect.stringContaining("1pg") });
+  });
+});
