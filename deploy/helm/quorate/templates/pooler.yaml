@@ -48,6 +48,8 @@ spec:
           restartPolicy: Always
           {{- include "quorate.container" . | nindent 10 }}
           args: [pooler, --file, {{ $include }}]
+          # In a shared process namespace, tini is not process 1.
+          env: [{ name: TINI_SUBREAPER, value: "1" }]
           startupProbe: { exec: { command: [test, -f, {{ $include }}] }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 120 }
           resources: {{ toJson .Values.pooler.agentResources }}
           volumeMounts: &mounts
