@@ -30,6 +30,8 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
   ].flatMap((check) => check(input));
 }
 
+const KUBERNETES_KEYS = ["service", "config_map", "bootstrap_config_map"] as const;
+
 function checkRequired(input: CheckInput): readonly Problem[] {
   const { source, file } = input;
   const required: [Path, unknown, string][] = [
@@ -44,6 +46,11 @@ function checkRequired(input: CheckInput): readonly Problem[] {
       file.policy,
       "required key is missing; set `policy: majority`, `policy: { at_least: N }` or `policy: { zones: N }`",
     ],
+    ...(file.kubernetes === undefined ? [] : KUBERNETES_KEYS).map((name): [Path, unknown, string] => [
+      ["kubernetes", name],
+      file.kubernetes?.[name],
+      `required key is missing; set the name of the ${name === "service" ? "Service" : "ConfigMap"}`,
+    ]),
     ...Object.entries(file.nodes ?? {}).map(([id, { host }]): [Path, unknown, string] => [
       ["nodes", id, "host"],
       host,
