@@ -61,7 +61,7 @@ const MAY_IMPORT = {
     "postgres/monitoring/disk_space",
   ],
   // The Kubernetes API client, and the objects that a sidecar maintains with it.
-  kubernetes: ["platform", "tls"],
+  kubernetes: ["config/cluster_config", "core", "platform", "telemetry/log", "tls"],
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
     "api/status_snapshot(_parts)?",

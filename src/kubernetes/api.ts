@@ -85,6 +85,7 @@ interface Call extends RequestOptions {
 export class KubernetesApi {
   /** Idle connections do not keep the process alive. */
   private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
+  private isClosed = false;
 
   private constructor(
     private readonly server: { readonly host: string; readonly port: number },
@@ -147,8 +148,9 @@ export class KubernetesApi {
     return this.apply(resource, name, { ...manifest, metadata }, options);
   }
 
-  /** Closes all connections. Requests in progress fail. */
+  /** Closes all connections. Requests in progress fail, and so do later ones. */
   close(): void {
+    this.isClosed = true;
     this.agent.destroy();
   }
 
@@ -169,6 +171,7 @@ export class KubernetesApi {
     // The kubelet replaces the token before it expires, and the CA when it is rotated.
     const read = (file: string) => readFile(join(this.accountDir, file), "utf8");
     const [token, ca] = await Promise.all([read("token"), read("ca.crt")]);
+    if (this.isClosed) throw new Error("the client is closed");
     const headers = {
       authorization: `Bearer ${token.trim()}`,
       accept: "application/json",

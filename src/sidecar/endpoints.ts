@@ -1,4 +1,4 @@
-/** The sidecar's interfaces to monitoring, load balancers and systemd. The core does not depend on them. */
+/** The sidecar's interfaces to monitoring, load balancers, systemd and Kubernetes. The core does not depend on them. */
 
 import { performance } from "node:perf_hooks";
 import { buildSnapshot } from "../api/status_snapshot.js";
@@ -20,6 +20,7 @@ import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { Callback } from "./callbacks/callback.js";
 import { createCallbacks } from "./callbacks/events.js";
+import type { KubernetesNode } from "./kubernetes.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
 import type { RecentHistory } from "./recent_history.js";
 import { LoopSource, snapshotOptions } from "./status_source.js";
@@ -45,6 +46,7 @@ export interface EndpointsOptions {
   /** Listening sockets opened as root, by port. */
   readonly openPorts: OpenPorts;
   readonly recentHistory: RecentHistory;
+  readonly kubernetes: KubernetesNode | null;
 }
 
 /** After this timeout, the metrics that require a PostgreSQL query are omitted. */
@@ -99,6 +101,7 @@ export class Endpoints {
     this.watchdog.start();
     this.options.recentHistory.start();
     for (const callback of this.callbacks) callback.start();
+    this.options.kubernetes?.start(this.options.loop, this.source);
   }
 
   /**
@@ -107,6 +110,7 @@ export class Endpoints {
    */
   pauseCallbacks(): void {
     for (const callback of this.callbacks) callback.pause();
+    this.options.kubernetes?.pause();
   }
 
   /**
@@ -120,10 +124,11 @@ export class Endpoints {
       if (how === "leave") callback.detach();
       else callback.start();
     }
-    if (isReload) return this.manager.send({ STATUS: "reloading configuration" });
+    const withdrawn = this.options.kubernetes?.stop(how === "fence" && !isReload);
     const statusText =
       how === "fence" ? "stopping PostgreSQL and shutting down" : "shutting down; PostgreSQL keeps running";
-    await this.manager.send({ STOPPING: "1", STATUS: statusText });
+    await this.manager.send(isReload ? { STATUS: "reloading configuration" } : { STOPPING: "1", STATUS: statusText });
+    await withdrawn;
   }
 
   async close(): Promise<void> {

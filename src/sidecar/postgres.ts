@@ -27,6 +27,7 @@ import type { Reserve } from "../store/reserve.js";
 import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
 import type { ClientRouting } from "./client_routing.js";
+import type { KubernetesNode } from "./kubernetes.js";
 import { postgresReserve } from "./reserves.js";
 import { buildStartOptions } from "./start_options.js";
 import { StartRefused } from "./state.js";
@@ -36,6 +37,7 @@ export interface Link {
   loop: Loop | null;
   transport: Transport | null;
   fencingWatchdog: FencingWatchdog | null;
+  readonly kubernetes: KubernetesNode | null;
   readonly clock: SystemClock;
   readonly problems: ProblemRegistry;
   readonly clients: ClientRouting;

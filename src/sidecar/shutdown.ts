@@ -76,26 +76,37 @@ const STANDBY_START_TIMEOUT_MS = 5_000;
  */
 const NO_SUCCESSOR_POLLS = 60;
 
+interface SwitchoverContext {
+  readonly loop: Loop;
+  readonly clock: SystemClock;
+  readonly kubernetes?: { preferredSuccessor(loop: Loop): Promise<string | null> } | null;
+}
+
 /**
  * Sends the core the same request as `quorate switchover`. If no other node can become leader, or the request times
  * out, the sidecar exits without a switchover and the core logs the reason.
  */
-export async function switchOverBeforeShutdown({
-  loop,
-  clock,
-}: {
-  readonly loop: Loop;
-  readonly clock: SystemClock;
-}): Promise<void> {
-  const { timings, self } = loop.state.config;
-  const { leading, leaderTransfer } = loop.state.volatile;
+export async function switchOverBeforeShutdown({ loop, clock, kubernetes }: SwitchoverContext): Promise<void> {
+  const { leading } = loop.state.volatile;
   if (leading?.stage !== "established") return;
+  const preferred = kubernetes == null ? null : await kubernetes.preferredSuccessor(loop);
+  const hasEnded = await switchOver(loop, clock, preferred);
+  // The preferred node was refused, so the core chooses.
+  const isStillLeader = loop.state.volatile.leading?.term === leading.term;
+  if (preferred !== null && hasEnded && isStillLeader) await switchOver(loop, clock, null);
+  if (loop.state.volatile.leading === null) await waitForStandby(loop, clock);
+}
+
+/** @returns false if the switchover is still in progress when the sidecar stops waiting for it. */
+async function switchOver(loop: Loop, clock: SystemClock, to: string | null): Promise<boolean> {
+  const { timings, self } = loop.state.config;
+  const { leaderTransfer } = loop.state.volatile;
   // An operator's switchover can wait for minutes, for example for a transaction behind a pooler. A shutdown cannot.
   if (leaderTransfer?.stage === "waiting")
     loop.deliver({ kind: "cancel_request", call: randomUUID(), request: { cause: leaderTransfer.cause } });
   const call = randomUUID();
   const request = {
-    to: null,
+    to,
     deadlineMs: CATCH_UP_TIMEOUT_MS,
     cause: shutdownCause(self),
     force: true,
@@ -111,7 +122,7 @@ export async function switchOverBeforeShutdown({
     pollsWithoutSuccessor = hasSuccessor(loop.state) ? 0 : pollsWithoutSuccessor + 1;
     await delay(POLL_INTERVAL_MS);
   }
-  if (loop.state.volatile.leading === null) await waitForStandby(loop, clock);
+  return !isInProgress();
 }
 
 /** A switchover fences PostgreSQL, which can be shut down cleanly only after it has restarted as a standby. */

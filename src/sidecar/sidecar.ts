@@ -30,6 +30,7 @@ import { checkDataDirLocation } from "./data_dir_checks.js";
 import { createDataNode, renewFencingWatchdog } from "./data_node.js";
 import { Endpoints, timedStore } from "./endpoints.js";
 import { logStart, type NodeEnvironment, openEnvironment } from "./environment.js";
+import { type KubernetesNode, openKubernetes } from "./kubernetes.js";
 import { LatencyMonitor, timedPorts } from "./latency_monitor.js";
 import type { LocalNode, ShutdownMode, Sidecar } from "./local_node.js";
 import { buildNodeReport } from "./node_report.js";
@@ -89,10 +90,11 @@ async function startSidecar(
   const { log, lines } = openLog(config, node);
   const certificates = await openCertificates(config, node, log, privileged?.tlsFiles ?? DISK_TLS_FILES);
   const problems = new ProblemRegistry();
+  const kubernetes = await openKubernetes({ config, node, log, problems, reload });
   const environment = await openEnvironment(config, node, privileged?.programs ?? null, problems.report);
   await repairStateDirMode(environment.stateDir, (text) => log.logger.warn(text));
   const clock = new SystemClock();
-  const link = createLink(clock, problems);
+  const link = createLink(clock, problems, kubernetes);
   const { failed, fail } = createFailureSignal();
   const parts = { config, node, environment, link, log };
   const { programs } = environment;
@@ -117,12 +119,9 @@ async function startSidecar(
     beforeAdoption: () => local.inspectForAdoption(),
   });
   link.transport = transport;
-  const state = initialState(
-    coreConfig(config, node, environment, clock, options.version),
-    environment.durable,
-    onDisk,
-    clock.nowMs(),
-  );
+  const recorded = (await kubernetes?.withBootstrapRecord(config, environment.durable)) ?? config;
+  const core = coreConfig(recorded, node, environment, clock, options.version);
+  const state = initialState(core, environment.durable, onDisk, clock.nowMs());
   const record = await openRecord(options.record, privileged?.record ?? null, state, log);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
   const ports: Ports = {
@@ -157,18 +156,20 @@ async function startSidecar(
     postgres: local,
     openPorts,
     recentHistory,
+    kubernetes,
   });
   await endpoints.start();
   return {
     failed,
     stop: once((how) =>
-      stopAll({ loop, local, transport, certificates, endpoints, clock, environment, log, record }, how),
+      stopAll({ loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes }, how),
     ),
   };
 }
 
-function createLink(clock: SystemClock, problems: ProblemRegistry): Link {
+function createLink(clock: SystemClock, problems: ProblemRegistry, kubernetes: KubernetesNode | null): Link {
   return {
+    kubernetes,
     clock,
     problems,
     clients: new ClientRouting(),
@@ -212,10 +213,11 @@ function logCoreEvent(event: LogEvent, metrics: EventMetrics, log: Log): void {
   log.logger[event.level]({ mark: event.mark, ...event.data }, event.text);
 }
 
-/** Updates the fencing watchdog and the connected poolers after each step. */
+/** Updates the fencing watchdog, the connected poolers and Kubernetes after each step. */
 function afterStep(link: Link, after: State): void {
   renewFencingWatchdog(link, after);
   link.transport?.route(link.clients.route(after));
+  link.kubernetes?.afterStep();
 }
 
 function openRecord(
@@ -240,11 +242,12 @@ type Parts = {
   environment: NodeEnvironment;
   log: Log;
   record: RecordFile | null;
+  kubernetes: KubernetesNode | null;
 };
 
 async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
-  const { loop, local, transport, certificates, endpoints, clock, environment, log, record } = parts;
-  if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock });
+  const { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes } = parts;
+  if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock, kubernetes });
   else if (keepsPostgresRunning(mode)) endpoints.pauseCallbacks();
   const how = (await local.mayKeepRunning(mode)) ? "leave" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being

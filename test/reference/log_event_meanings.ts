@@ -15,6 +15,17 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     fuse_burnt: "The fencing watchdog expired because the sidecar died or hung. It stops PostgreSQL.",
     message_dropped: "A message caused an internal error and was discarded. Report this as a bug.",
   },
+  Kubernetes: {
+    service_updated: "The leader has pointed the EndpointSlice of `kubernetes.service` at its pod.",
+    kubernetes_failed:
+      "Requests to the Kubernetes API have failed for 10 s, for the reason in `code`. They are retried.",
+    kubernetes_recovered: "The requests that had failed succeed again.",
+    bootstrap_recorded: "The node has written the record in `kubernetes.bootstrap_config_map`.",
+    bootstrap_postponed: "A node without data could not read the bootstrap record, and takes part in no bootstrap yet.",
+    bootstrap_permitted:
+      "The API server has confirmed that no bootstrap is recorded. The sidecar restarts to bootstrap.",
+    all_volumes_lost: "The cluster was bootstrapped before, but no configured node has its data.",
+  },
   PostgreSQL: {
     postgres_exited: "The local PostgreSQL server exited unexpectedly.",
     postgres_failed: "An operation on the local PostgreSQL server failed.",

@@ -47,3 +47,23 @@ test("a leader that is shutting down cancels a switchover that is still waiting"
     { kind: "switchover", request: { to: null, force: true } },
   ]);
 });
+
+test.for([
+  ["accepted", ["pg-2"]],
+  ["refused", ["pg-2", null]],
+] as const)("the core chooses the successor only if the preferred one is refused: %s", async ([outcome, targets]) => {
+  const requested: (string | null)[] = [];
+  const postgres = { process: "running", op: null };
+  const volatile = { leading: { stage: "established", term: 2n }, leaderTransfer: null, postgres };
+  const loop = {
+    settled: true,
+    state: { config: { self: "pg-1", timings: { establishMs: 1 } }, volatile },
+    deliver: (event: Event) => {
+      if (event.kind === "switchover") requested.push(event.request.to);
+      if (outcome === "accepted") Object.assign(volatile, { leading: null });
+    },
+  };
+  const kubernetes = { preferredSuccessor: () => Promise.resolve("pg-2") };
+  await switchOverBeforeShutdown({ loop: loop as unknown as Loop, clock: new SystemClock(), kubernetes });
+  expect(requested).toEqual(targets);
+});
