@@ -11,6 +11,7 @@ export type ClusterState = "healthy" | "degraded" | "no_leader";
  * outdated for a while after a ruleset change. A host may be temporarily slow, and a running migration is intentional.
  */
 const WARNING_CODES: readonly unknown[] = [
+  "logical_slot_synchronizing",
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
   ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
   "damaged_data_kept",

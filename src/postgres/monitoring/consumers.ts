@@ -15,7 +15,7 @@ import { readHistory } from "../data_directory/history_file.js";
 import { parseSegmentName } from "../data_directory/segment_name.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { observeStandby } from "../replication/observe.js";
-import { followerSlotProblems, leaderSlotProblems } from "../replication/slot_problems.js";
+import { followerSlotProblems, leaderSlotProblems, reportedSlotProblems } from "../replication/slot_problems.js";
 import { ARCHIVE_SLOT } from "../replication/slots.js";
 import { SUBSCRIPTIONS, type Subscription, subscriptionProblems } from "../replication/subscription_problems.js";
 import { expediteSlotSync, updateSynchronizedStandbySlots } from "../replication/synchronized_slots.js";
@@ -135,7 +135,7 @@ export class Consumers {
     this.wasLeader = false;
     const slotCount = leader.slots.length + before.slots.length + (await this.trackedSlots()).length;
     const slotProblems = slotCount === 0 ? [] : await this.copySlots(session, leader.slots, before.slots);
-    this.options.reportProblems("slots", this.slotProblems.update(slotProblems));
+    this.options.reportProblems("slots", reportedSlotProblems(slotProblems, this.slotProblems.update(slotProblems)));
     if (!this.archive.isEnabled) return;
     const read = await readHistory(this.options.start.dataDir, timeline);
     if (read.kind === "history") await this.archive.follow(read.history);

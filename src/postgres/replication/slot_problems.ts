@@ -10,6 +10,8 @@ const SLOT_SYNC_MIN_MAJOR = 17;
  */
 const LOW_HEADROOM_FRACTION = 0.25;
 
+const NOT_SYNCHRONIZED = "logical_slot_not_synchronized";
+
 /** Reports the leader's slots that the next failover or checkpoint would lose. */
 export function leaderSlotProblems(slots: readonly UserSlot[], major: number): readonly Problem[] {
   const logical = slots.filter(({ slot_type, failover }) => slot_type === "logical" && !failover);
@@ -63,7 +65,7 @@ export function followerSlotProblems(
   const problems: Problem[] = [];
   if (missing.length > 0)
     problems.push({
-      code: "logical_slot_not_synchronized",
+      code: NOT_SYNCHRONIZED,
       text:
         `${formatSlots(missing)} ${missing.length > 1 ? "are" : "is"} not yet synchronized to this follower and would be ` +
         "lost if it were promoted",
@@ -91,6 +93,16 @@ export function followerSlotProblems(
         "used",
     });
   return problems;
+}
+
+/**
+ * Selects the problems to report. A copied slot lags briefly all the time, so only persistent problems count. A slot
+ * that is missing would be lost at once, so it is a warning until it is persistent.
+ */
+export function reportedSlotProblems(found: readonly Problem[], persistent: readonly Problem[]): readonly Problem[] {
+  const recent = found.filter((problem) => problem.code === NOT_SYNCHRONIZED && !persistent.includes(problem));
+  const next = "keep the subscriber running, and postpone a switchover to this node; this takes up to a minute";
+  return [...persistent, ...recent.map(({ text }) => ({ code: "logical_slot_synchronizing", text, next }))];
 }
 
 function formatSlots(slots: readonly UserSlot[]): string {

@@ -1,7 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { isOnlyWarning } from "../../../src/core/status/cluster_state.js";
 import type { WalsenderRow } from "../../../src/postgres/replication/observe.js";
-import { followerSlotProblems, leaderSlotProblems } from "../../../src/postgres/replication/slot_problems.js";
+import {
+  followerSlotProblems,
+  leaderSlotProblems,
+  reportedSlotProblems,
+} from "../../../src/postgres/replication/slot_problems.js";
 import { slotsToWaitFor } from "../../../src/postgres/replication/synchronized_slots.js";
 import { findSlotsMissingWal, planSlots } from "../../../src/postgres/replication/user_slots.js";
 import type { UserSlot } from "../../../src/postgres/sql/slots.js";
@@ -89,7 +93,9 @@ describe("logical slots", () => {
       leaderSlotProblems([slot("barman", { wal_status: "extended", safe_bytes })], 18).map(({ code }) => code);
     expect([problemCodes(2e9), problemCodes(9e8), problemCodes(null)]).toEqual([[], ["slot_far_behind"], []]);
     const leader = [logical("sync", { failover: true })];
-    expect(followerSlotProblems(leader, [], [])[0]?.code).toBe("logical_slot_not_synchronized");
+    const missing = followerSlotProblems(leader, [], []);
+    expect(reportedSlotProblems(missing, [])).toMatchObject([{ code: "logical_slot_synchronizing" }]);
+    expect(reportedSlotProblems(missing, missing)).toMatchObject([{ code: "logical_slot_not_synchronized" }]);
     expect(followerSlotProblems(leader, [logical("sync", { synced: true })], [])).toEqual([]);
     const late = followerSlotProblems([], [], ["quorate_archive", "barman"]);
     expect(late.map(({ code }) => code)).toEqual(["archive_needs_leader", "slot_copy_begins_late"]);
