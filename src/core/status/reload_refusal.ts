@@ -5,6 +5,8 @@ import type { NodeId } from "../ruleset/ruleset.js";
 export interface ReloadClusterStatus {
   readonly leader: NodeId | null;
   readonly ruleset: { readonly cohort: readonly NodeId[] } | null;
+  /** The ruleset change in progress. */
+  readonly change?: unknown;
   readonly nodes: readonly { readonly id: NodeId; readonly reachable: boolean; readonly streaming?: boolean | null }[];
 }
 
@@ -24,6 +26,13 @@ export function checkReloadSafety(
       missing: [],
       reason: `${id} is the leader, and the reload would restart PostgreSQL: ${restartReason}`,
       nextStep: "reload the other nodes first, run quorate switchover, then reload this node",
+    };
+  if (status.change != null)
+    return {
+      code: "change_under_way",
+      missing: [],
+      reason: `${id} is the leader, and a reload during a ruleset change would cause a failover`,
+      nextStep: "wait until quorate status no longer shows the change",
     };
   const members = status.ruleset?.cohort ?? [];
   const unavailable = members.filter((member) => {

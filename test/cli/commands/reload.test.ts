@@ -11,6 +11,8 @@ test("only a leader is refused: if PostgreSQL would restart, or if another membe
   expect(reloadRefusal(answersOf(statusOf()), "n1", null)).toBeNull();
   expect(reloadRefusal(answersOf(statusOf()), "n1", "it archives now")).toMatchObject({ code: "starts_anew" });
   expect(reloadRefusal(answersOf(N3_DOWN), "n1", null)).toMatchObject({ code: "others_away", missing: ["n3"] });
+  const change = { stage: "writing", number: null, cause: "join", cohort: [], waits_for: null };
+  expect(reloadRefusal(answersOf(statusOf({ change })), "n1", null)).toMatchObject({ code: "change_under_way" });
   expect(reloadRefusal(answersOf(N3_DOWN), "n2", "it archives now")).toBeNull();
 });
 
