@@ -7,10 +7,10 @@ import { isLoopback } from "../config/hosts.js";
 import { redactSettings } from "../config/redaction.js";
 import { type LeadershipLog, leaderships } from "../core/status/leaderships.js";
 import { renderGauges } from "../http/gauges.js";
+import type { HttpListener } from "../http/listener.js";
 import { type PostgresTimes, renderPatroniMetrics } from "../http/patroni_metrics.js";
 import { type RouteOptions, routeRequest } from "../http/routes.js";
-import { RequestScheduler, ResponseCache } from "../http/scheduling.js";
-import { HttpServer } from "../http/server.js";
+import { ResponseCache } from "../http/scheduling.js";
 import type { View, ViewResult } from "../http/view.js";
 import { withTimeout } from "../platform/polling.js";
 import { ServiceManager, SystemdWatchdog } from "../platform/systemd/notify.js";
@@ -47,6 +47,7 @@ export interface EndpointsOptions {
   readonly openPorts: OpenPorts;
   readonly recentHistory: RecentHistory;
   readonly kubernetes: KubernetesNode | null;
+  readonly http: HttpListener;
 }
 
 /** After this timeout, the metrics that require a PostgreSQL query are omitted. */
@@ -62,15 +63,13 @@ export class Endpoints {
   private readonly responseCache: ResponseCache;
   private readonly manager: ServiceManager;
   private readonly watchdog: SystemdWatchdog;
-  /** Null if several nodes share this host and the default port, and no port is configured for this one. */
-  private readonly http: HttpServer | null;
   private readonly callbacks: readonly Callback[];
 
   constructor(options: EndpointsOptions) {
     this.options = options;
-    const { logger, node, config } = options;
+    const { logger, config } = options;
     const warn = (text: string) => logger.warn(text);
-    const scheduler = new RequestScheduler();
+    const { scheduler } = options.http;
     this.source = new LoopSource({
       ...options,
       turns: scheduler,
@@ -80,23 +79,24 @@ export class Endpoints {
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });
     this.watchdog = new SystemdWatchdog(this.manager, () => this.statusLine(), warn);
     this.callbacks = createCallbacks(options);
-    const { port } = node.http;
-    this.http =
-      port === null
-        ? null
-        : new HttpServer({
-            host: httpHost(node),
-            port,
-            open: options.openPorts.get(port) ?? null,
-            scheduler,
-            handleRequest: (request) => routeRequest(request, this.routes()),
-            log: { warn, info: (text) => logger.info(text) },
-          });
   }
 
   /** Called once the sidecar accepts connections from its peers. */
   async start(): Promise<void> {
-    await this.http?.start();
+    const { node, http, openPorts, logger } = this.options;
+    // Null if several nodes share this host and the default port, and no port is configured for this one.
+    const { port } = node.http;
+    await http.serve(
+      port === null
+        ? null
+        : {
+            host: httpHost(node),
+            port,
+            open: openPorts.get(port) ?? null,
+            handleRequest: (request) => routeRequest(request, this.routes()),
+            log: { warn: (text) => logger.warn(text), info: (text) => logger.info(text) },
+          },
+    );
     await this.manager.send({ READY: "1", STATUS: "accepting connections from peers" });
     this.watchdog.start();
     this.options.recentHistory.start();
@@ -134,7 +134,7 @@ export class Endpoints {
   async close(): Promise<void> {
     this.options.recentHistory.close();
     for (const callback of this.callbacks) callback.close();
-    await this.http?.close();
+    await this.options.http.release();
   }
 
   private routes(): RouteOptions {

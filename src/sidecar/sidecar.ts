@@ -11,6 +11,7 @@ import type { State } from "../core/state/state.js";
 import { initialState } from "../core/state/state.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import { sampleTriggerKey } from "../core/status/recent_samples.js";
+import { HttpListener } from "../http/listener.js";
 import { isJournal } from "../platform/systemd/journal.js";
 import { repairStateDirMode } from "../postgres/data_directory/modes.js";
 import { SystemClock } from "../runtime/clock.js";
@@ -38,8 +39,9 @@ import { type Link, rewindFromBytes } from "./postgres.js";
 import { dropPrivileges, type PrivilegedResources, resourcesAfterReload } from "./privileges/drop_privileges.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
 import { RecentHistory } from "./recent_history.js";
+import { startAutomaticReload } from "./reload/automatic/automatic_reload.js";
 import { type NodeConfiguration, rereadConfiguration } from "./reload/read_configuration.js";
-import { type LoadStatus, type Reload, startReloadable } from "./reload/reloadable.js";
+import { type ApplyFile, type LoadStatus, type Reload, startReloadable } from "./reload/reloadable.js";
 import { switchOverBeforeShutdown } from "./shutdown.js";
 import { snapshotOptions } from "./status_source.js";
 import { createNodeTransport, openCertificates } from "./transport.js";
@@ -63,16 +65,18 @@ export async function prepareSidecar(
   await checkDataDirLocation(node);
   const privileged = await dropPrivileges(config, node, options.record);
   let available = privileged;
+  const http = new HttpListener();
   return () =>
     startReloadable(
       { config, node },
       {
-        start: (configuration, loadStatus, reload) => {
-          const sidecar = startSidecar({ ...configuration, loadStatus, reload }, options, available);
+        start: (configuration, loadStatus, reload, apply) => {
+          const sidecar = startSidecar({ ...configuration, loadStatus, reload, apply, http }, options, available);
           available = available === null ? null : resourcesAfterReload(available);
           return sidecar;
         },
         reread: (current, { force }, observed) => rereadConfiguration({ current, privileged, observed, force }),
+        http,
       },
     );
 }
@@ -80,10 +84,12 @@ export async function prepareSidecar(
 interface StartParameters extends NodeConfiguration {
   readonly loadStatus: LoadStatus;
   readonly reload: Reload;
+  readonly apply: ApplyFile;
+  readonly http: HttpListener;
 }
 
 async function startSidecar(
-  { config, node, loadStatus, reload }: StartParameters,
+  { config, node, loadStatus, reload, apply, http }: StartParameters,
   options: SidecarOptions,
   privileged: PrivilegedResources | null,
 ): Promise<Sidecar> {
@@ -124,18 +130,7 @@ async function startSidecar(
   const state = initialState(core, environment.durable, onDisk, clock.nowMs());
   const record = await openRecord(options.record, privileged?.record ?? null, state, log);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
-  const ports: Ports = {
-    transport,
-    postgres: local.port,
-    // Has no effect until the fencing watchdog starts, which reads the state at that time.
-    fencingWatchdog: { update: (after) => afterStep(link, after) },
-    ...timedPorts(clock, timedStore({ persist: environment.persist }, metrics), createLatencyMonitor(problems, config)),
-    eventLog: { logEvent: (event) => logCoreEvent(event, metrics, log) },
-    // A witness does not have all passwords, so it must not overwrite those of other nodes.
-    credentials: () => (node.witness ? null : environment.credentials.current()),
-    fatal: fail,
-  };
-  const loop = new Loop(state, ports, record);
+  const loop = new Loop(state, createPorts(parts, { transport, postgres: local.port, fatal: fail }, metrics), record);
   logStart(node, environment, log);
   await transport.start();
   // The core must not send or receive anything before its first step, which decides whether to take over the running
@@ -157,13 +152,36 @@ async function startSidecar(
     openPorts,
     recentHistory,
     kubernetes,
+    http,
   });
   await endpoints.start();
+  const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
   return {
     failed,
-    stop: once((how) =>
-      stopAll({ loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes }, how),
-    ),
+    stop: once(async (how) => {
+      await reloader?.close(how);
+      await stopAll(
+        { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes },
+        how,
+      );
+    }),
+  };
+}
+
+function createPorts(
+  { config, node, environment, link, log }: NodeConfiguration & { environment: NodeEnvironment; link: Link; log: Log },
+  adapters: Pick<Ports, "transport" | "postgres" | "fatal">,
+  metrics: EventMetrics,
+): Ports {
+  const store = timedStore({ persist: environment.persist }, metrics);
+  return {
+    ...adapters,
+    // Has no effect until the fencing watchdog starts, which reads the state at that time.
+    fencingWatchdog: { update: (after) => afterStep(link, after) },
+    ...timedPorts(link.clock, store, createLatencyMonitor(link.problems, config)),
+    eventLog: { logEvent: (event) => logCoreEvent(event, metrics, log) },
+    // A witness does not have all passwords, so it must not overwrite those of other nodes.
+    credentials: () => (node.witness ? null : environment.credentials.current()),
   };
 }
 

@@ -50,7 +50,9 @@ export function poolerLines({ poolers = [] }: StatusJson, severity: "problem" | 
  * least as high as its primary. No restart is suggested while a member is down, because it could block writes.
  */
 export function restartHint(status: StatusJson): string | null {
-  const waiting = status.nodes.filter((node) => pendingSettings(node).length > 0).map(({ id }) => id);
+  const waiting = status.nodes
+    .filter((node) => pendingSettings(node).length > 0 && !isAutomatic(node))
+    .map(({ id }) => id);
   const first = waiting.find((id) => id !== status.leader) ?? waiting[0];
   if (first === undefined) return null;
   const unavailable = unavailableMembers(status);
@@ -58,6 +60,13 @@ export function restartHint(status: StatusJson): string | null {
   return (
     `repair ${unavailable.join(" and ")}, which ${unavailable.length > 1 ? "are" : "is"} down or not streaming, before ` +
     "restarting any other node"
+  );
+}
+
+/** Such a node reports the progress of `automatic.reload` itself. */
+function isAutomatic({ troubles }: NodeJson): boolean {
+  return (
+    troubles?.some(({ code }) => ["restart_scheduled", "restart_ineffective", "reload_pending"].includes(code)) === true
   );
 }
 

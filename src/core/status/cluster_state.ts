@@ -17,6 +17,8 @@ const WARNING_CODES: readonly unknown[] = [
   "damaged_data_kept",
   // Any role with CREATEDB can cause it.
   "move_database_untrusted",
+  // The normal progress of `automatic.reload`.
+  ...["reload_pending", "reload_skipped", "restart_scheduled", "change_queued", "change_running"],
 ];
 
 export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {

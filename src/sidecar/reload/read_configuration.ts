@@ -27,6 +27,8 @@ export interface RereadOptions {
   /** Null if the sidecar has only just started. */
   readonly observed: ReloadClusterStatus | null;
   readonly force: boolean;
+  /** The content that `automatic.reload` has read. Without it, the file is read now. */
+  readonly text?: string;
 }
 
 export async function rereadConfiguration({
@@ -34,6 +36,7 @@ export async function rereadConfiguration({
   privileged,
   observed,
   force,
+  text,
 }: RereadOptions): Promise<RereadResult> {
   const { file } = current.config;
   const { id } = current.node;
@@ -46,7 +49,8 @@ export async function rereadConfiguration({
     privileged === null ? "" : `; if only root can read that file or a file it references, run ${localReloadCommand}`;
   const fixHint = `fix ${file} on ${current.node.host}, then run the command again${rootHint}`;
   const secrets = privileged === null ? "read" : "passwords";
-  const read = await loadConfig({ file, env: process.env, secrets, node: id });
+  const source = { file, env: process.env, secrets, node: id } as const;
+  const read = await loadConfig(text === undefined ? source : { ...source, text });
   if (read.kind === "refused")
     return refused("configuration_refused", read.problems.map(formatProblem).join("\n"), fixHint);
   const node = read.config.nodes.find((entry) => entry.id === id);
@@ -61,7 +65,10 @@ export async function rereadConfiguration({
   const portError = await checkNewPort(current.node, node);
   if (portError !== null) return refused("configuration_refused", portError, fixHint);
   const problemAt = await loadProblemLocator(file);
-  const problems = (await validateNode(node)).map((entry) => problemAt(id, entry.key, `${entry.text}; ${entry.next}`));
+  // The hints describe a manual reload.
+  const problems = (await validateNode(node)).map((entry) =>
+    problemAt(id, entry.key, text === undefined ? `${entry.text}; ${entry.next}` : entry.text),
+  );
   if (problems.length > 0) return refused("configuration_refused", problems.map(formatProblem).join("\n"), fixHint);
   const refusal =
     force || observed === null ? null : checkReloadSafety(observed, id, await postgresRestartReason(node));

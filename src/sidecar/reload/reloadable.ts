@@ -7,8 +7,12 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { comparableValues, fileDigest, hasSameValues } from "../../config/comparison.js";
+import { loadConfig } from "../../config/load.js";
+import { readText } from "../../config/text.js";
 import type { AdminRefusal, ReloadRequest, ReloadResult } from "../../core/messages/admin_requests.js";
 import type { ReloadClusterStatus } from "../../core/status/reload_refusal.js";
+import type { HttpListener } from "../../http/listener.js";
 import { errorMessage } from "../../platform/errors.js";
 import { redactText } from "../../telemetry/redact.js";
 import type { ShutdownMode, Sidecar } from "../local_node.js";
@@ -19,17 +23,29 @@ export interface LoadStatus {
   readonly atMs: number;
   /** The most recent reload that failed, or null. */
   readonly failed: { readonly at: string; readonly reason: string } | null;
+  /** The content of the file, if `automatic.reload` caused the most recent reload. */
+  readonly automaticText?: string | undefined;
 }
+
+/** Reloads with a validated file. Returns false during another reload or a shutdown. */
+export type ApplyFile = (next: NodeConfiguration, text: string) => boolean;
 
 export type Reload = (request: ReloadRequest, observed: ReloadClusterStatus | null) => Promise<ReloadResult>;
 
 export interface ReloadableParts {
-  readonly start: (configuration: NodeConfiguration, loadStatus: LoadStatus, reload: Reload) => Promise<Sidecar>;
+  readonly start: (
+    configuration: NodeConfiguration,
+    loadStatus: LoadStatus,
+    reload: Reload,
+    apply: ApplyFile,
+  ) => Promise<Sidecar>;
   readonly reread: (
     current: NodeConfiguration,
     request: ReloadRequest,
     observed: ReloadClusterStatus | null,
   ) => Promise<RereadResult>;
+  /** Outlives each sidecar. */
+  readonly http?: Pick<HttpListener, "beginReload" | "close">;
 }
 
 const RELOAD_IN_PROGRESS: AdminRefusal = {
@@ -51,6 +67,7 @@ interface Change {
   readonly next: NodeConfiguration;
   /** When the next configuration was read. */
   readonly atMs: number;
+  readonly automaticText?: string;
 }
 
 class Reloadable implements Sidecar {
@@ -68,8 +85,12 @@ class Reloadable implements Sidecar {
   }
 
   async begin(configuration: NodeConfiguration, loadStatus: LoadStatus): Promise<void> {
-    const running = await this.parts.start(configuration, loadStatus, (request, observed) =>
-      this.reload(configuration, loadStatus, request, observed),
+    const running = await this.parts.start(
+      configuration,
+      loadStatus,
+      (request, observed) => this.reload(configuration, loadStatus, request, observed),
+      (next, automaticText) =>
+        this.apply({ current: configuration, loadStatus, next, atMs: Date.now(), automaticText }),
     );
     this.running = running;
     void running.failed.then(this.fail);
@@ -79,7 +100,11 @@ class Reloadable implements Sidecar {
     this.busy = true;
     this.stopped = true;
     await this.change;
-    await this.running?.stop(mode);
+    try {
+      await this.running?.stop(mode);
+    } finally {
+      await this.parts.http?.close();
+    }
   }
 
   private async reload(
@@ -106,13 +131,22 @@ class Reloadable implements Sidecar {
     return { kind: "begun" };
   }
 
-  private async replace({ current, loadStatus, next, atMs }: Change): Promise<void> {
+  private apply(change: Change): boolean {
+    if (this.busy) return false;
+    this.busy = true;
+    this.change = this.replace(change);
+    return true;
+  }
+
+  private async replace({ current, loadStatus, next, atMs, automaticText }: Change): Promise<void> {
+    this.parts.http?.beginReload();
     try {
       await this.running?.stop("reload");
       this.running = null;
-      await this.begin(next, { atMs, failed: null }).catch((error: unknown) =>
-        this.begin(current, { ...loadStatus, failed: { at: new Date().toISOString(), reason: errorMessage(error) } }),
-      );
+      await this.begin(next, { atMs, failed: null, automaticText }).catch((error: unknown) => {
+        const failed = { at: new Date().toISOString(), reason: errorMessage(error) };
+        return this.begin(current, { ...loadStatus, failed, automaticText });
+      });
       this.busy = false;
     } catch (error) {
       this.fail(`could not restart the sidecar after reloading the configuration: ${errorMessage(error)}`);
@@ -129,7 +163,7 @@ export async function configurationText(
   node: string,
   { atMs, failed }: LoadStatus = { atMs: Date.now() - process.uptime() * 1000, failed: null },
 ): Promise<string> {
-  const { file, ...values } = config;
+  const { file } = config;
   const changedMs = await stat(file).then(
     ({ mtimeMs }) => mtimeMs,
     () => null,
@@ -143,6 +177,16 @@ export async function configurationText(
     changed_since: changedMs === null ? null : changedMs > atMs,
     /** The most recent failed reload since then, with its reason, or null. */
     reload_failed: failed === null ? null : { at: failed.at, reason: redactText(failed.reason) },
-    values: JSON.parse(JSON.stringify(values), (_, value) => (typeof value === "string" ? redactText(value) : value)),
+    file_digest: await runningFileDigest(config),
+    values: comparableValues(config, redactText),
   });
+}
+
+/** Null unless the file still has the values that the sidecar runs with. */
+async function runningFileDigest(config: ClusterConfig): Promise<string | null> {
+  const { file } = config;
+  const read = await readText(file);
+  if (read.kind === "refused") return null;
+  const loaded = await loadConfig({ file, text: read.text, env: process.env, secrets: "skip" });
+  return loaded.kind === "loaded" && hasSameValues(loaded.config, config) ? fileDigest(read.text, redactText) : null;
 }

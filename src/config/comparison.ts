@@ -1,0 +1,24 @@
+/** The forms in which a running configuration is compared with a file. None of them contains a password. */
+
+import { createHash } from "node:crypto";
+import type { ClusterConfig } from "./cluster_config.js";
+
+/** Hides the passwords that are embedded in commands or settings. */
+type Redact = (text: string) => string;
+
+export function hasSameValues(a: ClusterConfig, b: ClusterConfig): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
+}
+
+/** An absent section becomes null, because a missing key means that the other side's version does not have it. */
+export function comparableValues(config: ClusterConfig, redact: Redact): unknown {
+  const { file: _, automatic = null, kubernetes = null, ...values } = config;
+  return JSON.parse(JSON.stringify({ ...values, automatic, kubernetes }), (_, value) =>
+    typeof value === "string" ? redact(value) : value,
+  );
+}
+
+/** Identifies a file's content before its variables are expanded, which may give other values on each host. */
+export function fileDigest(text: string, redact: Redact): string {
+  return createHash("sha256").update(redact(text)).digest("hex");
+}

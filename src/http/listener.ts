@@ -1,0 +1,60 @@
+/**
+ * Keeps the HTTP port open while a reload replaces the sidecar inside its process. A supervisor that probes `/liveness`,
+ * such as the kubelet, would otherwise count the reload as a failure.
+ */
+
+import type { HttpResponse, Request } from "./connection.js";
+import { RequestScheduler } from "./scheduling.js";
+import { HttpServer, type HttpServerOptions } from "./server.js";
+
+/** A reload that takes longer has hung, which `/liveness` must report. */
+const RELOAD_MAX_MS = 60_000;
+
+export type ListenerOptions = Omit<HttpServerOptions, "scheduler">;
+
+export class HttpListener {
+  readonly scheduler = new RequestScheduler();
+  private current: { readonly server: HttpServer; readonly address: string } | null = null;
+  private handleRequest: ListenerOptions["handleRequest"] | null = null;
+  private reloadingSinceMs: number | null = null;
+
+  constructor(private readonly nowMs = () => performance.now()) {}
+
+  /** Serves the routes of a sidecar that has started, and ends a reload. @param options null if it has no HTTP port. */
+  async serve(options: ListenerOptions | null): Promise<void> {
+    this.reloadingSinceMs = null;
+    const address = `${options?.host} ${options?.port}`;
+    if (this.current?.address !== address) await this.close();
+    this.handleRequest = options?.handleRequest ?? null;
+    if (options === null || this.current !== null) return;
+    const server = new HttpServer({ ...options, scheduler: this.scheduler, handleRequest: (r) => this.respond(r) });
+    this.current = { server, address };
+    await server.start();
+  }
+
+  beginReload(): void {
+    this.reloadingSinceMs = this.nowMs();
+  }
+
+  /** Called when a sidecar has stopped. The port stays open only during a reload. */
+  async release(): Promise<void> {
+    this.handleRequest = null;
+    if (this.reloadingSinceMs === null) await this.close();
+  }
+
+  async close(): Promise<void> {
+    const { current } = this;
+    this.current = null;
+    await current?.server.close();
+  }
+
+  private async respond(request: Request): Promise<HttpResponse> {
+    const response = await this.handleRequest?.(request);
+    // A request that arrived just before the reload may have waited for the main loop, which has ended since.
+    const isReloading = this.reloadingSinceMs !== null && this.nowMs() - this.reloadingSinceMs < RELOAD_MAX_MS;
+    const isAlive = isReloading && request.url.split("?", 1)[0]?.includes("liveness") === true;
+    if (response !== undefined && (response.status === 200 || !isAlive)) return response;
+    const body = JSON.stringify({ state: "unknown", error: "the sidecar is reloading its configuration" });
+    return { status: isAlive ? 200 : 503, type: "application/json", body };
+  }
+}
