@@ -137,6 +137,8 @@ export const configurationShape = z.looseObject({
   changed_since: z.boolean().nullable(),
   /** The last reload that failed since then. Absent in older versions. */
   reload_failed: z.looseObject({ at: z.iso.datetime(), reason: z.string() }).nullish(),
+  /** Identifies the content of the file. Null if the sidecar does not run with it. Absent in older versions. */
+  file_digest: z.string().nullish(),
   values: z.record(z.string(), z.unknown()),
 });
 

@@ -206,7 +206,10 @@ export const reloadShape = z.looseObject({
 /** `quorate reload --all -o json`: exit code 0 if `ok`, 4 if a node refused, else 1. */
 export const reloadAllShape = z.looseObject({
   schema: z.literal("quorate.reload_all/1"),
-  /** True if every configured node is running with the current contents of its own file. */
+  /**
+   * True if every configured node is running with the current contents of its own file. False if the reload changed
+   * nothing on a node whose file differs from the local one.
+   */
   ok: z.boolean(),
   /** In the order of the requests. */
   nodes: z.array(
@@ -222,6 +225,8 @@ export const reloadAllShape = z.looseObject({
       refusal: refusal.nullable(),
       /** Why the reload could not be confirmed. */
       reason: z.string().nullable(),
+      /** Whether the file that the node reloaded differs from the local one. Absent if it did not reload. */
+      file_differs: z.boolean().optional(),
     }),
   ),
 });

@@ -48,8 +48,12 @@ test("reload --all causes no election, client error or restart, and an invalid f
   expect(refused.json.nodes[0]?.refusal?.reason).toContain("policy_");
   await writeFile(cluster.home.config, validConfig);
 
+  // The administrator's copy still has the old settings, so a reload without changes is not a success.
   const again = await reloadAll(cluster, adminConfig);
-  expect([again.code, again.json.nodes.map(({ changed }) => changed)]).toEqual([0, cluster.ids.map(() => [])]);
+  expect([again.code, again.json.nodes.map(({ changed, file_differs }) => [changed, file_differs])]).toEqual([
+    1,
+    cluster.ids.map(() => [[], true]),
+  ]);
   await load.stopAndVerify();
   const after = await cluster.untilHealthy();
   expect([after.leader, after.term, postmasters(cluster), countErrors()]).toEqual([leader, term, before, errorsBefore]);

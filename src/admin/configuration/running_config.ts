@@ -3,8 +3,10 @@
 import type * as z from "zod";
 import { type ConfigDiffJson, configurationShape } from "../../api/inspection_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { comparableValues, fileDigest } from "../../config/comparison.js";
 import { loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
+import { readText } from "../../config/text.js";
 import { redactText } from "../../telemetry/redact.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { fetchConfiguration } from "../../transport/admin_client.js";
@@ -24,18 +26,18 @@ export async function compareWithRunningConfig(
   const reply = await fetchRunningConfig(config, node, tls);
   if (!reply.ok)
     return { node: node.id, file: null, read_at: null, changed_since: null, differs: [], reason: reply.reason };
-  const { file, read_at, changed_since, values: runningValues } = reply.running;
+  const { file, read_at, changed_since, file_digest, values } = reply.running;
+  const result = { node: node.id, file, read_at, changed_since, reason: null };
+  // The same content is no difference, even if a variable has another value in the sidecar's environment.
+  const read = await readText(config.file);
+  if (read.kind === "read" && fileDigest(read.text, redactText) === file_digest) return { ...result, differs: [] };
   // Resolve relative paths as the sidecar does: the file may be in another directory here, as on an administrator's
   // host.
-  const loaded = await loadConfig({ file: config.file, asIfAt: file, env, secrets: "skip" });
+  const nodeEnv = env.QUORATE_NODE === undefined ? env : { ...env, QUORATE_NODE: node.id };
+  const loaded = await loadConfig({ file: config.file, asIfAt: file, env: nodeEnv, secrets: "skip" });
   if (loaded.kind === "refused")
     throw new CommandFailed(EXIT.configuration, "invalid_config", loaded.problems.map(formatProblem).join("\n"));
-  const { file: _, ...values } = loaded.config;
-  // The sidecar redacts passwords in commands and parameters, so the local values must be redacted too.
-  const fileValues: unknown = JSON.parse(JSON.stringify(values), (_, value) =>
-    typeof value === "string" ? redactText(value) : value,
-  );
-  return { node: node.id, file, read_at, changed_since, differs: diffConfigs(fileValues, runningValues), reason: null };
+  return { ...result, differs: diffConfigs(comparableValues(loaded.config, redactText), values) };
 }
 
 const DEADLINE_MS = 3000;

@@ -57,6 +57,28 @@ export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAl
   return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
 }
 
+/**
+ * A node that reloaded no change, but differs from the local file, has not received that file yet.
+ * @param isRequired whether that is a failure. A single node is usually reloaded after editing only its own file.
+ */
+export function markDifferingFiles(
+  json: ReloadAllJson,
+  differing: readonly string[],
+  isRequired: boolean,
+): ReloadAllJson {
+  const nodes = json.nodes.map((result) => {
+    if (!result.ok) return result;
+    const marked = { ...result, file_differs: differing.includes(result.node) };
+    if (!isRequired || !marked.file_differs || result.changed.length + result.pending.length > 0) return marked;
+    return {
+      ...marked,
+      ok: false,
+      reason: "the reload changed nothing, and this node's file differs from the local one",
+    };
+  });
+  return { ...json, ok: nodes.every(({ ok }) => ok), nodes };
+}
+
 async function waitForFollowers({ config, tls, report }: RollingReloadOptions): Promise<void> {
   report("waiting for the followers to stream again: the leader needs them while its sidecar restarts");
   await pollUntil(deadlineAfter(SETTLE_MS), POLL_INTERVAL_MS, async () => {

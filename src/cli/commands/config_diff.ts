@@ -41,7 +41,7 @@ export function addConfigDiff(config: Command, context: CliContext): void {
       const noneResponded = nodes.every(({ reason }) => reason !== null);
       context.exitWith(ok ? EXIT.done : noneResponded ? EXIT.unreachable : EXIT.failed);
       if (options.output === "json") return writeJson(context.stdout, json);
-      writeLines(context.stdout, formatDiff(json));
+      writeLines(context.stdout, formatDiff(json, file));
     },
   );
 }
@@ -52,25 +52,30 @@ export function addConfigDiff(config: Command, context: CliContext): void {
  */
 function applyCommandFor(
   { hosts }: CliContext,
-  { file, nodes }: ClusterConfig,
+  { file, nodes, automatic, kubernetes }: ClusterConfig,
   { node, file: remoteFile, differs }: NodeConfigDiff,
 ) {
   const host = nodes.find(({ id }) => id === node)?.host;
   if (differs.length === 0 || host === undefined || remoteFile === null) return null;
+  const isAutomatic = automatic?.reload === true && !differs.some(({ path }) => /^automatic($|\.reload$)/.test(path));
+  // The kubelet distributes the file.
+  if (kubernetes !== undefined) return isAutomatic ? null : `quorate reload ${node}`;
   const [localPath, remotePath] = [shellQuote(resolve(file)), shellQuote(remoteFile)];
-  const reload = `sudo quorate reload -c ${remotePath} --node ${node}`;
+  const reload = isAutomatic ? [] : [`sudo quorate reload -c ${remotePath} --node ${node}`];
   if (isOnThisHost(host, hosts))
-    return localPath === remotePath ? reload : `sudo cp ${localPath} ${remotePath} && ${reload}`;
+    return (
+      [...(localPath === remotePath ? [] : [`sudo cp ${localPath} ${remotePath}`]), ...reload].join(" && ") || null
+    );
   // A user who needs sudo cannot scp to the destination directly. `cp` preserves the owner and mode of the existing
   // file.
-  const install = `sudo cp ${UPLOAD_FILE} ${remotePath} && rm ${UPLOAD_FILE} && ${reload}`;
+  const install = [`sudo cp ${UPLOAD_FILE} ${remotePath}`, `rm ${UPLOAD_FILE}`, ...reload].join(" && ");
   return `scp ${localPath} ${host.includes(":") ? shellQuote(`[${host}]`) : host}:${UPLOAD_FILE} && ssh -t ${host} ${shellQuote(install)}`;
 }
 
 /** Uploaded to the home directory, where a file named quorate.yaml would become the default configuration. */
 const UPLOAD_FILE = "quorate.yaml.new";
 
-function formatDiff({ ok, file, nodes, next }: ConfigDiffJson): string {
+function formatDiff({ ok, file, nodes, next }: ConfigDiffJson, { automatic }: ClusterConfig): string {
   if (ok) return `the running configuration of ${nodes.map(({ node }) => node).join(", ")} matches ${file}`;
   const lines = nodes.flatMap(({ node, reason, differs, changed_since, file: remoteFile }) => {
     if (reason !== null) return [`${node}: ${reason}`];
@@ -86,5 +91,8 @@ function formatDiff({ ok, file, nodes, next }: ConfigDiffJson): string {
   return [
     ...lines,
     ...(next.length === 0 ? [] : ["to apply the local file:", ...next.map((step) => `  ${step}`)]),
+    ...(automatic?.reload === true && nodes.some(({ differs }) => differs.length > 0) ? [AUTOMATIC_NOTE] : []),
   ].join("\n");
 }
+
+const AUTOMATIC_NOTE = "a node that runs with automatic.reload applies its own file; quorate status shows the progress";

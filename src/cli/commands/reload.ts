@@ -7,13 +7,12 @@ import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
 import { reload, requireValidConfig } from "../../admin/restart/reload.js";
-import { type NodeReloadResult, reloadAll } from "../../admin/restart/rolling_reload.js";
+import { markDifferingFiles, type NodeReloadResult, reloadAll } from "../../admin/restart/rolling_reload.js";
 import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import { DEFAULT_REASON, exitCodeOf, formatRefusal, requestCause } from "../../admin/sidecars/requests.js";
 import type { ReloadAllJson, ReloadJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
-import type { TlsMaterial } from "../../tls/material.js";
 import { addCommonOptions, type CommonOptions, nodeArgument, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -34,8 +33,8 @@ Without --force, the command refuses if PostgreSQL would have to restart on the 
 archive_command, host or port), or if this node is the leader and another member is down.
 
 Exit codes: 0 applied, 1 the node is not back yet, 3 its sidecar did not respond, 4 refused with no changes, 78 invalid
-file or parameter, with no changes. With --all: 0 applied on all nodes, 1 a node did not respond, 3 no node responded,
-4 a node refused.`;
+file or parameter, with no changes. With --all: 0 applied on all nodes, 1 a node did not respond, or had no changes
+although its file differs from the local one, 3 no node responded, 4 a node refused.`;
 
 interface ReloadOptions extends CommonOptions {
   readonly all?: boolean;
@@ -87,7 +86,7 @@ async function reloadEach(context: CliContext, options: ReloadOptions, only: str
   const { config: file, force, output } = options;
   const config = await requireConfig(context, { config: file, secrets: "skip" });
   const tls = await requireClientTls(context, config, undefined);
-  const json = await reloadAll({
+  const reloaded = await reloadAll({
     config,
     tls,
     only,
@@ -95,29 +94,27 @@ async function reloadEach(context: CliContext, options: ReloadOptions, only: str
     cause: requestCause(context, DEFAULT_REASON),
     report: (line) => writeLines(context.stderr, line),
   });
+  const compared = await Promise.all(
+    config.nodes
+      .filter(({ id }) => reloaded.nodes.some((result) => result.node === id && result.ok))
+      .map((node) => compareWithRunningConfig(context, config, node, tls)),
+  );
+  const differing = compared.filter(({ differs }) => differs.length > 0).map(({ node }) => node);
+  const json = markDifferingFiles(reloaded, differing, only === null);
   const isRefused = json.nodes.some(({ refusal }) => refusal !== null);
   context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
   if (output === "json") writeJson(context.stdout, json);
-  else writeLines(context.stdout, formatAllResults(json));
-  const reloaded = config.nodes.filter(({ id }) => json.nodes.some((result) => result.node === id && result.ok));
-  await warnAboutDifferingFiles(context, config, reloaded, tls);
+  else writeLines(context.stdout, formatAllResults(json, config));
+  if (differing.length > 0) writeLines(context.stderr, differingFilesWarning(config, differing));
 }
 
 /** Users of `patronictl edit-config` may expect that editing one file changes the whole cluster. */
-async function warnAboutDifferingFiles(
-  context: CliContext,
-  config: ClusterConfig,
-  nodes: readonly NodeConfig[],
-  tls: TlsMaterial | null,
-): Promise<void> {
-  const compared = await Promise.all(nodes.map((node) => compareWithRunningConfig(context, config, node, tls)));
-  const others = compared.filter(({ differs }) => differs.length > 0).map(({ node }) => node);
-  if (others.length === 0) return;
-  writeLines(
-    context.stderr,
-    `the local ${config.file} differs from the file on ${others.join(", ")}, and files are not distributed ` +
-      "automatically. Hint: run quorate config diff prints the commands to copy it (warning)",
-  );
+function differingFilesWarning({ file, automatic }: ClusterConfig, nodes: readonly string[]): string {
+  const hint =
+    automatic?.reload === true
+      ? "each node applies its own file automatically once that has changed"
+      : "Quorate does not distribute files; quorate config diff prints the commands to copy this one";
+  return `the local ${file} differs from the file on ${nodes.join(", ")}. Hint: ${hint} (warning)`;
 }
 
 function report(context: CliContext, { output }: ReloadOptions, json: ReloadJson): void {
@@ -137,8 +134,8 @@ function formatResult({ node, pending, postgres_restarted, refusal, reason }: Re
   return `${node} reloaded its configuration; ${postgres}${pendingNote}`;
 }
 
-function formatAllResults({ nodes }: ReloadAllJson): string {
-  const anyPending = nodes.some(({ pending }) => pending.length > 0);
+function formatAllResults({ nodes }: ReloadAllJson, { automatic }: ClusterConfig): string {
+  const anyPending = automatic?.reload !== true && nodes.some(({ pending }) => pending.length > 0);
   return [...nodes.flatMap(nodeResultLines), ...(anyPending ? ["next: quorate restart --all --pending"] : [])].join(
     "\n",
   );

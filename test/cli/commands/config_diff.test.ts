@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { configDiffShape } from "../../../src/api/inspection_schemas.js";
 import { registerConfigCheck } from "../../../src/cli/commands/config_check.js";
 import { loadConfig } from "../../../src/config/load.js";
@@ -75,4 +75,49 @@ test("ignores the file's directory and passwords, but reports an extension setti
   expect((await differs(await write(", auto_explain.log_analyze: on")))?.differs).toEqual([
     { path: "nodes.n1.postgres.settings.auto_explain.log_analyze", file: '"on"', in_force: null },
   ]);
+});
+
+/** Starts n2, whose environment differs from that of the command, which runs on n1. */
+async function serveWithVariables(top: string) {
+  const ports = await freePorts(3);
+  const file = join(await tempDir(), "quorate.yaml");
+  const nodes = ports.map((port, i) => `n${i + 1}: { host: 127.0.0.1, port: ${port}, postgres: { port: ${50 + i} } }`);
+  const text = `cluster: shop\nnodes: { ${nodes.join(", ")} }\npolicy: majority\n${top}\n`;
+  await writeFile(file, text);
+  vi.stubEnv("QUORATE_NODE", "n2");
+  vi.stubEnv("POD_IP", "10.0.0.2");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const read = await loadConfig({ file, env: process.env, secrets: "skip" });
+  if (read.kind !== "loaded") throw new Error(JSON.stringify(read.problems));
+  const configuration = () => configurationText(read.config, "n2");
+  await createPeer({ id: "n2", port: ports[1] ?? 0, peers: [], configuration }).transport.start();
+  return async (appended: string) => {
+    await writeFile(file, `${text}${appended}`);
+    const env = { QUORATE_NODE: "n1", POD_IP: "10.0.0.1" };
+    const { stdout } = await cli(["config", "diff", "-c", file, "--json"], [registerConfigCheck], env);
+    const { nodes, next } = configDiffShape.parse(JSON.parse(stdout));
+    expect(nodes[1]?.reason).toBeNull();
+    return { paths: nodes[1]?.differs.map(({ path }) => path), next };
+  };
+}
+
+/** A reference to an environment variable. */
+const variable = (name: string) => `\${${name}}`;
+
+test("a variable with another value on the node is not a difference", async () => {
+  const diffWith = await serveWithVariables(`http:\n  host: ${variable("POD_IP")}`);
+  expect(await diffWith("")).toEqual({ paths: [], next: [] });
+});
+
+test("expands QUORATE_NODE for each node, and advises no reload that is automatic", async () => {
+  const diffWith = await serveWithVariables(
+    `automatic: { reload: true }\ncallbacks:\n  on_start: /etc/${variable("QUORATE_NODE")}/start`,
+  );
+  expect(await diffWith("log: { level: debug }\n")).toEqual({ paths: ["log.level"], next: [] });
+});
+
+test("advises a reload to a node that does not run with automatic.reload yet", async () => {
+  const diffWith = await serveWithVariables("");
+  const { paths, next } = await diffWith("automatic: { reload: true }\n");
+  expect([paths, next]).toEqual([["automatic"], [expect.stringContaining("quorate reload")]]);
 });
