@@ -45,12 +45,6 @@ export async function openEnvironment(
   if (locked.kind === "refused") throw new StartRefused(locked.message);
   const dataLock = dataDir === join(node.data_dir, "pgdata") ? null : await lockData(dataDir);
   if (dataLock?.kind === "refused") throw new StartRefused(dataLock.message);
-  const lock = {
-    release: async () => {
-      await dataLock?.lock.release();
-      await locked.lock.release();
-    },
-  };
   const user = await chooseOsUser({ dataDir });
   const options = { configured: node.postgres.bin_dir, user, dataDir };
   // A witness has no PostgreSQL binaries.
@@ -61,7 +55,15 @@ export async function openEnvironment(
         knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
         reportProblems,
       );
-  const { durable, persist, place: location } = await openState(config, node, stateDir, reserve);
+  const { durable, persist, place: location, close } = await openState(config, node, stateDir, reserve);
+  const lock = {
+    release: async () => {
+      // After a reload, this process opens the state file again.
+      close();
+      await dataLock?.lock.release();
+      await locked.lock.release();
+    },
+  };
   // An interrupted bootstrap leaves a data directory, and is repeated.
   const mayBootstrap = readDataMajorVersion(dataDir) === null || durable.founding > 0n || !durable.hadData;
   const locale = programs !== null && mayBootstrap ? await availableLocale(node, user, programs) : {};

@@ -67,7 +67,7 @@ export async function openState(config: ClusterConfig, node: NodeConfig, directo
       (error: unknown) => done(error instanceof Error ? error : new Error(String(error))),
     );
   };
-  return { durable, persist, place: location };
+  return { durable, persist, place: location, close: () => file.close() };
 }
 
 /** Resolves the PostgreSQL data directory of this node. */

@@ -1,4 +1,4 @@
-import { constants, existsSync, fsync, open as openFile } from "node:fs";
+import { closeSync, constants, existsSync, fsync, open as openFile } from "node:fs";
 import { type FileHandle, mkdir, open, readFile, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -41,12 +41,13 @@ export class StateFile<T> {
   readonly #temp: string;
   #mayWrite = false;
   #writing = false;
-  /** Kept open for fsync for the lifetime of the process. */
+  #closed = false;
+  /** Kept open for fsync until `close`. */
   #directory: number | null = null;
   /**
    * A spare descriptor, closed when the process runs out of them: the sidecar must exit if it cannot write this file.
    */
-  #spare: FileHandle | null = null;
+  #spare: number | null = null;
 
   constructor(options: StateFileOptions<T>) {
     this.#options = options;
@@ -113,7 +114,17 @@ export class StateFile<T> {
       await this.#replace(bytes);
     } finally {
       this.#writing = false;
+      if (this.#closed) this.close();
     }
+  }
+
+  /** Closes the descriptors that are kept between writes. A write in progress closes them when it ends. */
+  close(): void {
+    this.#closed = true;
+    if (this.#writing) return;
+    const descriptors = [this.#directory, this.#spare];
+    [this.#directory, this.#spare] = [null, null];
+    for (const descriptor of descriptors) if (descriptor !== null) closeSync(descriptor);
   }
 
   async #prepareDirectory(): Promise<void> {
@@ -125,7 +136,7 @@ export class StateFile<T> {
   /** Uses as few event loop iterations as possible, because every election waits for this write. */
   async #replace(bytes: Buffer): Promise<void> {
     this.#directory ??= await openDescriptor(this.#options.directory, "r");
-    this.#spare ??= await open(this.#options.directory, "r").catch(() => null);
+    this.#spare ??= await openDescriptor(this.#options.directory, "r").catch(() => null);
     const temp = await this.#openTemp();
     // With O_SYNC, the data is durable when the write returns.
     await temp.writeFile(bytes).catch(async (error: unknown) => {
@@ -144,7 +155,7 @@ export class StateFile<T> {
       const spare = this.#spare;
       if (spare === null || !/^E[MN]FILE$/.test((error as NodeJS.ErrnoException).code ?? "")) throw error;
       this.#spare = null;
-      await spare.close();
+      closeSync(spare);
       return create();
     }
   }

@@ -3,9 +3,11 @@ import { appendFile, copyFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { type ReloadAllJson, reloadAllShape } from "../../src/api/operation_schemas.js";
-import type { TestCluster } from "./cluster/cluster.js";
+import { descriptorsOf } from "../descriptors.js";
+import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const COMMAND_TIMEOUT_MS = 240_000;
 
@@ -57,6 +59,13 @@ test("reload --all causes no election, client error or restart, and an invalid f
   await load.stopAndVerify();
   const after = await cluster.untilHealthy();
   expect([after.leader, after.term, postmasters(cluster), countErrors()]).toEqual([leader, term, before, errorsBefore]);
+  // The descriptors of the replaced sidecars were closed.
+  const stateDir = join(cluster.node(leader).dataDir, "state");
+  await waitFor(
+    "at most two descriptors",
+    HEAL_MS,
+    async () => (await descriptorsOf(cluster.sidecarOf(leader).pid, stateDir)) <= 2,
+  );
 });
 
 function postmasters(cluster: TestCluster) {

@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { decodeBigintJson, encodeBigintJson } from "../../src/core/bigint_json.js";
 import { STATE_FILE_NAME, StateFile } from "../../src/store/state_file.js";
 import type { StateCodec, StateIdentity } from "../../src/store/state_format.js";
+import { descriptorsOf } from "../descriptors.js";
 import { tempDir } from "../temp_dir.js";
 
 interface Durable {
@@ -46,6 +47,22 @@ async function codeOf(directory: string): Promise<string> {
 }
 
 describe("state file", () => {
+  test("close releases its descriptors, also during a write", async ({ skip }) => {
+    skip(process.platform !== "linux", "requires /proc");
+    const directory = await tempDir();
+    for (const isWriting of [false, true]) {
+      const file = open(directory);
+      await file.read();
+      await file.write(IDENTITY, VALUE);
+      expect(await descriptorsOf("self", directory)).toBe(2);
+      const writing = isWriting ? file.write(IDENTITY, { ...VALUE, promised: 8n }) : null;
+      file.close();
+      await writing;
+      expect(await descriptorsOf("self", directory)).toBe(0);
+    }
+    expect(await open(directory).read()).toMatchObject({ value: { promised: 8n } });
+  });
+
   test("round-trips the identity and bigint values", async () => {
     const { directory } = await written();
     expect(await open(directory).read()).toEqual({ kind: "ok", identity: IDENTITY, value: VALUE });
