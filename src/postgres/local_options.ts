@@ -75,6 +75,8 @@ export interface LocalPostgresOptions {
    * when one reconnects.
    */
   readonly onReachable?: (isReachable: boolean) => void;
+  /** Called after PostgreSQL was reloaded because its TLS files have changed. */
+  readonly onTlsReloaded?: () => void;
   /** How this node became leader of its term, recorded for operators. */
   readonly evidence: () => TermEvidence | null;
 }

@@ -89,6 +89,8 @@ export function createLocalPostgres({ config, node, environment, link, log, logF
     warn: (text, cause) => log.logger.warn({ err: cause }, text),
     reportProblems: link.problems.report,
     logLine: (text) => log.logger.info({ mark: "said" }, text),
+    onTlsReloaded: () =>
+      log.logger.info({ mark: "postgres_tls_reloaded" }, "reloaded PostgreSQL because its TLS files have changed"),
     selectBinaries: (major) => environment.programs.select(major),
     running: () => (link.loop === null ? [] : acceptingConnections(link.loop.state)),
     health: {

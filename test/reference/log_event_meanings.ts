@@ -188,6 +188,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     stranger_refused: "The node refused a vote request from an unknown node or incarnation.",
     tls_reloaded: "The sidecar loaded a renewed TLS certificate.",
     tls_not_reloaded: "Changed TLS files could not be loaded. The previous certificate stays in use.",
+    postgres_tls_reloaded: "The sidecar reloaded PostgreSQL because a file such as `ssl_cert_file` changed.",
     tls_expires: "The TLS certificate expires soon or has expired.",
   },
   Pooler: {

@@ -50,6 +50,7 @@ export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
   private checking = false;
   private last: { readonly instance: Instance; readonly loadedAt: string } | null = null;
+  private tlsLoaded: { readonly instance: Instance; readonly files: string | null } | null = null;
   private lastReported = "";
   private failure = { text: "", sinceMs: 0, reported: false };
   private validatedMs = performance.now();
@@ -102,6 +103,7 @@ export class SettingsMonitor {
     if (revalidate) this.validatedMs = performance.now();
     const { start: desired, report, reportProblems } = this.options;
     const start = await this.accepted.validate(desired, revalidate);
+    await this.reloadTlsFiles(instance, start);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
     if (this.last?.instance === instance && this.last.loadedAt === loadedAt) return;
     // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
@@ -121,6 +123,23 @@ export class SettingsMonitor {
     if (text !== this.lastReported) report({ kind: "settings_observed", settings });
     this.lastReported = text;
   }
+
+  /**
+   * PostgreSQL reads its TLS files only at a start or a reload. The first check of a server also reloads it, because
+   * the files may have changed while no sidecar was running.
+   */
+  private async reloadTlsFiles(instance: Instance, start: SafeStartOptions): Promise<void> {
+    const files = this.accepted.tlsFiles;
+    const loaded = this.tlsLoaded?.instance === instance ? this.tlsLoaded : null;
+    if (files !== null && files !== loaded?.files)
+      await this.running.serialized(async () => {
+        if (this.running.instance() !== instance) return;
+        // The generated file may still name the copies, from when these files were rejected.
+        if (!(await applySettings(instance, start))) await instance.session.query("SELECT pg_reload_conf()");
+        if (loaded !== null) this.options.onTlsReloaded?.();
+      });
+    this.tlsLoaded = { instance, files };
+  }
 }
 
 async function observeSettings(instance: Instance, start: SafeStartOptions): Promise<ObservedSettings> {
@@ -139,11 +158,12 @@ async function nextCommandLine(start: SafeStartOptions): Promise<Map<string, str
   return parsePostmasterOpts(` "${(await startArguments(start)).join('" "')}"`);
 }
 
-/** Applies changed settings, as far as a reload can. */
-async function applySettings(instance: Instance, start: SafeStartOptions): Promise<void> {
+/** Applies changed settings, as far as a reload can. Returns whether it reloaded the server. */
+async function applySettings(instance: Instance, start: SafeStartOptions): Promise<boolean> {
   const changed = await writeSettingsFile(start);
-  if (!changed) return;
+  if (!changed) return false;
   const overridden = Object.keys(fileSettings(start.userSettings)).map((name) => [name, null] as const);
   await writeAutoConf(start.dataDir, Object.fromEntries(overridden), start.user);
   await instance.session.query("SELECT pg_reload_conf()");
+  return true;
 }

@@ -11,7 +11,7 @@ import { type Attempt, BaselineStartFailed, familyOf, findRefused, type Refused 
 import { digestOf, fingerprintFiles, type Part, readConfigParts, referencedFiles } from "./parts.js";
 import { rejectedSettingProblem, wouldNotStartProblem } from "./problems.js";
 import { AcceptedFile, type StoredValidation } from "./stored.js";
-import { savedTlsSettings, saveTlsFiles } from "./tls_copies.js";
+import { savedTlsSettings, saveTlsFiles, tlsFingerprint } from "./tls_copies.js";
 
 export interface AcceptedSettingsOptions {
   readonly reportProblems: (problems: readonly Problem[]) => void;
@@ -51,6 +51,8 @@ export class AcceptedSettings {
   private lastReported = "";
   /** Cached result of the last check. */
   private cached: CachedResult | null = null;
+  /** The fingerprint of the TLS files at the last check. Null if `ssl` is off or PostgreSQL rejects them. */
+  tlsFiles: string | null = null;
 
   constructor(desired: SafeStartOptions, options: AcceptedSettingsOptions) {
     this.options = options;
@@ -145,7 +147,9 @@ export class AcceptedSettings {
       return cached.outcome;
     await makeServerDir(desired.stateDir, desired.user);
     const inputs = await this.readInputs(desired);
+    const tlsFiles = await tlsFingerprint(desired, inputs.parts);
     const outcome = await this.validateParts(desired, inputs, force);
+    await this.recordTlsFiles(desired, inputs.digest, tlsFiles);
     // The fingerprint is valid only if the same files were known before reading, or one could have changed unnoticed.
     const complete = cached !== null && sameItems(cached.paths, inputs.paths);
     this.cached = {
@@ -156,6 +160,18 @@ export class AcceptedSettings {
       outcome,
     };
     return outcome;
+  }
+
+  /** Also updates the copies, which would otherwise hold an expired certificate after enough renewals. */
+  private async recordTlsFiles(desired: SafeStartOptions, digest: string, fingerprint: string | null): Promise<void> {
+    const stored = await this.file.read();
+    const isRejected = stored?.refused.some(({ parts }) => parts.some(({ name }) => familyOf(name) === "ssl"));
+    const before = this.tlsFiles;
+    this.tlsFiles = isRejected ? null : fingerprint;
+    if (this.tlsFiles === null || this.tlsFiles === before || stored?.digest !== digest) return;
+    await saveTlsFiles(desired, stored.accepted, this.tlsFiles).catch((error: unknown) =>
+      this.options.warn(`could not copy PostgreSQL's TLS files: ${errorMessage(error)}`, error),
+    );
   }
 
   private async validateParts(

@@ -1,5 +1,5 @@
 /**
- * Keeps copies of the TLS files from the last successful start. Otherwise a renewal that leaves a mismatched or
+ * Keeps copies of the last TLS files that PostgreSQL accepted. Otherwise a renewal that leaves a mismatched or
  * world-readable key would disable TLS at the next start.
  */
 import { mkdir, readdir, readFile } from "node:fs/promises";
@@ -9,7 +9,7 @@ import { hasCode } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { familyOf } from "./find_rejected.js";
-import { type Part, settingValue } from "./parts.js";
+import { fingerprintFiles, type Part, referencedFiles, settingValue } from "./parts.js";
 
 /** PostgreSQL's defaults, relative to the data directory. */
 const FILES: Readonly<Record<string, string | null>> = {
@@ -23,23 +23,37 @@ function tlsCopyDir(stateDir: string): string {
   return join(resolve(stateDir), "postgres", "tls");
 }
 
-/** Called after a successful start with these settings. */
-export async function saveTlsFiles(
-  { stateDir, dataDir, user }: SafeStartOptions,
-  parts: readonly Part[],
-): Promise<void> {
+function isSslOn(parts: readonly Part[]): boolean {
+  const ssl = parts.findLast(({ name }) => name === "ssl");
+  return ssl !== undefined && /^(on|true|yes|1)$/i.test(settingValue(ssl));
+}
+
+/** Changes when one of the TLS files is written or replaced, also behind a symbolic link. Null if `ssl` is off. */
+export async function tlsFingerprint(start: SafeStartOptions, parts: readonly Part[]): Promise<string | null> {
+  const tlsParts = parts.filter(({ name }) => familyOf(name) === "ssl");
+  return isSslOn(parts) ? fingerprintFiles(referencedFiles(start, tlsParts)) : null;
+}
+
+/**
+ * Called after a successful start or validation with these settings.
+ * @param validated the `tlsFingerprint` from before the validation. Files that have changed since are not copied.
+ */
+export async function saveTlsFiles(start: SafeStartOptions, parts: readonly Part[], validated?: string): Promise<void> {
+  if (!isSslOn(parts)) return;
+  const { stateDir, dataDir, user } = start;
   const values = new Map(parts.map((part) => [part.name, settingValue(part)]));
-  if (!/^(on|true|yes|1)$/i.test(values.get("ssl") ?? "")) return;
   const dir = tlsCopyDir(stateDir);
-  await mkdir(dir, { recursive: true, mode: 0o700 });
-  await chownToUser(user, dir);
+  const copies = new Map<string, string>();
   for (const [name, defaultFile] of Object.entries(FILES)) {
     const file = values.get(name) ?? defaultFile;
     if (file === null || file === "" || dirname(file) === dir) continue;
-    const content = await readFile(resolve(dataDir, file), "utf8");
-    const path = join(dir, name);
-    if (content !== (await readIfExists(path))) await writeFileDurably({ path, content, user, sync: "file" });
+    copies.set(join(dir, name), await readFile(resolve(dataDir, file), "utf8"));
   }
+  if (validated !== undefined && validated !== (await tlsFingerprint(start, parts))) return;
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  await chownToUser(user, dir);
+  for (const [path, content] of copies)
+    if (content !== (await readIfExists(path))) await writeFileDurably({ path, content, user, sync: "file" });
 }
 
 /** Returns the last working TLS settings, pointing to the copies. Empty if there are no copies. */
