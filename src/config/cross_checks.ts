@@ -27,6 +27,7 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
     checkDataDirs,
     checkSettings,
     checkRoles,
+    checkAutomaticZone,
   ].flatMap((check) => check(input));
 }
 
@@ -60,6 +61,13 @@ function checkRequired(input: CheckInput): readonly Problem[] {
   return required
     .filter(([path, value]) => value === undefined && !isRejected(input, path))
     .map(([path, , message]) => source.problem(path, message));
+}
+
+function checkAutomaticZone(input: CheckInput): readonly Problem[] {
+  const { zone, membership } = input.file.automatic ?? {};
+  if (zone !== true || membership === true || isRejected(input, ["automatic", "membership"])) return [];
+  const message = "requires automatic.membership, which applies the reported zones; set `membership: true` too";
+  return [input.source.problem(["automatic", "zone"], message)];
 }
 
 function checkNodes({ source, file, nodes }: CheckInput): readonly Problem[] {

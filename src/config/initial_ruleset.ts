@@ -1,5 +1,7 @@
+import { validateRuleset } from "../core/quorum/validate_ruleset.js";
 import { type InitialRuleset, PRIORITY_DEFAULT } from "../core/ruleset/ruleset.js";
 import { type ClusterConfig, membersOf } from "./cluster_config.js";
+import { bootstrapRuleset } from "./policy.js";
 
 /** The ruleset with which the configured nodes bootstrap a cluster. */
 export function initialRuleset(config: ClusterConfig): InitialRuleset {
@@ -10,5 +12,7 @@ export function initialRuleset(config: ClusterConfig): InitialRuleset {
     ...(witness ? { witness } : lead ? {} : { lead }),
     ...(priority === PRIORITY_DEFAULT ? {} : { priority }),
   }));
-  return { policy: config.policy, nodes, founded: config.founded };
+  // Until the zones are reported, only `all` is known to imply the policy. The leader then changes it.
+  const awaitsZones = config.automatic?.zone === true && validateRuleset(bootstrapRuleset(config.policy, config.nodes));
+  return { policy: awaitsZones ? "all" : config.policy, nodes, founded: config.founded };
 }

@@ -4,6 +4,7 @@ import { nodeReferences, validateRuleset } from "../core/quorum/validate_ruleset
 import type { Path, Policy } from "../core/ruleset/policy.js";
 import { pathAsWritten, readPolicy } from "../core/ruleset/read_policy.js";
 import type { Ruleset } from "../core/ruleset/ruleset.js";
+import { withAssumedZones } from "./automatic_zone.js";
 import { type CheckInput, isRejected } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
 import type { Problem } from "./problems.js";
@@ -39,7 +40,9 @@ export function checkPolicy(input: CheckInput): PolicyCheckResult {
       observer.path,
       `${observer.id} is an observer and does not count toward the quorum; use another node`,
     );
-  const fault = validateRuleset(bootstrapRuleset(policy, nodes));
+  const namesUnknownNode = nodeReferences(policy).some(({ id }) => !nodes.some((node) => node.id === id));
+  const assumesZones = !namesUnknownNode && (file.automatic?.zone === true || isRejected(input, ["automatic"]));
+  const fault = validateRuleset(expectedRuleset(policy, nodes, assumesZones));
   return fault === null ? { ok: true, policy } : refuse(fault.path, `${fault.reason}; ${fault.nextStep}`);
 }
 
@@ -49,9 +52,17 @@ export function bootstrapRuleset(policy: Policy, nodes: readonly NodeConfig[]): 
   return { policy, cohort: members.sort((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
-/** Warns about policies that are valid but probably unintended. */
-export function policyWarnings({ source, nodes }: CheckInput, policy: Policy): readonly Problem[] {
+/** The ruleset by which a file is judged. @param automaticZone the nodes will report the zones that it omits. */
+export function expectedRuleset(policy: Policy, nodes: readonly NodeConfig[], automaticZone = false): Ruleset {
   const ruleset = bootstrapRuleset(policy, nodes);
+  return automaticZone ? withAssumedZones(ruleset) : ruleset;
+}
+
+/** Warns about policies that are valid but probably unintended. */
+export function policyWarnings({ source, file, nodes }: CheckInput, policy: Policy): readonly Problem[] {
+  const ruleset = expectedRuleset(policy, nodes, file.automatic?.zone);
+  // Nothing is known about this policy until the zones are.
+  if (ruleset.policy !== policy) return [];
   const { cohort: members } = ruleset;
   const warn = (message: string) => source.problem(["policy"], message);
   const policies = typeof policy === "object" && "leaders" in policy ? Object.values(policy.leaders) : [policy];

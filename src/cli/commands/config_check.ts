@@ -2,9 +2,10 @@ import type { Command } from "commander";
 import { prepareLocalDriftCheck, validateWithPostgres } from "../../admin/configuration/checks.js";
 import { writeLines } from "../../admin/context.js";
 import { EXIT } from "../../admin/errors.js";
+import { dependsOnZones } from "../../config/automatic_zone.js";
 import { timingBounds } from "../../config/bounds.js";
 import { type ClusterConfig, membersOf, type NodeConfig, type RejoinConfig } from "../../config/cluster_config.js";
-import { bootstrapRuleset, faultTolerance } from "../../config/policy.js";
+import { expectedRuleset, faultTolerance } from "../../config/policy.js";
 import { formatProblem, type Problem } from "../../config/problems.js";
 import { selectNode } from "../../config/select_node.js";
 import { formatKilobytes } from "../../config/units.js";
@@ -95,7 +96,7 @@ async function reportPostgresProblems(
 }
 
 function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): object {
-  const ruleset = bootstrapRuleset(config.policy, config.nodes);
+  const ruleset = expectedRuleset(config.policy, config.nodes, config.automatic?.zone);
   return {
     schema: "quorate.config/1",
     ok: true,
@@ -211,8 +212,13 @@ function witnessFields({ nodes }: ClusterConfig): [string, string][] {
     : [["witnesses", `${ids.join(", ")} (voting, with recent WAL only and no PostgreSQL server)`]];
 }
 
+function zoneFields({ automatic, policy }: ClusterConfig): [string, string][] {
+  if (automatic?.zone !== true || !dependsOnZones(policy)) return [];
+  return [["zones", "reported by the nodes, so the above is an estimate; quorate status shows the actual tolerance"]];
+}
+
 function renderConfig(config: ClusterConfig, warnings: readonly Problem[], details: boolean): string {
-  const ruleset = bootstrapRuleset(config.policy, config.nodes);
+  const ruleset = expectedRuleset(config.policy, config.nodes, config.automatic?.zone);
   const { copies } = faultToleranceOf(ruleset);
   const members = ruleset.cohort.length;
   const failoverText = `starts ${config.timings.detect_ms} ms after contact with the leader is lost (all timeouts: --details)`;
@@ -224,6 +230,7 @@ function renderConfig(config: ClusterConfig, warnings: readonly Problem[], detai
       `${formatPolicyYaml(config.policy)}: a commit is acknowledged once ${copies} of ${members} nodes have flushed it`,
     ],
     ...lossLines(failureScenarios(ruleset), members),
+    ...zoneFields(config),
     ...witnessFields(config),
     ...bootstrapFields(config),
     ["sidecar traffic", describeSecurity(config)],
