@@ -5,7 +5,7 @@ import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
 import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
 import type { EffectiveRulesets } from "../core/ruleset/effective_rulesets.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
-import type { NodeId, Ruleset } from "../core/ruleset/ruleset.js";
+import type { Member, NodeId, Ruleset } from "../core/ruleset/ruleset.js";
 import { memberOf, parseBootstrapNodes, priorityOf, sameRuleset } from "../core/ruleset/ruleset.js";
 import { lastContactMsOf } from "../core/state/clock.js";
 import type { State } from "../core/state/state.js";
@@ -247,7 +247,7 @@ function nodeJson(
     quorate_version: status === null ? null : (status.facts.quorateVersion ?? UNREPORTED_VERSION),
     host: status?.facts.host ?? address.host,
     port: status?.facts.postgresPort ?? address.postgresPort,
-    labels: { ...(status?.facts.labels ?? address.labels) },
+    labels: { ...reportedZone(state, member), ...(status?.facts.labels ?? address.labels) },
     term: status === null ? null : Number(status.term),
     timeline: status === null ? null : Number(status.position.timeline),
     promise: status === null ? null : Number(status.promise),
@@ -276,6 +276,12 @@ function nodeJson(
       : { wal_from: lsnText(status?.witness?.from ?? null) }),
     founds: status === null ? null : parseBootstrapNodes(status.initial),
   };
+}
+
+/** With `automatic.zone`, a node's zone is in the ruleset but not in its configuration. */
+function reportedZone({ config }: State, member: Member | undefined): Record<string, string> {
+  const zone = config.automatic?.zone === true ? lookUp(member?.labels, "zone") : undefined;
+  return zone === undefined ? {} : { zone };
 }
 
 /** Clients cannot connect to a witness. */

@@ -41,7 +41,7 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   if (path === "/" || is("master", "primary", "read-write")) return servesWrites(local);
   if (is("liveness")) return true;
   if (is("readiness")) return requiresMember(query) ? isReadyMember(query, view) : isReady(query, view);
-  const tagged = () => hasTags(query, local);
+  const tagged = () => hasTags(query, view);
   const replica = () =>
     servesReads(local) &&
     !hasNoLoadBalanceLabel(local.status.facts.labels) &&
@@ -117,7 +117,10 @@ export function parseByteSize(text: string): number | null {
 }
 
 /** `?tag_zone=a` matches a node with the label `zone: a`. */
-function hasTags(query: URLSearchParams, { status }: LocalNodeView): boolean {
+function hasTags(query: URLSearchParams, { local, cluster }: View): boolean {
   const tags = [...query].filter(([name]) => name.startsWith("tag_"));
-  return tags.every(([name, value]) => lookUp(status.facts.labels, name.slice("tag_".length)) === value);
+  // Only the cluster's status has a zone from `automatic.zone`.
+  const label = (key: string) =>
+    lookUp(local.status.facts.labels, key) ?? lookUp(cluster().nodes.find(({ id }) => id === local.id)?.labels, key);
+  return tags.every(([name, value]) => label(name.slice("tag_".length)) === value);
 }

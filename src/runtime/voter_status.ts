@@ -73,6 +73,8 @@ function describeAwaitingJoin(
   if (status.postgres === "cloning" || status.postgres === "rewinding") return null;
   // A node that has data may have a different problem, which it reports itself.
   if (status.whyNot !== null && status.position.lsn > LSN_ZERO) return null;
+  if (config.automatic?.membership === true)
+    return "node is not a member; the leader adds it if the configuration of all members lists it";
   return `node is not a member and is waiting for \`quorate join ${status.node}\``;
 }
 

@@ -34,6 +34,7 @@ import { logStart, type NodeEnvironment, openEnvironment } from "./environment.j
 import { type KubernetesNode, openKubernetes } from "./kubernetes.js";
 import { LatencyMonitor, timedPorts } from "./latency_monitor.js";
 import type { LocalNode, ShutdownMode, Sidecar } from "./local_node.js";
+import { AutomaticMembership } from "./membership/automatic_membership.js";
 import { buildNodeReport } from "./node_report.js";
 import { type Link, rewindFromBytes } from "./postgres.js";
 import { dropPrivileges, type PrivilegedResources, resourcesAfterReload } from "./privileges/drop_privileges.js";
@@ -110,6 +111,7 @@ async function startSidecar(
   const { onDisk } = local;
   const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
   const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
+  const membership = new AutomaticMembership(parts, certificates, failed);
   const transport = createNodeTransport({
     ...parts,
     openPorts,
@@ -119,6 +121,7 @@ async function startSidecar(
     history: async () => historyText(await local.leadershipLog(), link, config),
     report: () => buildNodeReport({ config, node, version: options.version, environment, recentHistory, lines }),
     loadStatus,
+    membershipReport: () => membership.report(),
     reload: (request) => reload(request, currentSnapshot(link, config)),
     onPeerAddressChanged: (peer) => local.onPeerAddressChanged(peer),
     reportProblems: problems.report,
@@ -130,7 +133,8 @@ async function startSidecar(
   const state = initialState(core, environment.durable, onDisk, clock.nowMs());
   const record = await openRecord(options.record, privileged?.record ?? null, state, log);
   const metrics = new EventMetrics({ cluster: config.cluster, node: node.id });
-  const loop = new Loop(state, createPorts(parts, { transport, postgres: local.port, fatal: fail }, metrics), record);
+  const adapters = { transport: membership.requests.intercept(transport), postgres: local.port, fatal: fail };
+  const loop = new Loop(state, createPorts(parts, adapters, metrics), record);
   logStart(node, environment, log);
   await transport.start();
   // The core must not send or receive anything before its first step, which decides whether to take over the running
@@ -155,11 +159,12 @@ async function startSidecar(
     http,
   });
   await endpoints.start();
+  membership.start(loop, transport);
   const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
   return {
     failed,
     stop: once(async (how) => {
-      await reloader?.close(how);
+      await Promise.all([reloader?.close(how), membership.stop(how)]);
       await stopAll(
         { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes },
         how,
@@ -343,5 +348,6 @@ function coreConfig(
     ...(node.witness ? { witness: true } : {}),
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
     rewindFromBytes: rewindFromBytes(),
+    automatic: config.automatic,
   };
 }

@@ -80,6 +80,7 @@ const ENVIRONMENT = [
     "`QUORATE_NODE`",
     "Name of the local node, unless `--node` is given. Not needed if the node's `host` is a name or address of this machine.",
   ],
+  ["`QUORATE_ZONE`", "Zone that this node reports with `automatic.zone`. A label `zone` in the file takes precedence."],
   ["`QUORATE_OS_USER`", "Operating system user for the sidecar and PostgreSQL, if root starts the sidecar."],
   ["`QUORATE_SUPERUSER_PASSWORD`", "Takes precedence over `postgres.superuser.password_file`."],
   ["`QUORATE_REPLICATION_PASSWORD`", "Takes precedence over `postgres.replication.password_file`."],

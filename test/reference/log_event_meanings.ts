@@ -28,6 +28,15 @@ export const LOG_EVENT_MEANINGS: Meanings = {
       "The API server has confirmed that no bootstrap is recorded. The sidecar restarts to bootstrap.",
     all_volumes_lost: "The cluster was bootstrapped before, but no configured node has its data.",
   },
+  "Automatic membership": {
+    membership_step: "The leader starts a clone, a ruleset change or a switchover to match the configuration.",
+    membership_pending: "The leader cannot make the ruleset match the configuration yet. `code` has the reason.",
+    leaving_cluster: "A stopping pod is no longer listed in the ConfigMap, and keeps running until it is removed.",
+    left_cluster: "The stopping pod has been removed from the ruleset.",
+    not_removed: "The stopping pod was not removed within 100 s, and stops while it is still a member.",
+    zone_detected: "The sidecar has determined its zone for `automatic.zone`.",
+    zone_unknown: "The sidecar could not determine its zone. The label in the ruleset is kept.",
+  },
   PostgreSQL: {
     postgres_exited: "The local PostgreSQL server exited unexpectedly.",
     postgres_failed: "An operation on the local PostgreSQL server failed.",

@@ -26,7 +26,8 @@ export function statusWithWarnings(
     nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) })),
     orders: requests,
     warnings: [
-      ...staleConfigWarnings(status),
+      // With automatic membership, a member that the files omit is about to be removed.
+      ...(config.automatic?.membership === true ? [] : staleConfigWarnings(status)),
       ...rulesetDriftWarnings(config, status),
       ...(tls === null ? localAuthWarnings(config, platform) : []),
       ...certificateWarnings(responses, tls),

@@ -4,23 +4,30 @@
  */
 
 import type { StatusJson } from "../../api/schemas.js";
+import { ZONE_LABEL } from "../../config/automatic_zone.js";
 import { type ClusterConfig, membersOf, type NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
 import type { Problem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
+import { policyText } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
-import { describeMemberDifferences, formatPolicyYaml } from "../../core/status/config_drift.js";
+import {
+  describeMemberDifferences,
+  formatMemberSettings,
+  formatPolicyYaml,
+  LEAD_LABEL,
+} from "../../core/status/config_drift.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { AdminContext } from "../context.js";
 import { writeLines } from "../context.js";
 import { optionalClientTls } from "../sidecars/certificates.js";
 
 /** One warning, with a hint, per difference between the configuration file and the ruleset in effect. */
-export function rulesetDriftWarnings(
-  { file, nodes: configured, policy }: ClusterConfig,
-  { ruleset, nodes }: StatusJson,
-): string[] {
+export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson): string[] {
+  const { file, nodes: configured, policy } = config;
+  const { ruleset, nodes } = status;
   if (ruleset === null || !ruleset.decided) return [];
+  if (config.automatic?.membership === true) return automaticDriftWarnings(config, ruleset, nodes);
   const { cohort, members = [] } = ruleset;
   // Skip differences that the nodes already report for their own files.
   const isReported = (expected: string) =>
@@ -58,6 +65,34 @@ export function rulesetDriftWarnings(
           `${file} does not list all members: missing ${unlisted.join(" and ")}. Hint: add ` +
             `${unlisted.length === 1 ? "it" : "them"} to the file.`,
         ]),
+  ];
+}
+
+/** The leader reports what keeps it from applying its running configuration, but has not seen an edited file. */
+function automaticDriftWarnings(
+  { file, nodes: configured, policy, automatic }: ClusterConfig,
+  { policy: effective, members = [] }: NonNullable<StatusJson["ruleset"]>,
+  nodes: StatusJson["nodes"],
+): string[] {
+  const has = (code: string, id?: string) =>
+    nodes.some((node) => (id ?? node.id) === node.id && node.troubles?.some((problem) => problem.code === code));
+  if (has("membership_pending")) return [];
+  const read = readPolicy(effective);
+  const listed = membersOf(configured);
+  const matches = (node: NodeConfig) => {
+    const member = members.find(({ id }) => id === node.id);
+    if (member === undefined) return false;
+    const { [LEAD_LABEL]: _, ...labels } = member.labels;
+    if (automatic?.zone === true && !Object.hasOwn(node.labels, ZONE_LABEL)) delete labels[ZONE_LABEL];
+    const lead = member.lead || has("in_maintenance", node.id);
+    return formatMemberSettings({ ...member, labels, lead }) === formatMemberSettings(node);
+  };
+  const samePolicy = read.ok && policyText(read.policy) === policyText(policy);
+  if (samePolicy && listed.length === members.length && listed.every(matches)) return [];
+  const next = automatic?.reload === true ? "" : ", for example with `quorate reload --all`";
+  return [
+    `the members, their settings or the policy in ${file} are not in effect yet. Hint: the leader applies them once ` +
+      `all nodes have loaded this file${next}.`,
   ];
 }
 

@@ -11,6 +11,7 @@ import { BOOTSTRAPPED_HINT } from "../analysis/warnings.js";
 import type { AdminContext, Cluster, Interrupts, UserTerminal } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
+import { checkAutomaticMembership } from "./automatic_guard.js";
 import { EMPTY_CHANGE_OUTCOME, findLeader, type Outcome, requestRulesetChange } from "./change.js";
 
 /**
@@ -93,6 +94,9 @@ export async function changeMembership(
   const unknown = refuseUnknownNode(config, status, node);
   const nothing = { ...EMPTY_CHANGE_OUTCOME, asked: leader.id, took_ms: 0, next_step: null };
   if (unknown !== null) return { ...nothing, refusal: unknown };
+  const manual = { join: [], remove: [], [verb]: [node], policy: null, members: [] };
+  const reverted = await checkAutomaticMembership(change, leader, manual);
+  if (reverted !== null) return { ...nothing, refusal: reverted };
   const agreed = verb === "join" || confirmed || (await confirmRemoval(terminal, status, node));
   if (!agreed) throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
   const outcome = await requestMembershipChange(context, change, terminal.interrupts);

@@ -5,7 +5,14 @@ import type { MemberUpdate, RulesetChangePlan, RulesetChangeRequest } from "../.
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../context.js";
 import { requestCause } from "../sidecars/requests.js";
-import { findLeader, type Outcome, type RulesetChangeOptions, requestRulesetChange } from "./change.js";
+import { checkAutomaticMembership } from "./automatic_guard.js";
+import {
+  EMPTY_CHANGE_OUTCOME,
+  findLeader,
+  type Outcome,
+  type RulesetChangeOptions,
+  requestRulesetChange,
+} from "./change.js";
 import { requireKnownNodes } from "./membership.js";
 
 interface PolicyChange extends Pick<RulesetChangeRequest, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
@@ -24,7 +31,7 @@ export async function setPolicy(
   interrupts: Interrupts,
 ): Promise<{ outcome: Outcome; plan: RulesetChangePlan | null } | null> {
   const { policy, file, argument, join, remove, waitMs, reason, dryRun } = change;
-  const { status } = await findLeader({ config, tls });
+  const { leader, status } = await findLeader({ config, tls });
   requireKnownNodes(config, [status], remove);
   const memberIds = [...(status.ruleset?.cohort ?? []).filter((id) => !remove.includes(id)), ...join];
   if (file !== null) for (const line of membershipWarnings(file, memberIds)) writeLines(context.stderr, line);
@@ -38,6 +45,10 @@ export async function setPolicy(
     cause,
     dryRun,
   };
+  // A dry run remains useful before the file is edited.
+  const refusal = dryRun ? null : await checkAutomaticMembership({ config, tls }, leader, request);
+  if (refusal !== null)
+    return { outcome: { ...EMPTY_CHANGE_OUTCOME, asked: leader.id, took_ms: 0, refusal }, plan: null };
   const changeOptions = (what: string | null, sent: RulesetChangeRequest): RulesetChangeOptions => ({
     config,
     tls,

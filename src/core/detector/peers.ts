@@ -33,9 +33,10 @@ export function trackMembership(ctx: StepContext): void {
   if (notMember && ctx.durable.givenUp !== true) {
     const named =
       newestTrustedRulesets(ctx.state())?.all.some((ruleset) => memberOf(ruleset, ctx.self) !== undefined) ?? true;
-    const consequence = named
-      ? "it does not start elections or count toward the quorum"
-      : `waiting for \`quorate join ${ctx.self}\``;
+    const consequence =
+      named || ctx.config.automatic?.membership === true
+        ? "it does not start elections or count toward the quorum"
+        : `waiting for \`quorate join ${ctx.self}\``;
     ctx.logEvent("info", "outside", `this node is not a member of the cluster: ${consequence}`, {});
   }
   if (!notMember) ctx.logEvent("info", "inside", "this node is a member of the cluster", {});

@@ -45,6 +45,8 @@ export interface NodeConfig {
   readonly admitObservers: boolean;
   /** The nodes configured as observers. */
   readonly observers: readonly NodeId[];
+  /** For display only: the leader's sidecar applies the configuration, so no hint advises a manual request. */
+  readonly automatic?: { readonly membership: boolean; readonly zone: boolean } | undefined;
   /** A diverged node with less data than this is cloned, which is fast enough. Defaults to `REWIND_FROM_BYTES`. */
   readonly rewindFromBytes?: number;
   /** Set if this node has data only under another cluster or node name. It then takes part in no bootstrap. */

@@ -14,6 +14,8 @@ const WARNING_CODES: readonly unknown[] = [
   "logical_slot_synchronizing",
   ...["logical_slot_kept_by_leader_alone", "subscription_may_lose_rows", "move_under_way", "moved_away"],
   ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
+  // The normal progress of `automatic.membership`.
+  ...["membership_pending", "leaving_cluster"],
   "damaged_data_kept",
   // Any role with CREATEDB can cause it.
   "move_database_untrusted",

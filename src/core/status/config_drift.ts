@@ -33,6 +33,12 @@ export interface MemberSettings {
   readonly priority: number;
 }
 
+/**
+ * With automatic membership, marks a member that is ineligible because of `lead: false`. Only such a member is made
+ * eligible again: any other was made ineligible by `quorate maintenance` or an online migration, and must stay so.
+ */
+export const LEAD_LABEL = "quorate.lead";
+
 export function formatMemberSettings({ labels, lead, priority }: MemberSettings): string {
   const labelTexts = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   if (labelTexts.length === 0) labelTexts.push("no labels");
@@ -67,7 +73,9 @@ export function configDriftProblems({ config, volatile }: State): readonly Probl
   if (rules === undefined) return NO_PROBLEMS;
   const before = driftCache.get(config);
   if (before !== undefined && before.rules === rules) return before.problems;
-  const problems = detectDrift(config, rules);
+  // With automatic membership, the leader's sidecar reports what it has not applied yet.
+  const isManual = config.automatic?.membership !== true;
+  const problems = detectDrift(config, rules).filter(({ code }) => isManual || code === "in_maintenance");
   driftCache.set(config, { rules, problems });
   return problems;
 }
@@ -97,11 +105,9 @@ function detectDrift(config: State["config"], rules: Ruleset): readonly Problem[
   // Maintenance mode is reported separately, by the node itself, because a different command ends it.
   const inMaintenance = configured.filter((node) => {
     const member = members.find(({ id }) => id === node.id);
-    return (
-      node.lead &&
-      member?.lead === false &&
-      formatMemberSettings({ ...member, lead: true }) === formatMemberSettings(node)
-    );
+    if (!node.lead || member?.lead !== false) return false;
+    if (config.automatic?.membership === true) return !Object.hasOwn(member.labels, LEAD_LABEL);
+    return formatMemberSettings({ ...member, lead: true }) === formatMemberSettings(node);
   });
   if (inMaintenance.some(({ id }) => id === config.self))
     problems.push({
@@ -140,6 +146,7 @@ export function logConfigDrift(ctx: StepContext): void {
   if (now === undefined || was === now || JSON.stringify(was) === JSON.stringify(now)) return;
   for (const { code, text, next } of configDriftProblems(ctx.state()))
     ctx.logEvent("warn", code, `${text}. Hint: ${next}`);
+  if (ctx.config.automatic?.membership === true) return;
   const named = ctx.config.initial.nodes.map(({ id }) => id);
   const omitted = now.cohort.map(({ id }) => id).filter((id) => !named.includes(id));
   const extra = named.filter((id) => memberOf(now, id) === undefined);

@@ -70,9 +70,16 @@ export async function rereadConfiguration({
     problemAt(id, entry.key, text === undefined ? `${entry.text}; ${entry.next}` : entry.text),
   );
   if (problems.length > 0) return refused("configuration_refused", problems.map(formatProblem).join("\n"), fixHint);
-  const refusal =
-    force || observed === null ? null : checkReloadSafety(observed, id, await postgresRestartReason(node));
+  if (force || observed === null) return { kind: "taken", ...next };
+  const refusal = checkReloadSafety(withoutRemoved(observed, read.config), id, await postgresRestartReason(node));
   return refusal === null ? { kind: "taken", ...next } : { kind: "refused", refusal };
+}
+
+/** With `automatic.membership`, a dead member is removed only after the leader has loaded a file that omits it. */
+function withoutRemoved(observed: ReloadClusterStatus, { automatic, nodes }: ClusterConfig): ReloadClusterStatus {
+  if (automatic?.membership !== true || observed.ruleset === null) return observed;
+  const cohort = observed.ruleset.cohort.filter((member) => nodes.some(({ id }) => id === member));
+  return { ...observed, ruleset: { cohort } };
 }
 
 /**

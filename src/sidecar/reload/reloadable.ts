@@ -162,6 +162,7 @@ export async function configurationText(
   config: ClusterConfig,
   node: string,
   { atMs, failed }: LoadStatus = { atMs: Date.now() - process.uptime() * 1000, failed: null },
+  membership?: object,
 ): Promise<string> {
   const { file } = config;
   const changedMs = await stat(file).then(
@@ -177,6 +178,7 @@ export async function configurationText(
     changed_since: changedMs === null ? null : changedMs > atMs,
     /** The most recent failed reload since then, with its reason, or null. */
     reload_failed: failed === null ? null : { at: failed.at, reason: redactText(failed.reason) },
+    membership,
     file_digest: await runningFileDigest(config),
     values: comparableValues(config, redactText),
   });
