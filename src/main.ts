@@ -185,12 +185,13 @@ process.exitCode = await runCli(
       return registerMigration({ ...migration, environment: originalEnv, stderr: process.stderr });
     }),
     commandModule(["pooler"], async () => {
-      const [{ registerPooler }, { checkPgBouncer }, { startAgent }] = await Promise.all([
+      const [{ registerPooler }, { checkPgBouncer }, { drainPgBouncer }, { startAgent }] = await Promise.all([
         import("./cli/commands/pooler.js"),
         import("./pooler/check.js"),
+        import("./pooler/drain.js"),
         import("./pooler/service.js"),
       ]);
-      return registerPooler({ check: checkPgBouncer, start: startAgent });
+      return registerPooler({ check: checkPgBouncer, drain: drainPgBouncer, start: startAgent });
     }),
     commandModule(["demo"], async () => (await import("./demo/command.js")).registerDemo),
   ],

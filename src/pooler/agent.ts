@@ -8,15 +8,22 @@ import type { ClusterConfig } from "../config/cluster_config.js";
 import { lookUp } from "../core/lookup.js";
 import { NO_POOLER_RESPONSE } from "../core/messages/poolers.js";
 import type { Problem } from "../core/messages/postgres_facts.js";
-import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
-import { type PoolerIdentity, RouteClient, type RouteClientOptions } from "../transport/route_client.js";
+import {
+  type PeerAddress,
+  type PoolerIdentity,
+  RouteClient,
+  type RouteClientOptions,
+  type RouteUpdate,
+} from "../transport/route_client.js";
 import { FollowerDrain } from "./follower_drain.js";
 import type { Targets } from "./hosts_file.js";
+import { reportedMembers, sidecarsOf } from "./members.js";
 import { Monitor, type MonitorOptions } from "./monitor.js";
 import { nodesOfClusters } from "./node_addresses.js";
 import type { HostPort } from "./node_view.js";
 import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./pgbouncer_controller.js";
+import { needsPlaceholder, Placeholder } from "./placeholder.js";
 import {
   handleRoutingEvent,
   initialRoutingState,
@@ -54,6 +61,13 @@ const REPORT_TRANSACTIONS_AFTER_MS = 300;
 /** How long a starting agent waits for the first report of each node before it routes reads without that node. */
 const FIRST_REPORTS_MS = 2_000;
 
+interface Subscription {
+  readonly at: string;
+  readonly client: RouteClient;
+  /** As the node last reported them. */
+  members: readonly PeerAddress[];
+}
+
 export class Agent {
   private routing: RoutingState;
   private readonly bouncer: PgBouncerController;
@@ -62,23 +76,30 @@ export class Agent {
   private readonly pooler: PoolerIdentity;
   private clusters: readonly ClusterConfig[] = [];
   private problems: readonly Problem[] = [];
-  private routes: ReadonlyMap<string, { readonly at: string; readonly client: RouteClient }> = new Map();
+  private routes: ReadonlyMap<string, Subscription> = new Map();
   private readonly timer: NodeJS.Timeout;
   /** The last response to a pause request. `held` is null if the clients cannot be paused. */
   private lastResponse: { readonly askedMs: number; readonly held: boolean | null } | null = null;
   private probing = false;
+  private readonly startedWithoutRoute: boolean;
   private readonly startedMs = performance.now();
   /** The nodes whose first connection has neither delivered a route nor failed. */
   private readonly unreported: Set<string>;
 
   constructor(private readonly options: AgentOptions) {
     const { from, file } = options;
-    this.routing = initialRoutingState({}, from === undefined ? null : loadStandaloneSource(from, file));
+    const standalone = from === undefined ? null : loadStandaloneSource(from, file);
+    const awaitsFirstLeader = needsPlaceholder(file);
+    this.routing = { ...initialRoutingState({}, standalone), awaitsFirstLeader };
+    this.startedWithoutRoute = awaitsFirstLeader;
+    const placeholder = awaitsFirstLeader
+      ? new Placeholder({ ...options, warn: (text) => options.log.warn(text) })
+      : null;
     const onRouted = () => {
       options.onRouted?.();
       void this.monitor.inspect();
     };
-    this.bouncer = new PgBouncerController({ ...options, onRouted, onPaused: () => this.respond() });
+    this.bouncer = new PgBouncerController({ ...options, onRouted, onPaused: () => this.respond() }, placeholder);
     this.monitor = new Monitor(this.bouncer, {
       ...options,
       nodes: () => nodesOfClusters(this.clusters, from),
@@ -87,6 +108,7 @@ export class Agent {
         for (const { client } of this.routes.values()) client.report(this.problems);
       },
     });
+    this.bouncer.writePlaceholder();
     this.followerDrain = new FollowerDrain({
       reads: options.reads.length > 0,
       console: () => this.bouncer.consoleIfRouted(),
@@ -98,21 +120,23 @@ export class Agent {
     this.timer = setInterval(() => this.poll(), PROBE_INTERVAL_MS);
   }
 
-  /** Connects to the nodes of these configurations and disconnects from all others. */
+  /** Connects to the nodes of these configurations and to the members that they report, and disconnects from all others. */
   setClusters(config: ClusterConfig, targetCluster?: ClusterConfig): void {
     this.clusters = targetCluster === undefined ? [config] : [config, targetCluster];
+    this.subscribe();
+  }
+
+  private subscribe(): void {
     const before = this.routes;
-    const { tls } = this.options;
-    const first = this.options.from === undefined ? 0 : 1;
-    const nodes = [
-      ...nodesOf(config, first, tls),
-      ...(targetCluster ? nodesOf(targetCluster, 1, this.options.targetCluster?.tls ?? tls) : []),
-    ];
+    const { tls, from, targetCluster } = this.options;
+    const nodes = this.clusters.flatMap((config, index) =>
+      this.endpointsOf(config, from === undefined ? index : 1, index === 0 ? tls : (targetCluster?.tls ?? tls)),
+    );
     this.routes = new Map(
       nodes.map((node) => {
         const at = `${node.address.host}:${node.address.port}`;
         const known = before.get(node.id);
-        return [node.id, known?.at === at ? known : { at, client: this.connectTo(node) }];
+        return [node.id, known?.at === at ? known : { at, client: this.connectTo(node), members: [] }];
       }),
     );
     for (const [id, route] of before) if (this.routes.get(id) !== route) route.client.close();
@@ -120,13 +144,36 @@ export class Agent {
     this.routing = withNodes(this.routing, Object.fromEntries(hosts));
   }
 
-  private connectTo({ id, address }: SidecarEndpoint): RouteClient {
-    const onRoute = (route: Route) => this.handleEvent({ kind: "route", node: id, route });
+  private endpointsOf(config: ClusterConfig, clusterIndex: number, tls: ClusterConnection["tls"]): SidecarEndpoint[] {
+    const { cluster } = config;
+    const qualified = (node: string) => (clusterIndex === 0 ? node : `${node} of ${cluster}`);
+    const members = () =>
+      reportedMembers(
+        config.nodes.map(({ id }) => ({
+          connected: lookUp(this.routing.nodes, qualified(id))?.connected === true,
+          members: this.routes.get(qualified(id))?.members ?? [],
+        })),
+      );
+    return sidecarsOf(config, members()).map(({ id: node, ...address }) => ({
+      id: qualified(node),
+      clusterIndex,
+      address: { ...address, node, cluster, tls },
+      mayLead: () => members().length === 0 || members().some(({ id }) => id === node),
+    }));
+  }
+
+  private connectTo({ id, address, mayLead }: SidecarEndpoint): RouteClient {
+    const onRoute = ({ members = [], ...route }: RouteUpdate) => {
+      const subscription = this.routes.get(id);
+      // A sidecar that has just started has reached no member yet.
+      if (subscription !== undefined && members.length > 0) subscription.members = members;
+      this.handleEvent({ kind: "route", node: id, route });
+    };
     const lost = (reason: string | null) => {
-      if (reason !== null)
-        this.options.log.warn(
-          `no connection to the sidecar of ${id}, so that node cannot report leader changes: ${reason}`,
-        );
+      const { log } = this.options;
+      if (reason !== null && mayLead())
+        log.warn(`no connection to the sidecar of ${id}, so that node cannot report leader changes: ${reason}`);
+      else if (reason !== null) log.info(`no connection to the sidecar of ${id}: ${reason}`);
       this.handleEvent({ kind: "lost", node: id });
     };
     const client = new RouteClient({ ...address, pooler: this.pooler, onRoute, lost });
@@ -137,8 +184,10 @@ export class Agent {
   /** A one-line status. */
   get statusText(): string {
     const { leader, pausedSinceMs } = this.routing;
-    if (pausedSinceMs !== null) return "clients are paused until a new leader is available";
-    return leader === null ? "waiting for a leader" : `routing clients to ${leader.node}`;
+    if (leader === null) return "waiting for a leader";
+    return pausedSinceMs === null
+      ? `routing clients to ${leader.node}`
+      : "clients are paused until a new leader is available";
   }
 
   /** Resumes the clients and shuts down. */
@@ -165,16 +214,20 @@ export class Agent {
     // Each incomplete list of readers would be another RELOAD. One that closes a connection during its login makes
     // PgBouncer reject the next client.
     if (event.kind !== "time") this.unreported.delete(event.node);
-    if (pausedSinceMs !== null || performance.now() - this.startedMs > FIRST_REPORTS_MS) this.unreported.clear();
+    const isChangingLeader = leader !== null && pausedSinceMs !== null;
+    if (isChangingLeader || performance.now() - this.startedMs > FIRST_REPORTS_MS) this.unreported.clear();
     const targets: Targets | null =
       leader === null || this.unreported.size > 0 ? null : { leader, readers: readersOf(this.routing), ...moved };
-    this.bouncer.setDesiredState({ hold: pausedSinceMs !== null, targets });
+    // Without targets, resumed clients would go to the placeholder.
+    const hold = pausedSinceMs !== null || (this.startedWithoutRoute && this.unreported.size > 0);
+    this.bouncer.setDesiredState({ hold, targets });
     this.respond();
     this.followerDrain.update(this.routing.nodes);
     if (event.kind === "lost") void this.probePostgres();
   }
 
   private poll(): void {
+    this.subscribe();
     this.handleEvent({ kind: "time" });
     void this.probePostgres();
   }
@@ -223,18 +276,8 @@ interface SidecarEndpoint {
   readonly id: string;
   readonly clusterIndex: number;
   readonly address: Omit<RouteClientOptions, "pooler" | "onRoute" | "lost">;
-}
-
-function nodesOf(
-  { cluster, nodes }: ClusterConfig,
-  clusterIndex: number,
-  tls: ClusterConnection["tls"],
-): readonly SidecarEndpoint[] {
-  return nodes.map(({ id: node, host, port, data_dir: dataDir }) => ({
-    id: clusterIndex === 0 ? node : `${node} of ${cluster}`,
-    clusterIndex,
-    address: { node, host, port, dataDir, cluster, tls },
-  }));
+  /** False: the other nodes do not report it as a member, for example because it was removed. */
+  readonly mayLead: () => boolean;
 }
 
 function readersOf({ nodes, leader }: RoutingState): Targets["readers"] {

@@ -30,6 +30,9 @@ export const migratedLine = ({ host, port }: HostPort): string => `; the databas
  */
 export const MARKER = "quorate_route";
 
+/** Identifies a file that was written before any leader was known. The text is parsed and must not change. */
+export const NO_LEADER_LINE = "; no leader is known yet";
+
 /** Precedes the copy of a line of `--databases`, for an agent that starts while that file is invalid. */
 const COPY = ";databases: ";
 

@@ -54,6 +54,7 @@ export class Monitor {
     this.inspecting = true;
     const { file, holdMs, pinned = [], nodes } = this.options;
     try {
+      await this.bouncer.reloadTlsFiles();
       const result = await this.bouncer.observe((console, pid) =>
         inspect({ console, pid, file, holdMs, pinned, nodes: nodes(), addresses: this.addresses }),
       );

@@ -212,7 +212,7 @@ export class Pause {
 }
 
 /** Quotes only if necessary, because the console accepts at most 63 characters, including quotes. */
-const argumentOf = (name: string): string => (/^\w+$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
+export const argumentOf = (name: string): string => (/^\w+$/.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
 
 /**
  * Ends a global pause, if there is one. @returns false if PgBouncer (1.23 or later) rejects RESUME because it is

@@ -12,7 +12,9 @@ import type { Inspection } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import type { HostPort } from "./node_view.js";
 import { FIRST_LOGINS_MS, Pause, resumeLeftovers, type Scope, serversInUse } from "./pause.js";
+import type { Placeholder } from "./placeholder.js";
 import { RouteLoader } from "./route_loader.js";
+import { TlsFiles } from "./tls_files.js";
 
 export interface DesiredState {
   readonly hold: boolean;
@@ -50,6 +52,7 @@ export class PgBouncerController {
   /** For the next PAUSE. */
   private readonly spare: SpareConsole;
   private readonly route: RouteLoader;
+  private readonly tlsFiles = new TlsFiles();
   private pause: Pause | null = null;
   private readonly pausedDatabases = new Set<string>();
   private guard: Guard | null = null;
@@ -67,7 +70,11 @@ export class PgBouncerController {
   /** Since when the console has been unusable, and why. */
   private down: { readonly sinceMs: number; readonly reason: string } | null = null;
 
-  constructor(private readonly options: PgBouncerOptions) {
+  /** @param placeholder null if the include file existed before, or once PgBouncer has loaded a leader's address. */
+  constructor(
+    private readonly options: PgBouncerOptions,
+    private placeholder: Placeholder | null = null,
+  ) {
     this.spare = new SpareConsole(options.console);
     this.route = new RouteLoader(options.file, options.reads);
   }
@@ -85,6 +92,11 @@ export class PgBouncerController {
     this.route.lines = lines;
   }
 
+  /** Writes the include file with which PgBouncer can start. */
+  writePlaceholder(): void {
+    this.placeholder?.open(this.route.lines ?? []);
+  }
+
   /** Whether clients are paused and no transaction is running. */
   get isPaused(): boolean {
     return this.desired.hold && this.pause?.isDrained === true && this.pause.isComplete;
@@ -97,9 +109,16 @@ export class PgBouncerController {
   }
 
   get problems(): readonly Finding[] {
-    if (this.down === null) return this.route.problems;
+    const { problem } = this.tlsFiles;
+    if (this.down === null) return [...this.route.problems, ...(problem === null ? [] : [problem])];
+    if (this.isAwaitingStart) return [];
     const what = `could not use PgBouncer's console: ${this.down.reason}`;
     return [errorFinding("console_unreachable", what, "run quorate pooler --check on that host")];
+  }
+
+  /** A PgBouncer that needs the placeholder starts after the agent. */
+  private get isAwaitingStart(): boolean {
+    return this.placeholder !== null && this.desired.hold && this.pid === null;
   }
 
   /** Describes the clients that are still in a transaction. Console failures are reported elsewhere. */
@@ -133,6 +152,18 @@ export class PgBouncerController {
     return inspection;
   }
 
+  /** Makes PgBouncer load renewed certificates. During a leader change, this is left to the next call. */
+  async reloadTlsFiles(): Promise<void> {
+    const console = await this.consoleIfRouted();
+    if (console === null || this.pause !== null) return;
+    const reloaded = await this.tlsFiles.reloadIfChanged(console, this.pid).catch((error: unknown) => {
+      if (this.console === console) throw error;
+      return false;
+    });
+    if (reloaded)
+      this.options.log.info("reloaded PgBouncer because its TLS files have changed", "pgbouncer_tls_reloaded");
+  }
+
   /** Resumes the clients and shuts down. */
   async close(): Promise<void> {
     this.closing = true;
@@ -141,9 +172,13 @@ export class PgBouncerController {
     await this.reconciling;
     await this.reconcile();
     this.closed = true;
+    this.placeholder?.close();
     this.guard?.close();
     this.spare.close();
-    await this.console?.close();
+    // An inspection in progress must not report the closed connection.
+    const { console } = this;
+    this.console = null;
+    await console?.close();
   }
 
   private get scope(): Scope {
@@ -164,7 +199,7 @@ export class PgBouncerController {
     try {
       while (await this.step());
       if (this.console === null) return;
-      if (this.down !== null) this.options.log.info("reconnected to the PgBouncer console");
+      if (this.down !== null) this.options.log.info("connected to the PgBouncer console");
       this.down = null;
     } catch (error) {
       this.failed(errorMessage(error));
@@ -199,7 +234,10 @@ export class PgBouncerController {
 
   private async load(console: Console, targets: Targets): Promise<void> {
     this.changes++;
+    await this.placeholder?.written;
     if (!(await this.route.load(console, targets))) return;
+    this.placeholder?.close();
+    this.placeholder = null;
     const before = this.routedAddress;
     this.routedAddress = `${targets.leader.host}:${targets.leader.port}`;
     this.options.onRouted?.();
@@ -225,6 +263,8 @@ export class PgBouncerController {
     this.guard?.disarm();
     this.guard?.close();
     await this.setGuard();
+    // The route is loaded after each connect, and with it the files.
+    await this.tlsFiles.remember(console, this.pid);
     this.spare.prepare();
     return console;
   }
@@ -311,7 +351,9 @@ export class PgBouncerController {
     pause?.close();
     this.spare.close();
     if (this.closed) return;
-    if (reason !== this.down?.reason)
+    const isExpected = this.isAwaitingStart && /\b(ENOENT|ECONNREFUSED)\b/.test(reason);
+    if (isExpected && this.down === null) this.options.log.info("waiting for PgBouncer to start");
+    if (!isExpected && reason !== this.down?.reason)
       this.options.log.warn(
         `could not control PgBouncer: ${reason}. Clients may not be redirected after a leader change. Hint: run ` +
           "quorate pooler --check.",

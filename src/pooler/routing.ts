@@ -24,6 +24,8 @@ export interface RoutingState {
   readonly nodes: Readonly<Record<string, NodeView>>;
   /** The leader that clients are routed to; null until one is known. */
   readonly leader: Leader | null;
+  /** PgBouncer has no address of an earlier leader, so its clients wait for the first one. */
+  readonly awaitsFirstLeader?: boolean;
   /** When the pause began; null if clients are not paused. */
   readonly pausedSinceMs: number | null;
   /** The pause reached its time limit. Clients get PgBouncer's errors until another leader accepts clients. */
@@ -98,9 +100,11 @@ function decide(state: RoutingState, nowMs: number, holdMs: number): RoutingStat
       next.term > leader.term ||
       clusterIndexOf(state, next) !== clusterIndexOf(state, leader) ||
       isOfEarlierCluster(state, leader));
-  if (isNewLeader) return { ...state, leader: next, pausedSinceMs: null, pauseExpired: false };
-  // Until a leader is known, PgBouncer keeps its existing configuration.
-  if (leader === null || isStillServing(state, leader)) return { ...state, pausedSinceMs: null, pauseExpired: false };
+  if (isNewLeader)
+    return { ...state, leader: next, awaitsFirstLeader: false, pausedSinceMs: null, pauseExpired: false };
+  // Until a leader is known, PgBouncer keeps its existing configuration, if it has one.
+  const isRouted = leader === null ? state.awaitsFirstLeader !== true : isStillServing(state, leader);
+  if (isRouted) return { ...state, pausedSinceMs: null, pauseExpired: false };
   if (pauseExpired) return state;
   if (pausedSinceMs === null) return { ...state, pausedSinceMs: nowMs };
   return nowMs - pausedSinceMs < holdMs ? state : { ...state, pausedSinceMs: null, pauseExpired: true };

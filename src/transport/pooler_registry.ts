@@ -1,6 +1,7 @@
 import type { handleUnaryCall, Server, ServerWritableStream } from "@grpc/grpc-js";
 import { status } from "@grpc/grpc-js";
 import type { Pooler } from "../core/messages/poolers.js";
+import { sameItems } from "../core/shallow_equal.js";
 import type { Route } from "../core/view/route.js";
 import type { Caller } from "./authorizer.js";
 import { HELD, ROUTE } from "./calls.js";
@@ -10,6 +11,7 @@ import { Watchers } from "./watchers.js";
 import type { Codec, Enveloped } from "./wire/codec.js";
 import { WIRE_LIMITS } from "./wire/limits.js";
 import type { Decoded } from "./wire/malformed.js";
+import type { PeerAddress } from "./wire/nodes.js";
 
 export interface PoolerRegistryOptions {
   /** Returns an error if the caller must be rejected. */
@@ -38,6 +40,7 @@ export class PoolerRegistry {
   private readonly poolers = new Map<string, Pooler>();
   private readonly streams = new Map<string, { readonly stream: Stream; readonly address: string }>();
   private published: Route | null = null;
+  private members: readonly PeerAddress[] = [];
 
   constructor(private readonly options: PoolerRegistryOptions) {
     this.watchers = new Watchers(ROUTE_HEARTBEAT_MS, {
@@ -68,7 +71,18 @@ export class PoolerRegistry {
       const read = this.admit(stream, ROUTE.request, stream.request);
       if (!read.ok) stream.emit("error", read.fault);
     }
-    this.watchers.publish(ROUTE.response.encode(this.options.envelope(), route));
+    this.send(route);
+  }
+
+  /** Called with each status. Usually the addresses are unchanged. */
+  publishMembers(members: readonly PeerAddress[]): void {
+    if (sameItems(members, this.members)) return;
+    this.members = members;
+    if (this.published !== null) this.send(this.published);
+  }
+
+  private send(route: Route): void {
+    this.watchers.publish(ROUTE.response.encode(this.options.envelope(), { ...route, members: this.members }));
   }
 
   close(): void {

@@ -3,16 +3,16 @@ import type { Client, ClientReadableStream, StatusObject } from "@grpc/grpc-js";
 import { Metadata, status } from "@grpc/grpc-js";
 import { NO_POOLER_RESPONSE, type PoolerResponse } from "../core/messages/poolers.js";
 import type { Problem } from "../core/messages/postgres_facts.js";
-import type { Route } from "../core/view/route.js";
 import type { TlsMaterial } from "../tls/material.js";
 import { HELD, ROUTE } from "./calls.js";
-import { callUnary, type Failure, failure, isNewFailure, openChannel } from "./channel.js";
+import { callUnary, type Failure, failure, isNewFailure, isUnresolved, openChannel } from "./channel.js";
 import { checkCompatibility, PROTOCOL } from "./envelope.js";
 import { type SidecarLocation, trustedServerUsers } from "./listening.js";
 import { ROUTE_HEARTBEAT_MS } from "./pooler_registry.js";
-import type { PoolerIdentity } from "./wire/poolers.js";
+import type { PeerAddress } from "./wire/nodes.js";
+import type { PoolerIdentity, RouteUpdate } from "./wire/poolers.js";
 
-export type { PoolerIdentity };
+export type { PeerAddress, PoolerIdentity, RouteUpdate };
 
 export interface RouteClientOptions extends SidecarLocation {
   readonly node: string;
@@ -22,7 +22,7 @@ export interface RouteClientOptions extends SidecarLocation {
   readonly tls: () => TlsMaterial | null;
   /** Identifies this agent. */
   readonly pooler: PoolerIdentity;
-  readonly onRoute: (route: Route) => void;
+  readonly onRoute: (route: RouteUpdate) => void;
   /** Called when the subscription fails. `newFailure` is null if the same failure has already been reported. */
   readonly lost: (newFailure: string | null) => void;
 }
@@ -32,6 +32,8 @@ const SILENCE_MS = 3 * ROUTE_HEARTBEAT_MS;
 const REOPEN_MS = 100;
 /** A certificate or version mismatch is not fixed within a second. */
 const REOPEN_REFUSED_MS = 2_000;
+/** Each attempt is several DNS queries, and the name of a removed node never resolves again. */
+const REOPEN_UNRESOLVED_MS = 1_000;
 const RESPONSE_TIMEOUT_MS = 2_000;
 
 /** Resubscribes whenever the stream ends. */
@@ -100,7 +102,8 @@ export class RouteClient {
     // Every end of the stream also emits "status". An unhandled error event would terminate the process.
     stream.on("error", () => {});
     stream.on("status", ({ code, details }: StatusObject) => {
-      if (this.stream === stream) this.handleFailure(ended(code, details));
+      if (this.stream !== stream) return;
+      this.handleFailure(ended(code, details), isUnresolved(details) ? REOPEN_UNRESOLVED_MS : REOPEN_MS);
     });
   }
 
@@ -115,12 +118,12 @@ export class RouteClient {
     this.options.onRoute(read.value.body);
   }
 
-  private handleFailure(failure: Failure): void {
+  private handleFailure(failure: Failure, reopenMs = REOPEN_MS): void {
     this.drop();
     const newFailure = isNewFailure(failure, this.reported);
     if (newFailure) this.reported = failure;
     if (!this.closed)
-      this.timer = setTimeout(() => this.open(), failure.kind === "lost" ? REOPEN_MS : REOPEN_REFUSED_MS);
+      this.timer = setTimeout(() => this.open(), failure.kind === "lost" ? reopenMs : REOPEN_REFUSED_MS);
     this.options.lost(newFailure ? failure.reason : null);
   }
 

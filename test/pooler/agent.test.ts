@@ -22,6 +22,7 @@ async function startTestAgent(
     }));
     return { cluster: "shop", nodes: all } as unknown as ClusterConfig;
   };
+  const warnings: string[] = [];
   const agent = new Agent({
     config: configOf(nodes),
     name: "app1",
@@ -30,10 +31,10 @@ async function startTestAgent(
     file: join(pgbouncer.address.directory, "quorate.ini"),
     reads,
     holdMs,
-    log: { info: () => undefined, warn: () => undefined },
+    log: { info: () => undefined, warn: (text) => warnings.push(text) },
   });
   onTestFinished(() => agent.close());
-  return { agent, pgbouncer, configOf };
+  return { agent, pgbouncer, configOf, warnings };
 }
 
 test("routes to a leader that was added to the configuration at run time", async () => {
@@ -51,6 +52,57 @@ test("routes to a leader that was added to the configuration at run time", async
   await expect.poll(() => agent.statusText).toContain("n2");
   const text = () => readFile(join(pgbouncer.address.directory, "quorate.ini"), "utf8");
   await expect.poll(text).toContain("port=5002");
+});
+
+test("follows a member that only a sidecar reports, and disconnects from it after its removal", async () => {
+  const [first, second, third] = [await fakeSidecar(), await fakeSidecar(), await fakeSidecar()];
+  const { agent } = await startTestAgent([{ id: "n1", port: first.port }]);
+  const [n2, n3] = [
+    { id: "n2", host: HOST, port: second.port },
+    { id: "n3", host: HOST, port: third.port },
+  ];
+  first.desk.publish({ state: "reads", term: 3n, askedMs: null, port: 5001 });
+  first.desk.publishMembers([n2, n3]);
+  second.desk.publish({ state: "serves", term: 3n, askedMs: null, port: 5002 });
+  // A removed node keeps its last list.
+  second.desk.publishMembers([n2, n3]);
+  await expect.poll(() => agent.statusText).toContain("n2");
+  third.desk.publish({ state: "serves", term: 4n, askedMs: null, port: 5003 });
+  await expect.poll(() => agent.statusText).toContain("n3");
+  first.desk.publishMembers([n3]);
+  await expect.poll(() => second.reports.at(-1)).toEqual([]);
+  expect(third.reports.at(-1)).toHaveLength(1);
+});
+
+test("keeps the clients paused if the leader is removed from the configuration during a switchover", async () => {
+  const [first, second] = [await fakeSidecar(), await fakeSidecar()];
+  const nodes = [
+    { id: "n1", port: first.port },
+    { id: "n2", port: second.port },
+  ];
+  const { agent, pgbouncer, configOf } = await startTestAgent(nodes);
+  first.desk.publishMembers([{ id: "n2", host: HOST, port: second.port }]);
+  first.desk.publish({ state: "leaves", term: 0n, askedMs: 5, port: 5001 });
+  await expect.poll(() => first.reports.at(-1)?.[0]?.answer?.askedMs).toBe(5);
+  second.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5002 });
+  await expect.poll(() => pgbouncer.queries).toContain("RELOAD");
+  agent.setClusters(configOf(nodes.slice(0, 1)));
+  second.desk.publish({ state: "leaves", term: 2n, askedMs: 77, port: 5002 });
+  await expect.poll(() => second.reports.at(-1)?.[0]?.answer).toMatchObject({ askedMs: 77, held: true });
+});
+
+test("does not warn about a configured node that is no longer a member", async () => {
+  const [first, second, third] = [await fakeSidecar(), await fakeSidecar(), await fakeSidecar()];
+  const nodes = [first, second, third].map(({ port }, index) => ({ id: `n${index + 1}`, port }));
+  first.desk.publishMembers([{ id: "n2", host: HOST, port: second.port }]);
+  for (const { desk } of [second, third]) desk.publish({ state: "closed", term: 0n, askedMs: null, port: 5002 });
+  first.desk.publish({ state: "serves", term: 2n, askedMs: null, port: 5001 });
+  const { agent, warnings } = await startTestAgent(nodes);
+  await expect.poll(() => agent.statusText).toContain("n1");
+  await expect.poll(() => [second, third].map(({ reports }) => reports.length)).toEqual([1, 1]);
+  for (const { desk } of [third, second]) desk.close();
+  await expect.poll(() => [second, third].map(({ reports }) => reports.length > 1)).toEqual([true, true]);
+  expect(warnings.filter((text) => text.includes("sidecar of"))).toEqual([expect.stringContaining("n2")]);
 });
 
 test("loads the first route only once all followers have reported", async () => {

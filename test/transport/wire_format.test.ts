@@ -73,7 +73,10 @@ const KINDS: Readonly<Record<string, Kind<unknown>>> = {
   SetPauseRequest: kind(admin.setPauseRequest, fc.boolean()),
   SetPauseResponse: kind(admin.setPauseResponse, fc.record({ pause: any.pause })),
   RouteRequest: kind(poolers.routeRequest, fc.record(any.pooler)),
-  RouteNews: kind(poolers.routeUpdate, any.route),
+  RouteNews: kind(
+    poolers.routeUpdate,
+    fc.tuple(any.route, others).map(([route, members]) => (members.length === 0 ? route : { ...route, members })),
+  ),
   HeldRequest: kind(
     poolers.heldRequest,
     fc.record(

@@ -4,8 +4,8 @@ set -eu
 cd /var/run/postgresql
 umask 077
 printf '"postgres" "%s"\n' "$(cat /etc/quorate/tls/superuser.password)" > users
-touch quorate.ini
 while :; do
   quorate pooler -c /etc/quorate/quorate.yaml --file "$PWD/quorate.ini" --name pooler || sleep 1
 done &
+until [ -f quorate.ini ]; do sleep 0.1; done
 exec pgbouncer /pooler/pgbouncer.ini

@@ -4,13 +4,13 @@ import { type Command, Option } from "commander";
 import { missingConfigMessage } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
-import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
+import { PoolerCluster } from "./pooler_config.js";
 
 const EXAMPLES = `
 Examples:
@@ -18,6 +18,7 @@ Examples:
   quorate pooler                              run with the defaults for Debian's PgBouncer
   quorate pooler --databases cluster.ini      point these database entries at the leader, keeping their options
   quorate pooler --reads shop_ro=shop         route database shop_ro to database shop on the standbys
+  quorate pooler --drain 30s                  wait until PgBouncer can be stopped, for example in a preStop hook
   quorate pooler --target-config new.yaml     follow a quorate move cutover to this cluster
 
 Run one agent next to each PgBouncer, as the same user. Before a leader change, the agent lets open transactions finish
@@ -33,12 +34,13 @@ pgbouncer.ini:
   query_wait_timeout = 60
 
 With TLS, configure the certificate from \`quorate tls init --pooler\`, which cannot send administrative requests.
-On SIGTERM or Ctrl-C, the agent resumes the clients and exits.`;
+On SIGTERM or Ctrl-C, the agent resumes the clients and exits.
+
+--drain runs in addition to the agent, and waits at least 5 s. After the duration, it closes the remaining clients
+between their transactions, which takes at most another 20 s. Stop PgBouncer afterwards: databases may stay paused.`;
 
 /** The interval at which the configuration and certificates are reloaded. */
-const RELOAD_INTERVAL_MS = 60_000;
-const CERTIFICATE_HINT =
-  "This command needs the certificate from `quorate tls init --pooler`, readable by the current user.";
+const RELOAD_INTERVAL_MS = 3_000;
 
 export interface PoolerSettings {
   readonly console: { readonly directory: string; readonly port: number };
@@ -69,6 +71,9 @@ export interface PoolerParts {
   readonly check: (
     settings: PoolerSettings & { readonly clusters: readonly ClusterConfig[] },
   ) => Promise<PoolerCheckResult>;
+  readonly drain: (
+    settings: PoolerSettings & { readonly drainMs: number; readonly report: (text: string) => void },
+  ) => Promise<{ readonly remaining: number; readonly unfinished: readonly string[] }>;
   readonly start: (
     settings: PoolerSettings & {
       readonly config: ClusterConfig;
@@ -86,6 +91,7 @@ export interface PoolerParts {
 
 interface PoolerOptions extends CommonOptions {
   readonly check?: true;
+  readonly drain?: string;
   readonly console: string;
   readonly port: string;
   readonly file: string;
@@ -98,22 +104,17 @@ interface PoolerOptions extends CommonOptions {
   readonly from?: string;
 }
 
-interface LoadedCluster {
-  readonly config: ClusterConfig;
-  readonly tls: TlsMaterial | null;
-}
-
-interface LoadedClusters extends LoadedCluster {
-  /** The target cluster of a migration, if any. */
-  readonly also: LoadedCluster | undefined;
-}
-
-export function registerPooler({ check, start }: PoolerParts) {
+export function registerPooler({ check, drain, start }: PoolerParts) {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("pooler")
       .description("run the PgBouncer agent, which pauses clients during a switchover or failover")
       .option("--check", "check PgBouncer's settings, databases and roles, and exit")
+      .addOption(
+        new Option("--drain <duration>", "wait this long for PgBouncer's clients to disconnect, and exit").conflicts(
+          "check",
+        ),
+      )
       .option("--console <directory>", "directory of PgBouncer's Unix socket", "/var/run/postgresql")
       .option("--port <port>", "PgBouncer port", "6432")
       .option(
@@ -140,43 +141,48 @@ export function registerPooler({ check, start }: PoolerParts) {
         const clusters = await clustersToCheck(context, options);
         return report(context, options, await check({ ...settings, clusters }).catch(consoleErrorHandler(settings)));
       }
-      let loaded = await loadClusters(context, options);
-      const { config, also } = loaded;
-      const agent = start({
-        ...settings,
-        config,
-        name: options.name,
-        reads: parseReadDatabases(options),
-        tls: () => loaded.tls,
-        targetCluster: also && { config: also.config, tls: () => loaded.also?.tls ?? null },
-      });
-      const reload = async () => {
-        loaded = await loadClusters({ ...context, stderr: { write: () => undefined } }, options);
-        agent.setClusters(loaded.config, loaded.also?.config);
-      };
-      // If a file is being replaced right now, the next reload picks it up.
-      const reloadTimer = setInterval(() => {
-        reload().catch((error: Error) => context.stderr.write(`${error.message}\n`));
-      }, RELOAD_INTERVAL_MS);
-      const signal = await new Promise<NodeJS.Signals>((done) => {
-        for (const each of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.once(each, () => done(each));
-      });
-      clearInterval(reloadTimer);
-      await agent.close();
-      context.exitWith(signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
+      if (options.drain !== undefined) return runDrain(context, options, drain);
+      return runAgent(context, options, start);
     });
   };
 }
 
-async function loadClusters(
-  context: CliContext,
-  { config, node, targetConfig }: PoolerOptions,
-): Promise<LoadedClusters> {
-  const first = await loadCluster(context, config, node);
-  return {
-    ...first,
-    also: targetConfig === undefined ? undefined : await loadCluster(context, targetConfig, undefined),
-  };
+async function runAgent(context: CliContext, options: PoolerOptions, start: PoolerParts["start"]): Promise<void> {
+  const first = await PoolerCluster.load(context, options.config, options.node);
+  const target =
+    options.targetConfig === undefined ? undefined : await PoolerCluster.load(context, options.targetConfig);
+  const agent = start({
+    ...parseSettings(options),
+    config: first.config,
+    name: options.name,
+    reads: parseReadDatabases(options),
+    tls: first.tls,
+    targetCluster: target && { config: target.config, tls: target.tls },
+  });
+  let isRunning = true;
+  const reloadTimer = setInterval(async () => {
+    await Promise.all([first.reload(), target?.reload()]);
+    if (isRunning) agent.setClusters(first.config, target?.config);
+  }, RELOAD_INTERVAL_MS);
+  const signal = await new Promise<NodeJS.Signals>((done) => {
+    for (const each of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.once(each, () => done(each));
+  });
+  isRunning = false;
+  clearInterval(reloadTimer);
+  await agent.close();
+  context.exitWith(signal === "SIGINT" ? EXIT.interrupted : EXIT.done);
+}
+
+async function runDrain(context: CliContext, options: PoolerOptions, drain: PoolerParts["drain"]): Promise<void> {
+  const settings = parseSettings(options);
+  const drainMs = requireDuration("--drain", options.drain ?? "");
+  const report = (text: string) => writeLines(context.stderr, text);
+  const { remaining, unfinished } = await drain({ ...settings, drainMs, report }).catch(consoleErrorHandler(settings));
+  if (unfinished.length > 0)
+    report(`warning: the clients of these databases did not finish in time: ${unfinished.join(", ")}`);
+  if (options.output === "json")
+    return writeJson(context.stdout, { schema: "quorate.pooler_drain/1", remaining, unfinished });
+  writeLines(context.stdout, "PgBouncer can be stopped");
 }
 
 /** The check needs no certificate, and also runs on a host without a configuration. */
@@ -186,20 +192,19 @@ async function clustersToCheck(context: CliContext, { config, targetConfig }: Po
   return Promise.all(files.map((file) => requireConfig(context, { config: file, secrets: "skip" })));
 }
 
-async function loadCluster(context: CliContext, file: string, node: string | undefined): Promise<LoadedCluster> {
-  const config = await requireConfig(context, { config: file, secrets: "skip" });
-  return { config, tls: await requireClientTls(context, config, node, CERTIFICATE_HINT) };
+function requireDuration(option: string, text: string): number {
+  const ms = parseDuration(text);
+  if (ms !== undefined) return ms;
+  throw new CommandFailed(
+    EXIT.usage,
+    "invalid_argument",
+    `invalid ${option} ${text}: expected a duration such as 60s, 1500ms or 2m`,
+  );
 }
 
 function parseSettings(options: PoolerOptions): PoolerSettings {
   const { console: socketDir, port, file, hold, pinned = [] } = options;
-  const holdMs = parseDuration(hold);
-  if (holdMs === undefined)
-    throw new CommandFailed(
-      EXIT.usage,
-      "invalid_argument",
-      `invalid --hold ${hold}: expected a duration such as 60s, 1500ms or 2m`,
-    );
+  const holdMs = requireDuration("--hold", hold);
   if (!/^[1-9]\d{0,4}$/.test(port))
     throw new CommandFailed(
       EXIT.usage,
@@ -266,7 +271,10 @@ function parseReadDatabases({ reads = [] }: PoolerOptions) {
 function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
   const socket = join(directory, `.s.PGSQL.${port}`);
   return (error: NodeJS.ErrnoException): never => {
-    const isAbsent = error.code === "ENOENT" || error.code === "ECONNREFUSED";
+    // The text comes from the driver, for a connection that PgBouncer has closed.
+    const isAbsent = /ENOENT|ECONNREFUSED|ECONNRESET|Connection terminated|not queryable/.test(
+      `${error.code} ${error.message}`,
+    );
     throw new CommandFailed(
       EXIT.failed,
       isAbsent ? "pgbouncer_unreachable" : "pgbouncer_login_failed",

@@ -239,7 +239,7 @@ const peerAddress = arranged(
   ({ node, address: of }) => ({ id: node, ...of }),
 );
 
-const others = listOf(peerAddress, WIRE_LIMITS.members);
+export const others = listOf(peerAddress, WIRE_LIMITS.members);
 
 export const watchUpdate = codec("status", pb.WatchUpdate, message<StatusUpdate, pb.WatchUpdate>({ status, others }));
 

@@ -6,8 +6,8 @@ import * as pb from "../gen/quorate/v1/admin.js";
 import { codec } from "./codec.js";
 import { problems } from "./facts.js";
 import { count, enumOf, flag, ms, term, text, token, word } from "./kinds.js";
-import { emptyBody } from "./nodes.js";
-import { message, orAbsent, orNull } from "./table.js";
+import { emptyBody, others, type PeerAddress } from "./nodes.js";
+import { message, orAbsent, orEmpty, orNull } from "./table.js";
 
 /** Identifies one run of an agent. */
 export interface PoolerIdentity {
@@ -19,6 +19,11 @@ export interface PoolerIdentity {
 export interface PoolerReport extends PoolerIdentity {
   readonly answer: PoolerResponse;
   readonly problems?: readonly Problem[];
+}
+
+export interface RouteUpdate extends Route {
+  /** The addresses at which the node reached the other members. */
+  readonly members?: readonly PeerAddress[] | undefined;
 }
 
 const answer = message<PoolerResponse, pb.HeldAnswer>({ askedMs: ms, held: flag, running: text });
@@ -33,12 +38,13 @@ export const routeRequest = codec(
 export const routeUpdate = codec(
   "Route update",
   pb.RouteNews,
-  message<Route, pb.RouteNews>({
+  message<RouteUpdate, pb.RouteNews>({
     state: enumOf(pb.RouteState),
     term,
     askedMs: orNull(ms),
     port: count,
     part: orAbsent(part),
+    members: orEmpty(others),
   }),
 );
 export const heldRequest = codec(

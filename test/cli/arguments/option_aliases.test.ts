@@ -5,12 +5,13 @@ import { registerPooler } from "../../../src/cli/commands/pooler.js";
 import type { RegisterCommand } from "../../../src/cli/context.js";
 import { migration } from "../../../src/migration/index.js";
 import { checkPgBouncer } from "../../../src/pooler/check.js";
+import { drainPgBouncer } from "../../../src/pooler/drain.js";
 import { startAgent } from "../../../src/pooler/service.js";
 import { cli } from "../cli_run.js";
 
 const COMMANDS = [
   registerMigration({ ...migration, environment: {} }),
-  registerPooler({ check: checkPgBouncer, start: startAgent }),
+  registerPooler({ check: checkPgBouncer, drain: drainPgBouncer, start: startAgent }),
 ];
 
 /** The options that the action of the command would receive. The action itself does not run. */

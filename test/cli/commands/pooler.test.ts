@@ -7,6 +7,7 @@ import { cli, errorCode } from "../cli_run.js";
 
 const failingWith = (error: Error): PoolerParts => ({
   check: () => Promise.reject(error),
+  drain: () => Promise.reject(error),
   start: () => {
     throw error;
   },
@@ -62,6 +63,7 @@ async function runWithFrom(written: string): Promise<string> {
   );
   const parts: PoolerParts = {
     check: () => Promise.reject(new Error("unexpected call of check")),
+    drain: () => Promise.reject(new Error("unexpected call of drain")),
     start: ({ from }) => {
       throw new Error(`from ${from?.host} port ${from?.port}`);
     },

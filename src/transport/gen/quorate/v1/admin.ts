@@ -5,6 +5,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { handleServerStreamingCall, handleUnaryCall, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { Enforced, Envelope, Label, Pause, Policy, Ruleset, RulesetNumber, Trouble } from "./cluster.js";
+import { Place } from "./consensus.js";
 
 export const protobufPackage = "quorate.v1";
 
@@ -35,6 +36,7 @@ export interface RouteNews {
   askedMs?: number | undefined;
   port: number;
   part?: MovePart | undefined;
+  members: Place[];
 }
 
 export interface MovePart {
@@ -372,7 +374,7 @@ export const RouteRequest: MessageFns<RouteRequest> = {
 };
 
 function createBaseRouteNews(): RouteNews {
-  return { envelope: undefined, state: 0, term: 0n, askedMs: undefined, port: 0, part: undefined };
+  return { envelope: undefined, state: 0, term: 0n, askedMs: undefined, port: 0, part: undefined, members: [] };
 }
 
 export const RouteNews: MessageFns<RouteNews> = {
@@ -397,6 +399,9 @@ export const RouteNews: MessageFns<RouteNews> = {
     }
     if (message.part !== undefined) {
       MovePart.encode(message.part, writer.uint32(50).fork()).join();
+    }
+    for (const v of message.members) {
+      Place.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -460,6 +465,14 @@ export const RouteNews: MessageFns<RouteNews> = {
             }
 
             message.part = MovePart.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.members.push(Place.decode(reader, reader.uint32()));
             continue;
           }
         }
