@@ -11,10 +11,10 @@ const MAY_IMPORT = {
   platform: [],
   // Certificate identities, loading and generation, shared by the configuration and the transport.
   tls: ["platform"],
-  transport: ["core", "runtime/ports", "tls"],
+  transport: ["core", "platform/deployment", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
-  config: ["core", "platform/shell_quote", "postgres/managed_settings", "tls"],
+  config: ["core", "platform/(deployment|shell_quote)", "postgres/managed_settings", "tls"],
   // Pure functions from data to SVG, shared by the sidecar's web page and reports.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],

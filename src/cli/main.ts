@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { Command, CommanderError } from "commander";
-import { findConfig } from "../admin/configuration/lookup.js";
 import { CommandFailed, EXIT, type ExitCode } from "../admin/errors.js";
 import { redactText } from "../telemetry/redact.js";
 import { applyDefaultConfig, reorderCommonOptions } from "./arguments/common_options.js";
+import { optionalConfig, refuseHostCommand } from "./arguments/host_commands.js";
 import { handleUnknownCommands } from "./arguments/unknown_command.js";
-import { type CommandModule, commandModule, modulesFor, registerModules } from "./command_modules.js";
+import { type CommandModule, commandModule, commandNames, modulesFor, registerModules } from "./command_modules.js";
 import type { CliContext } from "./context.js";
 import { printableOutput } from "./output/terminal.js";
 
@@ -67,7 +67,10 @@ export async function runCli(
     },
   };
   const program = newProgram(context);
-  await registerModules(program, context, modulesFor(argv, [...more, ...BUILTIN_COMMANDS]));
+  const modules = modulesFor(argv, [...more, ...BUILTIN_COMMANDS]);
+  await registerModules(program, context, modules);
+  // The advice for an unknown command depends on the configuration.
+  if (modules.length > 1 && !commandNames(program).includes(argv[0] ?? "")) await optionalConfig(context);
   inheritSettings(program);
   handleUnknownCommands(program);
   try {
@@ -82,17 +85,14 @@ export async function runCli(
 
 /** Prints a corrected command line after a usage error, if there is one. */
 async function printSuggestion(argv: readonly string[], program: Command, context: CliContext): Promise<void> {
-  const [{ suggestCommand }, { loadConfig }] = await Promise.all([
-    import("./arguments/suggestions.js"),
-    import("../config/load.js"),
-  ]);
+  const { suggestCommand } = await import("./arguments/suggestions.js");
   const at = argv.findIndex((word) => word === "-c" || word === "--config");
   const configArgument = at === -1 ? undefined : argv[at + 1];
   // After `psql`, the value of -c may be a SQL statement.
-  const file =
-    configArgument !== undefined && existsSync(configArgument) ? configArgument : findConfig(context.env)?.file;
-  const read = file === undefined ? null : await loadConfig({ file, env: context.env, secrets: "skip" });
-  const config = read?.kind === "loaded" ? read.config : null;
+  const config = await optionalConfig(
+    context,
+    configArgument !== undefined && existsSync(configArgument) ? configArgument : undefined,
+  );
   const names = { cluster: config?.cluster ?? null, nodes: config?.nodes.map(({ id }) => id) ?? [] };
   const suggestion = suggestCommand(argv, names, program);
   if (suggestion === null || suggestion === ["quorate", ...argv].join(" ")) return;
@@ -111,6 +111,7 @@ function newProgram(context: CliContext): Command {
     })
     .showSuggestionAfterError()
     .hook("preAction", (_, command) => applyDefaultConfig(command, context))
+    .hook("preAction", (_, command) => refuseHostCommand(pathOf(command).replace("quorate ", ""), command, context))
     .showHelpAfterError("(quorate --help lists the commands and examples)");
   return program;
 }

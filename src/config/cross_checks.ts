@@ -2,6 +2,7 @@ import { sep } from "node:path";
 import { MEMBERS_MAX } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
 import { findConflictingName, isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
+import { inKubernetes } from "../platform/deployment.js";
 import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
 import { LEASES_DISABLED_WARNING } from "./bounds.js";
 import { type CheckInput, isNodeKeyRejected, isRejected } from "./check_input.js";
@@ -116,9 +117,10 @@ function checkHosts(input: CheckInput): readonly Problem[] {
   const isUnprotected = file.insecure !== true && !isRejected(input, ["insecure"]) && !configuresTls({ source, nodes });
   if (first !== undefined && isUnprotected) {
     const ids = remote.map(({ id }) => id).join(", ");
+    const origin = inKubernetes() ? "mount these files from a Secret" : "`quorate tls init` creates these files";
     const message =
       `sidecars would communicate over the network without TLS (${ids}); add \`tls: { ca: tls/ca.crt, cert: ` +
-      `tls/tls.crt, key: tls/tls.key }\` at the top level (\`quorate tls init\` creates these files), or ` +
+      `tls/tls.crt, key: tls/tls.key }\` at the top level (${origin}), or ` +
       `\`insecure: true\` if the network is trusted`;
     problems.push(source.problem(["nodes", first.id, "host"], message));
   }

@@ -14,5 +14,6 @@ export function initialRuleset(config: ClusterConfig): InitialRuleset {
   }));
   // Until the zones are reported, only `all` is known to imply the policy. The leader then changes it.
   const awaitsZones = config.automatic?.zone === true && validateRuleset(bootstrapRuleset(config.policy, config.nodes));
-  return { policy: awaitsZones ? "all" : config.policy, nodes, founded: config.founded };
+  const { founded, kubernetes } = config;
+  return { policy: awaitsZones ? "all" : config.policy, nodes, founded, kubernetes: kubernetes && true };
 }

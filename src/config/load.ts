@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type * as z from "zod";
 import { lookUp } from "../core/lookup.js";
 import { nearestWord } from "../core/nearest_word.js";
+import { setKubernetes } from "../platform/deployment.js";
 import { type CheckInput, checkInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
@@ -74,6 +75,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
   // The file is not a map, so nothing else can be checked.
   if (parsed.file === undefined) return { kind: "refused", problems: parsed.problems };
 
+  setKubernetes(parsed.file.kubernetes !== undefined);
   const input = checkInput(source, parsed.file, parsed.refused);
   const problems = [...parsed.problems, ...crossCheck(input)];
   const policyResult = checkPolicy(input);
@@ -82,12 +84,14 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
   const ids = options.node === undefined ? input.nodes.map(({ id }) => id) : [options.node];
   const read = options.secrets !== "skip" ? await readPasswords(source, parsed.file, ids, options.env) : undefined;
   problems.push(...(read?.problems ?? []));
-  const certificates =
-    options.secrets === "read" ? await checkCertificates(input, options.node, options.hosts ?? []) : undefined;
+  // A pod's `host` is the address of a Service, which is none of its own.
+  const own = input.nodes.filter(({ id }) => parsed.file?.kubernetes !== undefined && id === options.env.QUORATE_NODE);
+  const hosts = options.hosts === undefined ? [] : [...options.hosts, ...own.map(({ host }) => host)];
+  const certificates = options.secrets === "read" ? await checkCertificates(input, options.node, hosts) : undefined;
   problems.push(...(certificates?.problems ?? []));
   if (problems.length > 0 || !policyResult.ok) return { kind: "refused", problems };
 
-  const missing = await missingBinaryWarnings(input, options.hosts ?? []);
+  const missing = await missingBinaryWarnings(input, hosts);
   return {
     kind: "loaded",
     config: resolveCluster(

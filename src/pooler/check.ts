@@ -1,7 +1,9 @@
 /** `quorate pooler --check`: reports PgBouncer settings that would cause client errors during a leader change. */
+
 import { access, constants } from "node:fs/promises";
 import { userInfo } from "node:os";
 import type { ClusterConfig } from "../config/cluster_config.js";
+import { inKubernetes } from "../platform/deployment.js";
 import { shellQuote } from "../platform/shell_quote.js";
 import { Console, type ConsoleAddress, socketOf } from "./console.js";
 import { DatabasesFile } from "./databases_file.js";
@@ -55,6 +57,8 @@ async function checkFileWritable(file: string): Promise<readonly Finding[]> {
     () => false,
   );
   if (writable) return [];
-  const next = `as root: install -o ${userInfo().username} -m 640 /dev/null ${shellQuote(file)}`;
+  const next = inKubernetes()
+    ? "specify the --file of the agent's container, which kubectl describe pod shows"
+    : `as root: install -o ${userInfo().username} -m 640 /dev/null ${shellQuote(file)}`;
   return [errorFinding("file_not_writable", `${file} does not exist or is not writable by this user`, next)];
 }

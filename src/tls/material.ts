@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
+import { CHECK_TLS_SECRET, inKubernetes } from "../platform/deployment.js";
 import { errorMessage } from "../platform/errors.js";
 import { DISK_TLS_FILES, type TlsFile, type TlsFiles } from "./files.js";
 import { describeClusterMismatch, describeNodeMismatch, type Identity, identityOf } from "./identity.js";
@@ -224,9 +225,12 @@ function checkPrivateKey(leaf: X509Certificate, pem: string): ProblemDetail | un
 
 function readFailure(path: string, error: unknown): ProblemDetail {
   const { code, message } = error as NodeJS.ErrnoException;
+  const create = inKubernetes()
+    ? CHECK_TLS_SECRET
+    : "create certificates with `quorate tls init` and copy the node's directory to its host";
   const detail =
     code === "ENOENT"
-      ? "does not exist; create certificates with `quorate tls init` and copy the node's directory to its host"
+      ? `does not exist; ${create}`
       : `could not be read (${message}); run as the owner of the file, or specify another file`;
   return { code: code === "ENOENT" ? "file_missing" : "file_unreadable", message: `${path} ${detail}` };
 }

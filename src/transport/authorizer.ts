@@ -1,4 +1,5 @@
 import type { NodeId } from "../core/ruleset/ruleset.js";
+import { inKubernetes } from "../platform/deployment.js";
 import { describeNodeMismatch, identityOf } from "../tls/identity.js";
 import type { TransportLog } from "./peers.js";
 import { checkPeerLabel } from "./plain_listener.js";
@@ -87,8 +88,10 @@ export class Authorizer {
     if (identity === null) return GONE;
     if (identity.kind !== "node" || membership(identity.node) !== "none") return undefined;
     const reason =
-      `permission denied: the certificate was issued to ${identity.node}, which is not a member. Hint: create a ` +
-      "pooler certificate with quorate tls init --pooler.";
+      `permission denied: the certificate was issued to ${identity.node}, which is not a member. Hint: ` +
+      (inKubernetes()
+        ? "mount the pooler's TLS Secret."
+        : "create a pooler certificate with quorate tls init --pooler.");
     rejections.record(`a pooler on ${identity.node}`, reason);
     return reason;
   }

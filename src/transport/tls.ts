@@ -53,8 +53,8 @@ const VERIFY_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/CERT_NOT_YET_VALID|certificate is not yet valid/, "is not yet valid; check the clocks on both hosts"],
   [
     /UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT_LOCALLY|SELF_SIGNED|CERT_SIGNATURE_FAILURE|unable to verify the first certificate|unable to get (?:local )?issuer certificate|self.signed certificate|certificate signature failure/,
-    "is signed by an untrusted certificate authority (CA); create all certificates with the same `quorate tls " +
-      "init`, or add both CAs to `tls.ca`",
+    "is signed by an untrusted certificate authority (CA); issue all certificates with the same CA, " +
+      "or add both CAs to `tls.ca`",
   ],
   [
     /INVALID_PURPOSE|unsuitable certificate purpose|unsupported certificate purpose/,

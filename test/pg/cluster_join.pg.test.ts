@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
-import { BOOTSTRAPPED_HINT } from "../../src/admin/analysis/warnings.js";
+import { bootstrappedHint } from "../../src/admin/analysis/warnings.js";
 import { statusShape } from "../../src/api/schemas.js";
 import type { LocalStatusNode } from "../../src/local_cluster/cluster_status.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
@@ -103,8 +103,8 @@ async function joinSecondNewNode(cluster: TestCluster, { added, original }: { ad
   await load.stopAndVerify();
   expect((await cluster.untilHealthy()).ruleset?.cohort).toEqual([added, original, second].sort());
   const { stdout } = await quorate(["status", "-c", cluster.configOf(second), "-o", "json"]);
-  const stale = statusShape.parse(JSON.parse(stdout)).warnings?.find((text) => text.includes(BOOTSTRAPPED_HINT));
-  expect(stale?.split(BOOTSTRAPPED_HINT)[0]).toContain(added);
+  const stale = statusShape.parse(JSON.parse(stdout)).warnings?.find((text) => text.includes(bootstrappedHint()));
+  expect(stale?.split(bootstrappedHint())[0]).toContain(added);
 }
 
 /** Simulates replacing the machine: deletes the node's data and state, then starts it with the same command. */

@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
+import { findHostAdvice } from "./host_advice.js";
 import { assertImportRules } from "./import_rules.js";
 import { sourcesBelow } from "./sources.js";
 
@@ -24,6 +25,11 @@ describe("coding conventions", () => {
     const files = [...sources, ...sourcesBelow("test"), ...sourcesBelow("bench")];
     expect(files.filter(({ text }) => /\.\.\.\{/.test(text)).map(({ path }) => path)).toEqual([]);
   });
+
+  // Write `inKubernetes() ? KUBECTL_OR_HELM : HOST_ADVICE`, or `privileged(COMMAND)`: see src/platform/deployment.ts.
+  test("every hint for a host has an equivalent for Kubernetes", () => {
+    expect(findHostAdvice(sources)).toEqual([]);
+  }, 60_000);
 
   test("there are no default exports", () => {
     expect(

@@ -5,6 +5,7 @@ import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { isLoopback, isOnThisHost } from "../../config/hosts.js";
 import { UNREPORTED_VERSION } from "../../core/messages/nodes.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { describeUpcomingExpiry } from "../../tls/material.js";
 import { rulesetDriftWarnings } from "../configuration/checks.js";
@@ -52,6 +53,7 @@ function quorateVersionOf(
  */
 function localAuthWarnings({ insecure }: ClusterConfig, platform: NodeJS.Platform): string[] {
   if (platform === "linux" || insecure) return [];
+  if (inKubernetes()) return [];
   return [
     `local clients cannot be authenticated on ${platform}: any local user can run administrative commands. Hint: ` +
       `if this host has other users, configure \`tls\` (\`quorate tls init\`).`,
@@ -73,7 +75,7 @@ function staleConfigWarnings({ ruleset, nodes }: StatusJson): string[] {
     stale.length === 1
       ? `the configuration file of ${stale[0]?.id} does`
       : `the configuration files of ${joinIds(stale)} do`;
-  return [`${subject} not list ${missing.join(", ")}. Hint: ${BOOTSTRAPPED_HINT}: ${cohort.join(", ")}`];
+  return [`${subject} not list ${missing.join(", ")}. Hint: ${bootstrappedHint()}: ${cohort.join(", ")}`];
 }
 
 function joinIds(nodes: readonly { readonly id: string }[]): string {
@@ -81,18 +83,21 @@ function joinIds(nodes: readonly { readonly id: string }[]): string {
 }
 
 /** Callers append the list of members. */
-export const BOOTSTRAPPED_HINT =
-  "set `founded: true` in the configuration file of every node, so that wiped nodes cannot bootstrap a second " +
-  "cluster, and list all members there";
+export const bootstrappedHint = (): string =>
+  inKubernetes()
+    ? "set `replicas` and `witness.enabled` with helm upgrade, and allow 90 s for the ConfigMap to reach all pods, so that it lists all members"
+    : "set `founded: true` in the configuration file of every node, so that wiped nodes cannot bootstrap a second " +
+      "cluster, and list all members there";
 
 function certificateWarnings(responses: readonly StatusResponse[], tls: TlsMaterial | null): string[] {
   const client = tls === null ? [] : [{ subject: "this command", untilMs: tls.notAfterMs }];
   const servers = responses.map(({ id, certificateUntilMs }) => ({ subject: id, untilMs: certificateUntilMs }));
+  const renew = inKubernetes()
+    ? "check the job that renews its Secret, with kubectl get cronjobs,jobs or in cert-manager"
+    : "renew it with `quorate tls init --renew`";
   return [...servers, ...client].flatMap(({ subject, untilMs }) => {
     const expiry = untilMs === null ? null : describeUpcomingExpiry(untilMs, Date.now());
-    return expiry === null
-      ? []
-      : [`the certificate of ${subject} ${expiry}. Hint: renew it with \`quorate tls init --renew\`.`];
+    return expiry === null ? [] : [`the certificate of ${subject} ${expiry}. Hint: ${renew}.`];
   });
 }
 
@@ -124,6 +129,8 @@ export function sidecarStartHint({
       `${refused.join(" and ")} ${refused.length > 1 ? "are" : "is"} running but rejected this command: fix the ` +
       "errors shown above"
     );
+  if (config.kubernetes !== undefined)
+    return `check the pods with kubectl get pods ${config.nodes.map(({ id }) => id).join(" ")}, and read their logs with kubectl logs POD, adding --previous after a restart`;
   const local = config.nodes.filter(({ host }) => isOnThisHost(host, hosts));
   const [first, ...others] = local.map(({ id }) => id);
   const remote = config.nodes.filter((node) => !local.includes(node)).map(({ id }) => id);

@@ -104,7 +104,10 @@ export async function prepareLocalDriftCheck(
   context: AdminContext,
   config: ClusterConfig,
 ): Promise<() => Promise<string[]>> {
-  const localNodes = config.nodes.filter(({ host }) => isOnThisHost(host, context.hosts));
+  const localNodes = config.nodes.filter(
+    ({ id, host }) =>
+      isOnThisHost(host, context.hosts) || (config.kubernetes !== undefined && id === context.env.QUORATE_NODE),
+  );
   const tls = localNodes[0] === undefined ? undefined : await optionalClientTls(context, config, localNodes[0].id);
   if (tls === undefined) return async () => [];
   // Import now: after dropping root privileges, the process may be unable to read its own modules.

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { PASSWORD_NOT_KNOWN } from "../../core/messages/unmanaged.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { type AdminContext, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { parseJson } from "../sidecars/requests.js";
@@ -38,8 +39,8 @@ export async function readSuperuserPassword(context: AdminContext, node: NodeCon
       EXIT.failed,
       "password_not_managed",
       "the superuser password is not managed by Quorate: it was left unchanged when this server was adopted, and " +
-        "may be unset. Hint: to set one, use postgres.superuser.password_file, or run sudo quorate psql on the " +
-        "leader's host, which needs no password, and enter \\password.",
+        `may be unset. Hint: to set one, use postgres.superuser.password_file, or run ${onLeader("quorate psql")}, ` +
+        "which needs no password, and enter \\password.",
     );
   if (typeof password === "string") return password;
   throw new CommandFailed(
@@ -80,7 +81,7 @@ async function firstReadablePassword(
 
 function describeReadError({ code, message }: NodeJS.ErrnoException, path: string, id: string): string {
   if (code === "EACCES" || code === "EPERM")
-    return `could not read ${path}: permission denied. Hint: run the command as root (sudo) or as the sidecar's user.`;
+    return `could not read ${path}: permission denied. Hint: run the command as ${inKubernetes() ? "" : "root (sudo) or as "}the sidecar's user.`;
   if (code === "ENOENT")
     return (
       `${path} does not exist: node ${id} has never run on this host. Hint: run the command on a host of the ` +
@@ -140,7 +141,11 @@ export async function warnIfPasswordRejected(
   writeLines(
     stderr,
     "warning: PostgreSQL rejects this password: the superuser role was changed with SQL, for example by " +
-      "restoring a dump of another server. Hint: use the new password, or restore this one by running sudo quorate " +
-      "password --restore on the leader's host.",
+      "restoring a dump of another server. Hint: use the new password, or restore this one by running " +
+      `${onLeader("quorate password --restore")}.`,
   );
+}
+
+function onLeader(command: string): string {
+  return inKubernetes() ? `kubectl exec -it LEADER -- ${command}` : `sudo ${command} on the leader's host`;
 }

@@ -3,6 +3,7 @@ import { access, mkdir, readdir } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 
 /**
@@ -29,6 +30,8 @@ export async function prepareDataDir({ id, data_dir }: NodeConfig, file: string)
       );
     const { name, uid } = currentUser();
     const failure = `data_dir: could not create or write to ${data_dir} for ${id} as user ${name} (UID ${uid})`;
+    if (inKubernetes())
+      return `${failure}; make the volume writable with the pod's securityContext.fsGroup, and check it with kubectl describe pvc data-${id}`;
     const alternative = `set data_dir of ${id} in ${file} to a directory owned by ${name}`;
     if (await isNonEmpty(data_dir))
       return (

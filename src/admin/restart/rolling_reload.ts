@@ -2,6 +2,7 @@
 
 import type { ReloadAllJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
@@ -137,6 +138,7 @@ async function reloadNode(
 }
 
 function unsupportedVersionMessage({ id, host }: NodeConfig): string {
+  if (inKubernetes()) return `the sidecar runs an older version of Quorate. Hint: run kubectl delete pod ${id}`;
   return (
     `the sidecar runs an older version of Quorate that can only be reloaded locally. Hint: on ${host}, run sudo ` +
     `quorate reload --node ${id}`

@@ -7,7 +7,7 @@ import { validateRuleset } from "../../core/quorum/validate_ruleset.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import { describeFaultTolerance, rulesetFromStatus } from "../../core/status/fault_tolerance_summary.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
-import { BOOTSTRAPPED_HINT } from "../analysis/warnings.js";
+import { bootstrappedHint } from "../analysis/warnings.js";
 import type { AdminContext, Cluster, Interrupts, UserTerminal } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
@@ -145,5 +145,5 @@ async function configUpdateHint({ config, tls }: MembershipChange): Promise<stri
     const node = status?.nodes.find((entry) => entry.id === id);
     return node === undefined ? id : `${id} (${node.host}${hasPostgres(node) ? "" : ", witness: true"})`;
   });
-  return `${BOOTSTRAPPED_HINT}${entries.length === 0 ? "" : `: ${entries.join(", ")}`}`;
+  return `${bootstrappedHint()}${entries.length === 0 ? "" : `: ${entries.join(", ")}`}`;
 }

@@ -1,6 +1,7 @@
 import { dirname, join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { isOnThisHost } from "../../config/hosts.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { readMaterial, type TlsMaterial, type TlsPaths } from "../../tls/material.js";
 import { otherInstalledConfig, requireNodeByName } from "../configuration/lookup.js";
 import type { AdminContext } from "../context.js";
@@ -15,7 +16,9 @@ export async function requireClientTls(
   context: AdminContext,
   config: ClusterConfig,
   node: string | undefined,
-  hint = "Hint: commands need a client certificate. Run this one as the sidecar's user on a node, or use the `admin` directory that `quorate tls init` creates.",
+  hint = inKubernetes()
+    ? "Hint: commands need a client certificate. Run this one in a database pod, with kubectl exec."
+    : "Hint: commands need a client certificate. Run this one as the sidecar's user on a node, or use the `admin` directory that `quorate tls init` creates.",
 ): Promise<TlsMaterial | null> {
   // A witness certificate cannot run administrative commands, so prefer any other.
   const preferredNode = config.nodes.find(({ id, witness }) => id === node && !witness)?.id;

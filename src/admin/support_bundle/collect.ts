@@ -10,6 +10,7 @@ import { type ClusterConfig, type NodeConfig, nodeDirectories } from "../../conf
 import { isOnThisHost } from "../../config/hosts.js";
 import { loadConfig } from "../../config/load.js";
 import { redactConfiguration, stringsIn } from "../../config/redaction.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { type HostInfo, inspectHost } from "../../telemetry/host_info.js";
 import { createMasker, maskDeep } from "../../telemetry/redact.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -139,9 +140,11 @@ function missingLogs({ config, reports, here, log }: Logs): MissingPart[] {
       {
         what: since === null ? `${id}: sidecar log` : `${id}: sidecar log before ${since}`,
         reason: isLocal ? (log.reason ?? "no log lines found") : "the log is on another host",
-        next: isLocal
-          ? "quorate report --log FILE, if the sidecar logs to a file"
-          : `ssh -t ${host} sudo quorate report --output ${remotePath} && scp ${host}:${remotePath} .`,
+        next: inKubernetes()
+          ? `kubectl logs ${id} > ${id}.log, and with --previous if its container has restarted`
+          : isLocal
+            ? "quorate report --log FILE, if the sidecar logs to a file"
+            : `ssh -t ${host} sudo quorate report --output ${remotePath} && scp ${host}:${remotePath} .`,
       },
     ];
   });

@@ -1,9 +1,11 @@
 /** Reads the last hour of the local sidecar's log, from the journal or from the files given on the command line. */
+
 import { spawn } from "node:child_process";
 import { open } from "node:fs/promises";
 import { parse } from "node:path";
 import type { Readable } from "node:stream";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { type LogLine, readLine } from "../../telemetry/recent_lines.js";
 
 const HOUR_MS = 3_600_000;
@@ -76,6 +78,7 @@ async function readFileTail(path: string): Promise<ReadResult> {
 
 /** Keeps only the end of a long journal, since the newest lines matter most. */
 function readJournal(unit: string): Promise<ReadResult> {
+  if (inKubernetes()) return Promise.resolve({ text: "", reason: "a container cannot read its own log" });
   const args = ["-u", unit, "--since", "1 hour ago", "-o", "cat", "--no-pager", "-q"];
   const child = spawn("journalctl", args, { stdio: ["ignore", "pipe", "pipe"] });
   const limit = setTimeout(() => child.kill(), JOURNAL_TIMEOUT_MS);

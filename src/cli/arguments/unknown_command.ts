@@ -3,26 +3,37 @@
 import type { Command } from "commander";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { nearestWord } from "../../core/nearest_word.js";
+import { inKubernetes } from "../../platform/deployment.js";
 
 const SWITCHOVER =
   "quorate switchover --to NODE performs a planned switchover; quorate failover replaces a failed leader";
 const STATUS = "quorate status shows the leader and the state of each node";
 const WATCH = "quorate watch shows the status continuously";
-const HISTORY = "quorate history lists leader changes and their causes; journalctl -u quorate shows the sidecar log";
+const history = () =>
+  `quorate history lists leader changes and their causes; ${inKubernetes() ? "kubectl logs POD" : "journalctl -u quorate"} shows the sidecar log`;
 const RELOAD =
   "quorate reload --all applies each host's configuration file without restarting PostgreSQL; quorate restart " +
   "--all --pending then applies parameters that require a restart";
-const JOIN = "quorate join NODE adds a node to the cluster";
-const START =
-  "systemctl start quorate starts the sidecar and PostgreSQL on this host; quorate run starts them in the " +
-  "foreground";
-const STOP = "a node is stopped through systemd: see docs/operations/maintenance.md#stop-a-node";
-const CONFIG = "edit the configuration file, then validate it with quorate config check";
+const join = () =>
+  inKubernetes() ? "helm upgrade with a higher `replicas` adds nodes" : "quorate join NODE adds a node to the cluster";
+const start = () =>
+  inKubernetes()
+    ? "Kubernetes starts the pods; kubectl get pods shows their state"
+    : "systemctl start quorate starts the sidecar and PostgreSQL on this host; quorate run starts them in the " +
+      "foreground";
+const stop = () =>
+  inKubernetes()
+    ? "kubectl delete pod NODE restarts a node, and helm uninstall stops the cluster"
+    : "a node is stopped through systemd: see docs/operations/maintenance.md#stop-a-node";
+const config = () =>
+  inKubernetes()
+    ? "change the chart's values, and run helm upgrade"
+    : "edit the configuration file, then validate it with quorate config check";
 const PSQL = "quorate psql opens psql on the primary; quorate uri prints the connection string";
 const CANCEL = "quorate cancel cancels a pending request";
 
 /** Advice by keyword, for commands known from other tools. No entry suggests a destructive command. */
-const ADVICE: readonly (readonly [string, string])[] = [
+const adviceByKeyword = (): readonly (readonly [string, string])[] => [
   ["promote lead leader elect takeover move transfer failback", SWITCHOVER],
   [
     "reinitialize rebuild resync",
@@ -30,13 +41,18 @@ const ADVICE: readonly (readonly [string, string])[] = [
   ],
   ["list ls show topology members nodes node cluster info ps state health", STATUS],
   ["monitor top follow tail", WATCH],
-  ["log logs events audit", HISTORY],
+  ["log logs events audit", history()],
   ["refresh apply sync rehash sighup", RELOAD],
-  ["add register attach clone", JOIN],
-  ["start up boot", START],
-  ["bootstrap create install", "quorate init prepares a new cluster, and quorate setup starts it on each host"],
-  ["stop down shutdown halt kill", STOP],
-  ["edit edit-config show-config set get settings validate check lint", CONFIG],
+  ["add register attach clone", join()],
+  ["start up boot", start()],
+  [
+    "bootstrap create install",
+    inKubernetes()
+      ? "helm install creates a cluster"
+      : "quorate init prepares a new cluster, and quorate setup starts it on each host",
+  ],
+  ["stop down shutdown halt kill", stop()],
+  ["edit edit-config show-config set get settings validate check lint", config()],
   ["dsn query sql connect url", PSQL],
   ["flush abort undo", CANCEL],
   ["freeze disable", "quorate pause disables automatic failover; quorate resume enables it again"],
@@ -47,7 +63,10 @@ const ADVICE: readonly (readonly [string, string])[] = [
   ],
   ["support bundle sos sosreport diagnostics", "quorate report creates a support bundle"],
   ["bounce reboot", "quorate restart NODE restarts PostgreSQL on one node"],
-  ["cert certs certificate certificates", "quorate tls init creates TLS certificates"],
+  [
+    "cert certs certificate certificates",
+    inKubernetes() ? "kubectl get secrets lists the certificates" : "quorate tls init creates TLS certificates",
+  ],
   ["backup restore dump", "use the PostgreSQL backup tools on any node: see docs/operations/backup.md"],
 ];
 
@@ -75,7 +94,7 @@ export function handleUnknownCommands(program: Command): void {
 export function adviceFor(typed: string, commands: readonly string[]): string | null {
   const word = typed.toLowerCase();
   const lookUp = (keyword: string | undefined) =>
-    ADVICE.find(([words]) => words.split(" ").includes(keyword ?? ""))?.[1];
+    adviceByKeyword().find(([words]) => words.split(" ").includes(keyword ?? ""))?.[1];
   const exactMatch = lookUp(word);
   if (exactMatch !== undefined) return exactMatch;
   const near = nearestWord(word, commands);
@@ -84,7 +103,7 @@ export function adviceFor(typed: string, commands: readonly string[]): string | 
     lookUp(
       nearestWord(
         word,
-        ADVICE.flatMap(([words]) => words.split(" ")),
+        adviceByKeyword().flatMap(([words]) => words.split(" ")),
       ),
     ) ?? null
   );

@@ -6,6 +6,7 @@ import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
@@ -283,7 +284,7 @@ function consoleErrorHandler({ console: { directory, port } }: PoolerSettings) {
             "--console and --port. If it is running, check its configuration for a second [pgbouncer] section, which " +
             "overrides the first"
         : `could not log in to the PgBouncer admin console at ${socket}: ${error.message}. Hint: run this command ` +
-            "as PgBouncer's user, for example: runuser -u postgres -- quorate pooler --check",
+            `as PgBouncer's user, for example: ${inKubernetes() ? "kubectl exec POD -c agent" : "runuser -u postgres"} -- quorate pooler --check`,
     );
   };
 }

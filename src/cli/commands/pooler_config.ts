@@ -1,13 +1,17 @@
 /** The configuration files and certificates of `quorate pooler`, which are read again while it runs. */
+
 import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { CHECK_TLS_SECRET, inKubernetes } from "../../platform/deployment.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 
-const CERTIFICATE_HINT =
-  "This command needs the certificate from `quorate tls init --pooler`, readable by the current user.";
+const certificateHint = () =>
+  inKubernetes()
+    ? `Hint: ${CHECK_TLS_SECRET}.`
+    : "This command needs the certificate from `quorate tls init --pooler`, readable by the current user.";
 
 export class PoolerCluster {
   /** The errors of the last reload. Each is printed once. */
@@ -23,7 +27,7 @@ export class PoolerCluster {
   /** @throws CommandFailed if the file or the certificate is invalid. */
   static async load(context: CliContext, file: string, node?: string): Promise<PoolerCluster> {
     const config = await requireConfig(context, { config: file, secrets: "skip" });
-    const material = await requireClientTls(context, config, node, CERTIFICATE_HINT);
+    const material = await requireClientTls(context, config, node, certificateHint());
     return new PoolerCluster(context, { file, node }, config, material);
   }
 
@@ -41,7 +45,7 @@ export class PoolerCluster {
         return previous;
       };
     this.config = await requireConfig(withoutWarnings, { config: file, secrets: "skip" }).catch(keep(this.config));
-    this.material = await requireClientTls(this.context, this.config, node, CERTIFICATE_HINT).catch(
+    this.material = await requireClientTls(this.context, this.config, node, certificateHint()).catch(
       keep(this.material),
     );
     for (const error of errors) if (!this.errors.includes(error)) this.context.stderr.write(`${error}\n`);

@@ -70,7 +70,8 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
       const { id, host, data_dir: dataDir } = requireNode(context, loaded, nodeName);
       // Behind NAT or a host alias, only the data directory shows that the node is local.
       const isRemote = nodeName !== undefined && !isOnThisHost(host, context.hosts) && !existsSync(dataDir);
-      if (isRemote) return reloadEach(context, options, id);
+      // All pods have the same data_dir, and none has a systemd unit.
+      if (isRemote || loaded.kubernetes !== undefined) return reloadEach(context, options, id);
       const config = await requireConfig(context, { config: options.config, secrets: "read", node: id });
       const node = requireNode(context, config, id);
       const tls = await requireClientTls(context, config, id);

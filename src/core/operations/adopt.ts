@@ -219,7 +219,9 @@ function configurationMismatches(state: State, ids: readonly NodeId[]): readonly
       "not_possible",
       different,
       reason,
-      "install the same configuration file on every host and restart the sidecars",
+      state.config.initial.kubernetes === true
+        ? "wait until all pods have the current ConfigMap"
+        : "install the same configuration file on every host and restart the sidecars",
     ),
   ];
 }

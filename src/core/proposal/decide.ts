@@ -24,6 +24,7 @@ import {
 import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
+import { describeRefusedBootstrap } from "./refused_bootstrap.js";
 
 /**
  * @param prefer Orders candidates with equal positions, best first.
@@ -289,9 +290,9 @@ function decideBootstrap(
     );
   const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));
   const reporters = voters.filter((a) => a.initial === BOOTSTRAP_DISABLED).map((a) => a.id);
-  if (reporters.length > 0) return clusterAlreadyExists(reporters, missing);
+  if (reporters.length > 0) return clusterAlreadyExists(initial, reporters, missing);
   // If the cluster exists, the hint must not suggest starting the missing nodes as new ones.
-  if (hadData.length > 0 && missing.length > 0) return clusterAlreadyExists(hadData, missing);
+  if (hadData.length > 0 && missing.length > 0) return clusterAlreadyExists(initial, hadData, missing);
   if (missing.length > 0) {
     return blocked(
       "founding_incomplete",
@@ -307,7 +308,9 @@ function decideBootstrap(
       "different_configuration",
       `the policy or node list on ${different.join(", ")} differs from this node's configuration`,
       different,
-      "install the same configuration file on every host and restart the sidecars",
+      initial.kubernetes === true
+        ? "wait until all pods have the current ConfigMap, or restart them with kubectl delete pod"
+        : "install the same configuration file on every host and restart the sidecars",
     );
   }
   const ruleset = buildInitialRuleset(initial, voters);
@@ -364,17 +367,9 @@ function noBootstrapNode(holders: readonly NodeId[]): Decision {
 }
 
 /** All responding nodes are empty, but one reports that the cluster exists, so the data is on other nodes. */
-function clusterAlreadyExists(reporters: readonly NodeId[], missing: readonly NodeId[]): Decision {
-  return blocked(
-    "founded_already",
-    `bootstrap refused: no available node has the data, but ${reporters.join(" and ")} ` +
-      `${reporters.length > 1 ? "report" : "reports"} that the cluster exists (founded: true is set, the cluster was ` +
-      "observed earlier, or there is data under another name)",
-    missing,
-    `bring ${[...missing, "a node that has the data"].join(" or ")} back online. If the cluster or its nodes ` +
-      "were renamed in the configuration, restore the old names. Only if the data is lost on every node, remove " +
-      `the state directories and \`founded: true\` from the configuration files to bootstrap again`,
-  );
+function clusterAlreadyExists(initial: InitialRuleset, by: readonly NodeId[], missing: readonly NodeId[]): Decision {
+  const { reason, nextStep } = describeRefusedBootstrap(initial, by, missing);
+  return blocked("founded_already", reason, missing, nextStep);
 }
 
 function blocked(code: string, reason: string, missing: readonly NodeId[], nextStep: string): Decision {

@@ -73,6 +73,8 @@ export interface InitialRuleset {
   readonly nodes: readonly InitialNode[];
   /** The operator declares that the cluster exists, so this node takes part in no bootstrap. */
   readonly founded?: boolean;
+  /** The node is a pod. Affects only the wording of hints. */
+  readonly kubernetes?: true | undefined;
 }
 
 export function compareNumbers(a: RulesetNumber, b: RulesetNumber): number {

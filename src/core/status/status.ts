@@ -220,8 +220,9 @@ function describeEmpty(state: State): string | null {
   const waits = postgres.data === "absent" && postgres.clone === null && following === null && leading === null;
   if (!waits || !isBootstrapDisabled(state)) return null;
   if (dataUnder !== undefined) return describeRenamed(state.config.self, dataUnder);
-  const evidence =
-    state.config.initial.founded === true ? "is configured with founded: true" : "has detected an existing cluster";
+  const { founded, kubernetes } = state.config.initial;
+  const declared = kubernetes === true ? "the cluster is recorded as bootstrapped" : "is configured with founded: true";
+  const evidence = founded === true ? declared : "has detected an existing cluster";
   return `bootstrap skipped: this node has no data and ${evidence}; waiting for a leader to clone from`;
 }
 
@@ -273,16 +274,20 @@ function describeRelocation(state: State): string {
 }
 
 /** What `quorate status` reports for a node with damaged WAL: the error, and what happens or has to be done next. */
-function describeWalDamage({ config: { self }, volatile: { postgres } }: State, damage: WalDamage): string {
+function describeWalDamage({ config: { self, initial }, volatile: { postgres } }: State, damage: WalDamage): string {
   const { clone, clonesFailed, fault } = postgres;
   const what = `damaged WAL: ${damage.detail}`;
   if (clone !== null) return `${what}; re-cloning from ${clone.source}, the old data directory is kept`;
   const failed = fault === null ? what : `${what}; ${fault}`;
   if (damage.blocker !== null) return `${failed}; ${damage.blocker}`;
+  const reinit =
+    initial.kubernetes === true
+      ? `deleting the volume claim data-${self} and the pod`
+      : `\`sudo quorate reinit ${self}\` on its host`;
   if (clonesFailed.length > 0)
     return (
-      `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, \`sudo ` +
-      `quorate reinit ${self}\` on its host removes the damaged data first`
+      `${failed}. Hint: fix the cause of the failed clone. If there is no disk space for a second copy, ${reinit} ` +
+      "removes the damaged data first"
     );
   return (
     `${failed}. Hint: keep the data, and bring the other nodes back online: ${self} re-clones automatically once a ` +

@@ -83,7 +83,9 @@ async function findSigner(name: string, authorities: readonly X509Certificate[],
   if (signer === undefined)
     throw invalid("ca.crt has no CA certificate that matches ca.key. Hint: restore the Secret from a backup.");
   if (!(await canIssue(key)))
-    throw invalid("ca.key is not an ECDSA P-256 key in PKCS #8 format. Hint: use a CA from `quorate tls init`.");
+    throw invalid(
+      "ca.key is not an ECDSA P-256 key in PKCS #8 format. Hint: replace the CA with one that has such a key.",
+    );
   if (Date.parse(signer.validTo) <= nowMs)
     throw invalid(
       `it expired on ${signer.validTo}. Hint: delete this Secret and those of the certificates, and run this command ` +

@@ -5,9 +5,11 @@
  * A directory outside the data directory may be a mount point whose parent PostgreSQL cannot access. The clone is
  * therefore written to a subdirectory, and the swap exchanges the contents (`part_exchange.ts`).
  */
+
 import { accessSync, constants, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
+import { privileged } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { type ExternalDir, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
@@ -113,16 +115,16 @@ function prepareTablespaceDir(path: string): string | null {
   } catch (error) {
     if (!hasCode(error, "EEXIST"))
       return (
-        `the directory could not be created. Hint: mount its disk, or run \`sudo install -d -m 700 -o ` +
-        `${userName()} ${shellQuote(path)}\``
+        `the directory could not be created. Hint: mount its disk, or run ` +
+        `\`${privileged(`install -d -m 700 -o ${userName()} ${shellQuote(path)}`)}\``
       );
   }
   try {
     accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch {
     return (
-      `the PostgreSQL user cannot write to the directory. Hint: mount its disk, or run \`sudo chown ${userName()} ` +
-      `${shellQuote(path)}\``
+      `the PostgreSQL user cannot write to the directory. Hint: mount its disk, or run ` +
+      `\`${privileged(`chown ${userName()} ${shellQuote(path)}`)}\``
     );
   }
   const names = readdirSync(path);
@@ -142,7 +144,7 @@ function prepareTablespaceDir(path: string): string | null {
  */
 function renameCommand(path: string, existing: readonly string[]): string {
   return existing
-    .map((name) => `sudo mv ${shellQuote(join(path, name))} ${shellQuote(join(path, `kept.${name}`))}`)
+    .map((name) => privileged(`mv ${shellQuote(join(path, name))} ${shellQuote(join(path, `kept.${name}`))}`))
     .join(" && ");
 }
 

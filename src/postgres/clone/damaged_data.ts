@@ -2,9 +2,11 @@
  * Manages a data directory that a clone replaced because its WAL was damaged. The sidecar never deletes it and keeps at
  * most one, so the node is not automatically recloned again until an operator removes it.
  */
+
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Problem, WalDamage } from "../../core/messages/postgres_facts.js";
+import { privileged } from "../../platform/deployment.js";
 import { exists } from "../../platform/exists.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { readControlData } from "../data_directory/control_data.js";
@@ -49,7 +51,7 @@ export async function guardKeptWal(dataDir: string, rewind: () => Promise<void>)
 }
 
 function removeCommand(kept: readonly string[]): string {
-  return `sudo rm -r ${kept.map(shellQuote).join(" ")}`;
+  return privileged(`rm -r ${kept.map(shellQuote).join(" ")}`);
 }
 
 export async function describeDamage(dataDir: string, detail: string): Promise<WalDamage> {

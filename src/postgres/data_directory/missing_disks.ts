@@ -5,6 +5,7 @@
 
 import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { privileged } from "../../platform/deployment.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
@@ -76,7 +77,7 @@ export async function createMissingTablespaceDir(logFile: string, user: OsUser):
   if (foreign !== undefined && (await stat(foreign).catch(() => user)).uid !== user.uid)
     throw new Error(
       `could not start PostgreSQL: the leader created a tablespace in ${foreign}, which belongs to another user ` +
-        `on this node. Hint: run \`sudo chown ${user.name} ${shellQuote(foreign)}\``,
+        `on this node. Hint: run \`${privileged(`chown ${user.name} ${shellQuote(foreign)}`)}\``,
     );
   const path = MISSING_DIRECTORY.exec(lastRunLog)?.[1];
   if (path === undefined) return;
@@ -87,7 +88,7 @@ export async function createMissingTablespaceDir(logFile: string, user: OsUser):
     if (hasCode(cause, "EEXIST")) return;
     throw new Error(
       `could not start PostgreSQL: the leader created a tablespace in ${path}, which does not exist on this ` +
-        `node. Hint: mount its disk, or run \`sudo install -d -m 700 -o ${user.name} ${shellQuote(path)}\``,
+        `node. Hint: mount its disk, or run \`${privileged(`install -d -m 700 -o ${user.name} ${shellQuote(path)}`)}\``,
       { cause },
     );
   }

@@ -1,4 +1,5 @@
 import { createServer, type ListenOptions } from "node:net";
+import { inKubernetes } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 
 /** The addresses of `listen_addresses = '*'`. PostgreSQL starts if it can bind either. */
@@ -18,6 +19,8 @@ export async function findPortConflict(addresses: readonly string[], port: numbe
 }
 
 function portInUseMessage(port: number, host: string): string {
+  if (inKubernetes())
+    return `port ${port} is already in use on ${host}. Hint: check the pod's other containers, or change postgres.port.`;
   return `port ${port} is already in use on ${host}. Hint: find the process with ss -ltnp 'sport = :${port}'. If it is the distribution's PostgreSQL, run systemctl disable --now postgresql; otherwise change postgres.port.`;
 }
 

@@ -1,8 +1,10 @@
 /** Resolves the PostgreSQL OS user of a local node, the binaries that it runs, and the files that it can open. */
+
 import { closeSync, constants, existsSync, lstatSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { chooseOsUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import { findUnsafeComponent } from "../../platform/path_safety.js";
@@ -66,9 +68,11 @@ async function unsafePathProblem(path: string, unsafePath: string, user: OsUser)
     text:
       `sidecar user ${user.name} cannot read ${path}, and reading it as root is unsafe because other users can ` +
       `modify ${unsafePath}`,
-    next: isReachable
-      ? `make the file readable by that user: chown ${user.name} ${file} && chmod 600 ${file}`
-      : `copy the file to a directory owned by root and configure that path: install -D -m 600 ${file} ` +
-        `/etc/quorate/tls/${shellQuote(path.split("/").at(-1) ?? "")}`,
+    next: inKubernetes()
+      ? "run the pod as a user other than root, with securityContext.runAsUser and fsGroup"
+      : isReachable
+        ? `make the file readable by that user: chown ${user.name} ${file} && chmod 600 ${file}`
+        : `copy the file to a directory owned by root and configure that path: install -D -m 600 ${file} ` +
+          `/etc/quorate/tls/${shellQuote(path.split("/").at(-1) ?? "")}`,
   };
 }

@@ -6,6 +6,7 @@ import { formatProblem } from "../../config/problems.js";
 import { loadProblemLocator } from "../../config/source.js";
 import type { AdminRefusal, AdminRefusalCode } from "../../core/messages/admin_requests.js";
 import { checkReloadSafety, type ReloadClusterStatus } from "../../core/status/reload_refusal.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import type { PrivilegedResources } from "../privileges/drop_privileges.js";
 import { reasonReloadNeedsRoot } from "../privileges/drop_privileges.js";
@@ -40,14 +41,18 @@ export async function rereadConfiguration({
 }: RereadOptions): Promise<RereadResult> {
   const { file } = current.config;
   const { id } = current.node;
-  const localReloadCommand = `on ${current.node.host}: sudo quorate reload -c ${shellQuote(file)} --node ${id}`;
+  const localReloadCommand = inKubernetes()
+    ? `kubectl delete pod ${id}`
+    : `on ${current.node.host}: sudo quorate reload -c ${shellQuote(file)} --node ${id}`;
   const refused = (code: AdminRefusalCode, reason: string, nextStep: string): RereadResult => ({
     kind: "refused",
     refusal: { code, reason, missing: [], nextStep },
   });
   const rootHint =
     privileged === null ? "" : `; if only root can read that file or a file it references, run ${localReloadCommand}`;
-  const fixHint = `fix ${file} on ${current.node.host}, then run the command again${rootHint}`;
+  const fixHint = inKubernetes()
+    ? "correct the chart's values, and run helm upgrade"
+    : `fix ${file} on ${current.node.host}, then run the command again${rootHint}`;
   const secrets = privileged === null ? "read" : "passwords";
   const source = { file, env: process.env, secrets, node: id } as const;
   const read = await loadConfig(text === undefined ? source : { ...source, text });

@@ -1,0 +1,52 @@
+/** Refuses the commands that need a host with systemd, if the configuration is that of a cluster in Kubernetes. */
+import type { Command } from "commander";
+import { findConfig } from "../../admin/configuration/lookup.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
+import type { CliContext } from "../context.js";
+
+/** The equivalent of each command, given the pod that it concerns. */
+const PROCEDURES: ReadonlyMap<string, (pod: string) => string> = new Map([
+  [
+    "reinit",
+    (pod: string) =>
+      `check with quorate status that ${pod} is not the leader and that all other members are streaming, then run ` +
+      `kubectl delete pvc data-${pod} --wait=false && kubectl delete pod ${pod}. The new pod clones the leader.`,
+  ],
+  [
+    "leave",
+    () =>
+      "to remove a node, lower `replicas` with helm upgrade. To stop using Quorate, copy the data with pg_dump or " +
+      "pg_basebackup before helm uninstall.",
+  ],
+  ["setup", () => "helm install creates a cluster, and helm upgrade with a higher `replicas` adds nodes."],
+  [
+    "tls init",
+    () =>
+      "the certificates are in Secrets, which the chart's CronJob or cert-manager renews. helm upgrade creates " +
+      "missing ones.",
+  ],
+]);
+
+/** Null if there is no valid file. The command itself reports that. */
+export async function optionalConfig({ env }: CliContext, file = findConfig(env)?.file): Promise<ClusterConfig | null> {
+  if (file === undefined) return null;
+  const { loadConfig } = await import("../../config/load.js");
+  const read = await loadConfig({ file, env, secrets: "skip" });
+  return read.kind === "loaded" ? read.config : null;
+}
+
+/** @param name the command's words after `quorate`. */
+export async function refuseHostCommand(name: string, command: Command, context: CliContext): Promise<void> {
+  const procedure = PROCEDURES.get(name);
+  if (procedure === undefined) return;
+  const config = await optionalConfig(context, command.getOptionValue("config"));
+  if (config?.kubernetes === undefined) return;
+  const named = command.args[0] ?? context.env.QUORATE_NODE;
+  const pod = config.nodes.find(({ id }) => id === named)?.id ?? "POD";
+  throw new CommandFailed(
+    EXIT.refused,
+    "not_in_kubernetes",
+    `quorate ${name} cannot be used for a cluster in Kubernetes; nothing was changed. Hint: ${procedure(pod)}`,
+  );
+}
