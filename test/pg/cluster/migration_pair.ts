@@ -134,7 +134,10 @@ export class MigrationPair {
     await this.target.query("create database restored");
     const args = ["-Xq", "-v", "ON_ERROR_STOP=1", `${this.target.uri}restored`];
     // Some minor releases store this column option, which an older release of the target's version rejects.
-    const input = this.dumpSchema(this.source).replaceAll(/^ALTER .* SET \(pg_attver=\d+\);\n/gm, "");
+    const input = this.dumpSchema(this.source).replaceAll(
+      /^ALTER .* SET \(pg_attver=\d+\);\n|pg_attver=\d+, |, pg_attver=\d+/gm,
+      "",
+    );
     execFileSync(join(this.binDir, "psql"), args, { input });
     return this.dumpSchema(this.target, "restored");
   }
