@@ -44,7 +44,8 @@ test("an invalid setting changes nothing, and a file with other nodes is applied
   const verify = await files.expectNoInterruption();
   await files.deliver({ settings: { work_mem: "plenty" } });
   const { nodes } = await files.untilProblem("reload_refused");
-  expect(JSON.stringify(nodes[0]?.troubles)).toContain("invalid value for parameter");
+  // Only the message of PostgreSQL quotes the value.
+  expect(JSON.stringify(nodes[0]?.troubles)).toContain("plenty");
   expect(files.events("reload_refused", "reload").sort()).toEqual(cluster.ids.map((id) => `${id} reload_refused`));
 
   const [omitted = "", kept = ""] = cluster.others(leader);
@@ -128,12 +129,14 @@ test("the leader switches over for a change that restarts PostgreSQL at the relo
   await load.stopAndVerify();
 });
 
-test("a leader that the file omits switches over to a listed node", async (context) => {
-  const files = await MountedFiles.bootstrap(context);
+test("with automatic.membership, a leader that the file omits is replaced and removed", async (context) => {
+  const files = await MountedFiles.bootstrap(context, "reload: true, membership: true");
   const { cluster } = files;
   const leader = await cluster.leader();
-  const nodes = cluster.plan.nodes.filter(({ id }) => id !== leader);
-  await files.deliver({ nodes }, cluster.ids, "reload: true, membership: true");
-  await cluster.untilLeader([leader]);
+  await files.deliver({ nodes: cluster.plan.nodes.filter(({ id }) => id !== leader) });
+  await cluster.untilStatus(
+    "the removal",
+    ({ ruleset }) => ruleset?.decided === true && !ruleset.cohort.includes(leader),
+  );
   expect(files.events("switchover_asked")).toEqual([`${leader} switchover_asked`]);
 });

@@ -9,23 +9,26 @@ import { waitFor } from "./waiting.js";
 
 /** A cluster with `automatic.reload`. Each node has its own file: a symbolic link that is swapped, as in a pod. */
 export class MountedFiles {
-  private constructor(readonly cluster: TestCluster) {}
+  private constructor(
+    readonly cluster: TestCluster,
+    private readonly automatic: string,
+  ) {}
 
-  static async bootstrap(context: Pick<TestContext, "task">): Promise<MountedFiles> {
+  static async bootstrap(context: Pick<TestContext, "task">, automatic = "reload: true"): Promise<MountedFiles> {
     const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "4s" }));
     for (const id of cluster.ids) cluster.configs.set(id, join(cluster.home.dir, `${id}.yaml`));
-    const files = new MountedFiles(cluster);
+    const files = new MountedFiles(cluster, automatic);
     await files.deliver({});
     cluster.startAll();
     return files;
   }
 
   /** Gives these nodes, and the commands of the test, a file with these changes from the cluster's plan. */
-  async deliver(change: Partial<ClusterPlan>, ids = this.cluster.ids, automatic = "reload: true"): Promise<void> {
+  async deliver(change: Partial<ClusterPlan>, ids = this.cluster.ids): Promise<void> {
     const { plan, home } = this.cluster;
     const changed = { ...plan, ...change, settings: { ...plan.settings, ...change.settings } };
     const content = join(home.dir, `${randomUUID()}.yaml`);
-    await writeFile(content, `${configText(changed)}automatic: { ${automatic} }\n`);
+    await writeFile(content, `${configText(changed)}automatic: { ${this.automatic} }\n`);
     for (const file of [home.config, ...ids.map((id) => join(home.dir, `${id}.yaml`))]) {
       await symlink(content, `${file}.new`);
       await rename(`${file}.new`, file);

@@ -26,7 +26,6 @@ import {
   type ClusterView,
   decideReload,
   decideRestart,
-  decideSwitchover,
   isNextInQueue,
   type PendingRestart,
   unappliedSettings,
@@ -145,7 +144,7 @@ export class AutomaticReload {
       case "refused":
         return [file.problem];
       case "unlisted":
-        return [UNLISTED, ...this.advanceUnlisted(file.config)];
+        return [UNLISTED];
       case "valid":
         return this.advanceReload(file, restartsPostgres);
       case "current":
@@ -164,15 +163,6 @@ export class AutomaticReload {
     if (decision.kind === "wait") return [pendingReload(changed.ageMs, decision)];
     const act = () => (decision.kind === "reload" ? this.reload(file) : this.send(decision));
     return [pendingReload(changed.ageMs, null), ...this.takeTurn(cluster, act)];
-  }
-
-  /** Only a leader removes members, and it follows its running configuration, which still lists it. */
-  private advanceUnlisted(config: ClusterConfig): readonly Problem[] {
-    if (config.automatic?.membership !== true || this.options.loop.state.volatile.leading?.stage !== "established")
-      return [];
-    const cluster = this.view(config);
-    const decision = this.checkRequest(decideSwitchover(cluster, this.describe(config)));
-    return decision.kind === "wait" ? [] : this.takeTurn(cluster, () => this.send(decision));
   }
 
   private advanceRestart(): readonly Problem[] {

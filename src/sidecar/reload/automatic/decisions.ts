@@ -143,12 +143,10 @@ function checkDetectOrder({ self, peers, leader }: ClusterView, { detectMs, list
     : wait("detect_order", `${names(earlier)} must apply the new timings.detect first`);
 }
 
-/** For a leader that cannot apply its file as the leader, or that the file omits. */
-export function decideSwitchover(cluster: ClusterView, file: Pick<ChangedFile, "listed" | "ageMs">): Action | Wait {
-  const { self, peers } = cluster;
-  if (self.busy) return wait("request_running", "a restart or switchover is in progress on this node");
+/** The leader applies a file that restarts PostgreSQL as a follower. */
+function decideSwitchover(cluster: ClusterView, file: ChangedFile): Action | Wait {
+  const { peers } = cluster;
   if (cluster.paused) return wait("paused", "a switchover is required, but the cluster is paused");
-  if (cluster.membersChanging) return MEMBERS_CHANGING;
   const candidates = peers.filter(({ member, available, mayLead }) => member && available && mayLead);
   const listed = candidates.filter(({ id }) => file.listed.includes(id));
   const [first] = listed;

@@ -1,6 +1,5 @@
 /** Detects and validates changes of the configuration file. Reading it by path follows a swapped symbolic link. */
 
-import type { ClusterConfig } from "../../../config/cluster_config.js";
 import { hasSameValues } from "../../../config/comparison.js";
 import { loadConfig } from "../../../config/load.js";
 import { formatProblem } from "../../../config/problems.js";
@@ -25,7 +24,8 @@ export type FileState =
   | { readonly kind: "unstable" }
   /** The file does not set `automatic.reload`. A truncated file may not, and must not end the polling. */
   | { readonly kind: "disabled" }
-  | { readonly kind: "unlisted"; readonly config: ClusterConfig }
+  /** The file omits this node. `automatic.membership` removes it, after a switchover if it is the leader. */
+  | { readonly kind: "unlisted" }
   | { readonly kind: "refused"; readonly problem: Problem }
   | { readonly kind: "valid"; readonly next: NodeConfiguration; readonly text: string };
 
@@ -88,7 +88,7 @@ export class FileWatcher {
     const { config } = loaded;
     if (hasSameValues(config, current.config)) return { kind: "current" };
     if (config.automatic?.reload !== true) return { kind: "disabled" };
-    if (!config.nodes.some(({ id }) => id === current.node.id)) return { kind: "unlisted", config };
+    if (!config.nodes.some(({ id }) => id === current.node.id)) return { kind: "unlisted" };
     if (isFirst) onChanged();
     const result = await validate(text);
     if (result.kind === "taken") return { kind: "valid", next: result, text };

@@ -7,7 +7,6 @@ import {
   DISTRIBUTION_MS,
   decideReload,
   decideRestart,
-  decideSwitchover,
   isNextInQueue,
   MEMBER_WAIT_MS,
   type NodeView,
@@ -137,8 +136,9 @@ describe("switchover", () => {
   });
 
   test("goes to a node that the file lists", () => {
-    expect(decideSwitchover(view("n1"), { listed: ["n3"], ageMs: 0 })).toEqual({ kind: "switchover", to: "n3" });
-    expect(decideSwitchover(view("n1"), { listed: ["n2", "n3"], ageMs: 0 })).toEqual({ kind: "switchover", to: null });
+    const decide = (listed: readonly string[]) => decideReload(view("n1"), { ...FILE, ...restarts, listed }, 0);
+    expect(decide(["n1", "n3"])).toEqual({ kind: "switchover", to: "n3" });
+    expect(decide(IDS)).toEqual({ kind: "switchover", to: null });
   });
 });
 
