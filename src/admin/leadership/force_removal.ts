@@ -3,6 +3,7 @@
 import type { ForceRemovalJson } from "../../api/operation_schemas.js";
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
 import type { Policy } from "../../core/ruleset/policy.js";
+import { inKubernetes } from "../../platform/deployment.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { AdminContext, Cluster, Interrupts, TextPrompter } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
@@ -140,6 +141,13 @@ function unsupportedVersionRefusal(id: string): NonNullable<ForceRemovalJson["re
 function recoveryHint({ gone, json }: ForceRemovalPlan): string {
   const names = gone.join(" and ");
   const copies = json.remaining.length === 1 ? "only one copy of the data remains, so act now: " : "";
+  if (inKubernetes()) {
+    const claims = gone.map((id) => `data-${id}`).join(" ");
+    return (
+      `${copies}replace ${names} with empty nodes, and never start them with their old volumes: kubectl delete pvc ` +
+      `${claims} --wait=false && kubectl delete pod ${gone.join(" ")}`
+    );
+  }
   return (
     `${copies}start new nodes and add them with quorate join; never start ${names} with the old data directories, ` +
     "and remove them from all configuration files"
