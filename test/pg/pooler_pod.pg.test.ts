@@ -141,7 +141,8 @@ describe("a pooler pod", NEEDS_PGBOUNCER, () => {
     expect(await result).toEqual({ remaining: 2, unfinished: [] });
     await next;
     expect(await pod.postgres.query("select string_agg(n::text, ',' order by n) from t")).toBe("1,2");
-    expect(pod.log()).not.toContain("could not control");
+    // A failed console command would have made the agent pause again.
+    expect(pod.count("clients_paused")).toBe(pauses + 1);
   });
 
   test("a drain during a switchover leaves the pause in effect, and the held clients are served", async () => {

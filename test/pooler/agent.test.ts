@@ -102,7 +102,7 @@ test("does not warn about a configured node that is no longer a member", async (
   await expect.poll(() => [second, third].map(({ reports }) => reports.length)).toEqual([1, 1]);
   for (const { desk } of [third, second]) desk.close();
   await expect.poll(() => [second, third].map(({ reports }) => reports.length > 1)).toEqual([true, true]);
-  expect(warnings.filter((text) => text.includes("sidecar of"))).toEqual([expect.stringContaining("n2")]);
+  expect(warnings.flatMap((text) => /\bn\d\b/.exec(text) ?? [])).toEqual(["n2"]);
 });
 
 test("loads the first route only once all followers have reported", async () => {

@@ -1,4 +1,7 @@
-/** Finds messages that give advice for a host with systemd although the cluster may run in Kubernetes. */
+/**
+ * Finds messages that give advice for a host with systemd although the cluster may run in Kubernetes.
+ * @module-tag wording
+ */
 import ts from "typescript";
 import type { Source } from "./sources.js";
 

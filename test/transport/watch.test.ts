@@ -1,5 +1,6 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { LSN_ZERO } from "../../src/core/wal/lsn.js";
+import { RouteClient } from "../../src/transport/route_client.js";
 import type { BlackHole } from "./black_hole.js";
 import { blackHole } from "./black_hole.js";
 import type { TestPeer } from "./test_peers.js";
@@ -8,6 +9,7 @@ import {
   closeAll,
   createPeer,
   freePort,
+  HOST,
   LONG_TIMEOUTS,
   recruit,
   sampleStatus,
@@ -91,6 +93,29 @@ describe("a node whose address is forwarded by another node", () => {
     }
     return { n1, others };
   }
+
+  it("is reported to pooler agents while it is a member", async () => {
+    const { n1, others } = await joined("n4", "n5");
+    n1.transport.route({ state: "serves", term: 1n, askedMs: null, port: 5432 });
+    let members: unknown;
+    const agent = new RouteClient({
+      node: "n1",
+      host: HOST,
+      port: n1.transport.port(),
+      cluster: "shop",
+      tls: () => null,
+      pooler: { id: "a", name: "a" },
+      onRoute: (route) => {
+        members = route.members;
+      },
+      lost: () => undefined,
+    });
+    onTestFinished(() => agent.close());
+    n1.transport.publish(sampleStatus("n1", { promise: 1n, ...rulesetWith("n1", "n4") }));
+    await expect.poll(() => members).toEqual([{ id: "n4", host: HOST, port: others[0]?.transport.port() }]);
+    n1.transport.publish(sampleStatus("n1", { promise: 2n, ...rulesetWith("n1") }));
+    await expect.poll(() => members).toBeUndefined();
+  });
 
   it("is contacted there only if a ruleset in that status lists it", async () => {
     const { n1, others } = await joined("n4", "n5");

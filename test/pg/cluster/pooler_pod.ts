@@ -117,7 +117,6 @@ export async function poolerPod(hold = "5m") {
     sidecars,
     configure,
     until,
-    log: () => log,
     count: (mark: string) => log.split(`"mark":"${mark}"`).length - 1,
     async startPgBouncer() {
       bouncer = runBouncer(options);
