@@ -64,7 +64,7 @@ export function dataLostProblem({ api, objects, config }: AdapterContext): Probl
     code: "all_volumes_lost",
     text: "all volumes are lost: the cluster was bootstrapped before, but none of the configured nodes has its data",
     next:
-      "restore the volumes. To give up the data and start an empty cluster instead, run " +
+      "restore the volumes. To start an empty cluster instead, run " +
       `\`${kubectl} delete ${podsAndVolumes}\`, then ` +
       `\`${kubectl} patch configmap ${objects.bootstrap_config_map} --type merge -p '{"data":null}'\``,
   };

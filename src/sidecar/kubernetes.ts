@@ -2,6 +2,7 @@
 
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { lookUp } from "../core/lookup.js";
+import type { ReloadRequest, ReloadResult } from "../core/messages/admin_requests.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
@@ -19,7 +20,6 @@ import { type CodedError, errorMessage } from "../platform/errors.js";
 import type { Loop } from "../runtime/loop.js";
 import type { ProblemRegistry } from "../runtime/problem_registry.js";
 import type { Log } from "../telemetry/log.js";
-import type { Reload } from "./reload/reloadable.js";
 import { StartRefused } from "./state.js";
 
 /** Steps come in bursts, which share one check of the role. */
@@ -34,7 +34,7 @@ interface Parts {
   readonly node: NodeConfig;
   readonly log: Log;
   readonly problems: ProblemRegistry;
-  readonly reload: Reload;
+  readonly reload: (request: ReloadRequest, observed: null) => Promise<ReloadResult>;
 }
 
 /** Returns null unless the configuration has the section `kubernetes`. Sends no request. */
@@ -150,8 +150,8 @@ export function nodeStateOf(state: State, role: Role | null, { nodes }: Pick<Clu
     const peer = lookUp(volatile.peers, id);
     return id === config.self ? own : isFresh(state, peer) ? peer.status : null;
   };
-  // The core's criterion for a complete bootstrap. Before that, it may have to be repeated.
-  const isComplete = own.established || own.rulesets.some((record) => record.state === "decided");
+  // A bootstrap may have to be repeated until a second node has the data. A follower's rulesets may be unread.
+  const isComplete = own.established || own.streaming || own.rulesets.some((record) => record.state === "decided");
   const hasData = durable.hadData && volatile.postgres.data === "present" && config.witness !== true;
   return {
     role,

@@ -54,6 +54,19 @@ test("the role follows the health checks", () => {
   );
 });
 
+test("a follower with data records the bootstrap once it streams", () => {
+  const state = freshState();
+  const isBootstrapped = (streaming: boolean, witness = false) => {
+    const durable = { ...state.durable, hadData: true, systemIdentifier: "7001" };
+    const volatile = {
+      ...state.volatile,
+      postgres: { ...state.volatile.postgres, data: "present", streaming } as const,
+    };
+    return nodeStateOf({ config: { ...state.config, witness }, durable, volatile }, "none", CONFIG).isBootstrapped;
+  };
+  expect([isBootstrapped(true), isBootstrapped(false), isBootstrapped(true, true)]).toEqual([true, false, false]);
+});
+
 test("all volumes count as lost only if every data node is reachable and no node has data", () => {
   const state = freshState();
   const areAllEmpty = (changes: Readonly<Record<string, Partial<NodeStatus>>>) => {
