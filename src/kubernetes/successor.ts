@@ -53,7 +53,8 @@ function readySuccessors(state: State): readonly Member[] {
     const peer = lookUp(peers, id);
     if (!eligible || sender === undefined || !isFresh(state, peer) || isNonVoter(peer)) return false;
     if (lookUp(leading.liveIncarnations, id) !== incarnation || unreached.includes(id)) return false;
-    const { flushLsn, replayLsn } = peer.status;
+    const { flushLsn, replayLsn, troubles: problems } = peer.status;
+    if (problems?.some(({ code }) => code === "leaving_cluster")) return false;
     const lags = [leading.flushLsn - sender.flushLsn, (flushLsn ?? 0n) - (replayLsn ?? flushLsn ?? 0n)];
     return (
       lags.every((lag) => lag <= LAG_CAUGHT_UP_BYTES) && !hasFullDisk(state, id) && !reportsFailingProbe(peer.status)

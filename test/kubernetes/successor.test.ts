@@ -57,6 +57,7 @@ test.for<[string, Change]>([
   ["has not replayed the WAL", { status: { flushLsn: LSN, replayLsn: 0n } }],
   ["has no vote", { status: { voter: false } }],
   ["has a full disk", { status: { room: { freeBytes: 0, lacking: true } } }],
+  ["is leaving the cluster", { status: { troubles: [{ code: "leaving_cluster", text: "", next: "" }] } }],
   ["fails a health probe", { status: { cannotFlush: true } }],
 ])("skips a node that %s", async ([, change]) => {
   const { choose } = await setUp();
