@@ -78,10 +78,19 @@ export function observe(
 ): Omit<Observation, "desired" | "published"> {
   const rank = byRank(state);
   const nodes = [statusOf(state), ...reachablePeers(state)]
-    .map((status) => ({ ...observeNode(state, leading, status), report: reports.get(status.node) ?? null }))
+    .map((status) => ({
+      ...observeNode(state, leading, status),
+      report: reports.get(status.node) ?? reportInStatus(status),
+    }))
     .sort((a, b) => rank(a.id, b.id));
   const { paused } = state.durable.pause;
   return { leader: state.config.self, ruleset: leading.ruleset, nodes, paused, busy: describeBusy(state, leading) };
+}
+
+/** After `helm rollback`, a leaving pod has lost its Service and cannot be asked, but its statuses still arrive. */
+function reportInStatus({ troubles = [] }: NodeStatus): MembershipReport | null {
+  const isLeaving = troubles.some(({ code }) => code === "leaving_cluster");
+  return isLeaving ? { desired: "", members: [], zone: null, stopping: true } : null;
 }
 
 function observeNode({ config, volatile }: State, leading: Leading, status: NodeStatus): Omit<ObservedNode, "report"> {
