@@ -122,7 +122,8 @@ export class KubernetesAdapter {
 
   private async reconcileLabel(): Promise<number | null> {
     const { api, node } = this.options;
-    if (this.state.role === null) return null;
+    // A witness may not patch its pod, because labels could add it to a Service.
+    if (this.state.role === null || node.witness) return null;
     const { labels, resourceVersion } = (await api.get("pods", node.id)).metadata;
     const { role } = this.state;
     if (role !== null && labels?.[ROLE_LABEL] !== role)

@@ -207,11 +207,12 @@ describe("a stopping primary", () => {
   });
 });
 
-test("a witness sets its label, and touches nothing else", async () => {
+test("a witness writes nothing", async () => {
   const mock = await release();
-  (await podOn(mock, "pg-witness-0")).adapter.update({ ...REPLICA, role: "witness", isBootstrapped: false });
-  await expect.poll(() => roleLabelOf(mock, "pg-witness-0")).toBe("witness");
-  expect(new Set(mock.requests.map(({ resource }) => resource))).toEqual(new Set(["pods"]));
+  const { adapter } = await podOn(mock, "pg-witness-0");
+  adapter.update({ ...REPLICA, role: "witness", isBootstrapped: false });
+  await adapter.stop(true);
+  expect(mock.requests).toEqual([]);
 });
 
 describe("a failure", () => {
