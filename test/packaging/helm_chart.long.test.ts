@@ -8,6 +8,7 @@ import { initialRuleset } from "../../src/config/initial_ruleset.js";
 import { loadConfig } from "../../src/config/load.js";
 import { buildInitialRuleset } from "../../src/core/proposal/decide.js";
 import { faultToleranceOf } from "../../src/core/quorum/fault_tolerance.js";
+import { NO_LEADER_LINE } from "../../src/pooler/hosts_file.js";
 import { needsPrograms } from "./prerequisites.js";
 
 const CHART = "deploy/helm/quorate";
@@ -104,6 +105,22 @@ describe("the Helm chart", needsPrograms("helm"), () => {
         .filter((rule) => !rule.resourceNames);
     expect(unnamed({})).toEqual([{ apiGroups: [""], resources: ["nodes"], verbs: ["get"] }]);
     expect(unnamed({ zones: { clusterRole: false } })).toEqual([]);
+  });
+
+  test("lets the witness only read, and never replaces it together with a data node", () => {
+    const objects = render({ replicas: 2, witness: { enabled: true } });
+    expect(objects["StatefulSet/pg-witness"].spec).toMatchObject({
+      updateStrategy: { type: "OnDelete" },
+      template: { spec: { serviceAccountName: "pg-witness" } },
+    });
+    expect(objects["Role/pg-witness"].rules).toMatchObject([{ verbs: ["get"] }, { verbs: ["get"] }]);
+  });
+
+  test("starts PgBouncer only once its agent knows the leader", () => {
+    const [agent] = render({})["Deployment/pg-pooler"].spec.template.spec.initContainers;
+    const [program, ...args] = agent.startupProbe.exec.command.slice(0, -1);
+    const passes = (input: string) => spawnSync(program, args, { input }).status === 0;
+    expect([`${NO_LEADER_LINE}\n* = host=/run\n`, "* = host=pg-0\n"].map(passes)).toEqual([false, true]);
   });
 
   test("generates nothing if every Secret exists", () => {

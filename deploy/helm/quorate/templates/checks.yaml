@@ -15,6 +15,11 @@
     {{- fail (printf "policy %s needs more than the %d members that replicas and witness provide" (toJson .Values.policy) $members) }}
   {{- end }}
 {{- end }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "spec" "replicas" 0 | int }}
+{{- $fewest := add1 (div $running 2) }}
+{{- if and (lt (int .Values.replicas) $running) (lt (include "quorate.members" . | int) $fewest) }}
+  {{- fail (printf "cannot scale from %d to %v replicas at once: the cluster would lose its quorum if the surplus pods could not leave in time. Hint: scale to %d first." $running .Values.replicas $fewest) }}
+{{- end }}
 {{- if and (contains "zone" (toJson .Values.policy)) (not .Values.zones.report) }}
   {{- fail (printf "policy %s needs zones.report: true" (toJson .Values.policy)) }}
 {{- end }}

@@ -15,6 +15,10 @@ spec:
   # No pod becomes ready before the others run.
   podManagementPolicy: Parallel
   minReadySeconds: 5
+  {{- if not $hasData }}
+  # StatefulSets update independently. Replacing the witness together with a data node would stop writes.
+  updateStrategy: { type: OnDelete }
+  {{- end }}
   selector:
     matchLabels: {{- include "quorate.selector" (list $ .component) | nindent 6 }}
   # Nothing here depends on replicas or on the configuration, so changing those replaces no pod.
@@ -23,7 +27,7 @@ spec:
     spec:
       {{- include "quorate.pod" $ | nindent 6 }}
       {{- include "quorate.scheduling" .values | indent 6 }}
-      serviceAccountName: {{ $.Release.Name }}
+      serviceAccountName: {{ .name }}
       # Enough for a switchover, and for leaving the cluster in a scale-down.
       terminationGracePeriodSeconds: 120
       topologySpreadConstraints:

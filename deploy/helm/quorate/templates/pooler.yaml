@@ -50,7 +50,12 @@ spec:
           args: [pooler, --file, {{ $include }}]
           # In a shared process namespace, tini is not process 1.
           env: [{ name: TINI_SUBREAPER, value: "1" }]
-          startupProbe: { exec: { command: [test, -f, {{ $include }}] }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 120 }
+          # An agent that cannot find the leader, for example because of its certificate, must not replace a working one.
+          startupProbe:
+            exec: { command: [sed, -n, "1{/no leader is known/q1}", {{ $include }}] }
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 3600
           resources: {{ toJson .Values.pooler.agentResources }}
           volumeMounts: &mounts
             - { name: config, mountPath: /etc/quorate }

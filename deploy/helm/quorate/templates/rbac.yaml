@@ -1,23 +1,35 @@
 {{- $name := .Release.Name }}
+{{- $pods := include "quorate.pods" . | fromJsonArray }}
+{{- $witness := print $name "-witness-0" }}
+{{- $accounts := dict $name "database" }}
+{{- if has $witness $pods }}{{ $_ := set $accounts (print $name "-witness") "witness" }}{{ end }}
+{{- range $account, $component := $accounts }}
+{{- $metadata := include "quorate.metadata" (list $ $account $component) | nindent 2 }}
+---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {{- include "quorate.metadata" (list . $name "database") | nindent 2 }}
+metadata: {{- $metadata }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {{- include "quorate.metadata" (list . $name "database") | nindent 2 }}
+metadata: {{- $metadata }}
 rules:
-  - { apiGroups: [""], resources: [pods], verbs: [get, patch], resourceNames: {{ include "quorate.pods" . }} }
+  - { apiGroups: [""], resources: [configmaps], verbs: [get], resourceNames: [{{ $name }}, {{ $name }}-bootstrap] }
+  {{- if eq $component "witness" }}
+  - { apiGroups: [""], resources: [pods], verbs: [get], resourceNames: [{{ $witness }}] }
+  {{- else }}
+  - { apiGroups: [""], resources: [pods], verbs: [get, patch], resourceNames: {{ without $pods $witness | toJson }} }
   - { apiGroups: [""], resources: [services], verbs: [get], resourceNames: [{{ $name }}-rw] }
-  - { apiGroups: [""], resources: [configmaps], verbs: [get], resourceNames: [{{ $name }}] }
-  - { apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-bootstrap] }
+  - { apiGroups: [""], resources: [configmaps], verbs: [patch], resourceNames: [{{ $name }}-bootstrap] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, create, patch], resourceNames: [{{ $name }}-rw] }
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {{- include "quorate.metadata" (list . $name "database") | nindent 2 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
-subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }]
+metadata: {{- $metadata }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }} }
+subjects: [{ kind: ServiceAccount, name: {{ $account }}, namespace: {{ $.Release.Namespace | quote }} }]
+{{- end }}
 {{- if and .Values.zones.report .Values.zones.clusterRole }}
 {{- $role := print "quorate:" .Release.Namespace ":" $name }}
 {{- $metadata := omit (include "quorate.metadata" (list . $role "database") | fromYaml) "namespace" }}
@@ -32,5 +44,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {{ toJson $metadata }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ quote $role }} }
-subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }]
+subjects:
+  {{- range keys $accounts | sortAlpha }}
+  - { kind: ServiceAccount, name: {{ . }}, namespace: {{ $.Release.Namespace | quote }} }
+  {{- end }}
 {{- end }}

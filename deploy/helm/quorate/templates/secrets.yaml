@@ -11,6 +11,7 @@
     {{- $generated = append $generated .secret }}
   {{- end }}
 {{- end }}
+{{- $renewalArgs := $args }}
 {{- if not .Values.superuser.existingSecret }}
   {{- $args = append $args (print "--password=" $secrets.superuser) }}
   {{- $generated = append $generated $secrets.superuser }}
@@ -61,11 +62,12 @@ metadata: {{- include "quorate.metadata" (list . $name "secrets") | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }]
 ---
-# A Job cannot be changed, so its name depends on its content.
+# A Job cannot be changed, so its name depends on its content. Each upgrade runs it, to restore a deleted Secret.
 apiVersion: batch/v1
 kind: Job
-metadata: {{- include "quorate.metadata" (list . (print $name "-" (sha256sum $job | trunc 8)) "secrets") | nindent 2 }}
+metadata: {{- include "quorate.metadata" (list . (print $name "-" (print $job .Release.Revision | sha256sum | trunc 8)) "secrets") | nindent 2 }}
 spec: {{- $job | nindent 2 }}
+{{- if $renewalArgs }}
 ---
 # Renews certificates that have less than a third of their validity left.
 apiVersion: batch/v1
@@ -76,7 +78,8 @@ spec:
   concurrencyPolicy: Replace
   successfulJobsHistoryLimit: 1
   jobTemplate:
-    spec: {{- $job | nindent 6 }}
+    spec: {{- include "quorate.secretsJob" (list . $renewalArgs) | nindent 6 }}
+{{- end }}
 {{- end }}
 
 {{- with .Values.tls.certManager.issuerRef }}

@@ -1,4 +1,3 @@
-{{- if or .Values.app.enabled .Values.pooler.replicas }}
 {{- $name := print .Release.Name "-setup" }}
 {{- $secrets := include "quorate.secrets" . | fromYaml }}
 apiVersion: v1
@@ -39,7 +38,7 @@ spec:
             - { name: PGHOST, value: {{ .Release.Name }}-rw.{{ .Release.Namespace }}.svc }
             - { name: PGUSER, value: postgres }
             - { name: PGPASSWORD, valueFrom: { secretKeyRef: { name: {{ $secrets.superuser }}, key: password } } }
-            - { name: PGSSLMODE, value: verify-ca }
+            - { name: PGSSLMODE, value: verify-full }
             - { name: PGSSLROOTCERT, value: /run/quorate/tls/ca.crt }
             - { name: PGTARGETSESSIONATTRS, value: read-write }
             - { name: PGCONNECT_TIMEOUT, value: "3" }
@@ -60,4 +59,3 @@ spec:
       volumes:
         - { name: setup, configMap: { name: {{ $name }} } }
         - { name: ca, secret: { secretName: {{ $secrets.tls }}, items: [{ key: ca.crt, path: ca.crt }] } }
-{{- end }}
