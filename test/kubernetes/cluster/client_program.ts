@@ -11,6 +11,7 @@ import pg from "pg";
 export interface Target {
   /** Default: the host in the application's Secret. */
   readonly host?: string;
+  readonly port?: number;
   /** The name to verify in the certificate, if `host` is an address. */
   readonly servername?: string;
 }
@@ -55,6 +56,7 @@ const acknowledged: string[] = [];
 async function connect(target: Target & typeof INSPECTION_TIMEOUTS): Promise<pg.Client> {
   const client = new pg.Client({
     host: target.host,
+    port: target.port,
     ssl: { ca: readFileSync("/tls/ca.crt"), servername: target.servername },
     connectionTimeoutMillis: target.connectTimeoutMs,
     query_timeout: target.queryTimeoutMs,

@@ -74,8 +74,11 @@ async function withoutRestarts(testbed: Testbed, action: (pods: readonly Pod[]) 
   return outcome;
 }
 
-/** `untilHealthy` compares the members with `replicas`. */
-function scaledUpAndDown(testbed: Testbed): Promise<Outcome> {
+/**
+ * `untilHealthy` compares the members with `replicas`. A rollback deletes the Services of the surplus pods at once. After
+ * an earlier scale-down, the new pods start with old volumes.
+ */
+function scaledUpAndDown(testbed: Testbed, by: "upgrade" | "rollback"): Promise<Outcome> {
   const { release } = testbed;
   return withoutRestarts(testbed, async () => {
     await release.upgrade({ replicas: 5 });
@@ -83,7 +86,7 @@ function scaledUpAndDown(testbed: Testbed): Promise<Outcome> {
     await testbed.untilReplicated();
     // The hardest case: the leader itself has to leave.
     await testbed.placeLeader(({ name }) => name === "pg-4");
-    await release.upgrade({ replicas: 3 });
+    await (by === "upgrade" ? release.upgrade({ replicas: 3 }) : release.rollBack());
   });
 }
 
@@ -253,7 +256,8 @@ export const EVENTS: readonly ClusterEvent[] = [
   { name: "drain", ...PLANNED, run: nodeDrained },
   { name: "rolling-update", ...PLANNED, run: (testbed) => rollingUpdate(testbed, "pg-1", 1) },
   { name: "rolling-update-leader-first", ...PLANNED, run: (testbed) => rollingUpdate(testbed, "pg-2", 2) },
-  { name: "scale", ...PLANNED, run: scaledUpAndDown },
+  { name: "scale", ...PLANNED, run: (testbed) => scaledUpAndDown(testbed, "upgrade") },
+  { name: "scale-rollback", ...PLANNED, run: (testbed) => scaledUpAndDown(testbed, "rollback") },
   { name: "setting-reload", ...PLANNED, run: (testbed) => settingChanged(testbed, "work_mem") },
   { name: "setting-restart", ...PLANNED, run: (testbed) => settingChanged(testbed, "shared_buffers") },
   { name: "certificates", ...PLANNED, run: certificatesRotated },

@@ -144,13 +144,20 @@ export class Release {
     await run(this.command("helm", "upgrade", "pg", CHART, "-f", "-", TIMEOUT), JSON.stringify(this.values));
   }
 
+  /** Undoes the last upgrade. */
+  async rollBack(): Promise<void> {
+    await run(this.command("helm", "rollback", "pg", TIMEOUT));
+    this.values = JSON.parse(await run(this.command("helm", "get", "values", "pg", "-o", "json")));
+  }
+
   service(suffix: "pooler" | "rw" | "ro"): Target {
     return { host: `pg-${suffix}.${this.namespace}.svc` };
   }
 
   /** Bypasses the Services and DNS. */
   direct({ address, component }: Pod): Target {
-    return { host: address, servername: `pg-${component === "pooler" ? "pooler" : "rw"}.${this.namespace}.svc` };
+    const [service, port] = component === "pooler" ? ["pooler", 6432] : ["rw", 5432];
+    return { host: address, port, servername: `pg-${service}.${this.namespace}.svc` };
   }
 
   async pods(component?: "database" | "pooler"): Promise<readonly Pod[]> {
