@@ -29,6 +29,8 @@ export interface RollingReloadOptions {
   readonly cause: string;
   /** Prints a progress message. */
   readonly report: (line: string) => void;
+  /** Whether the node's running configuration differs from the local file. */
+  readonly differs: (node: NodeConfig) => Promise<boolean>;
 }
 
 export type NodeReloadResult = ReloadAllJson["nodes"][number];
@@ -58,28 +60,6 @@ export async function reloadAll(options: RollingReloadOptions): Promise<ReloadAl
   return { schema: "quorate.reload_all/1", ok: nodes.every(({ ok }) => ok), nodes };
 }
 
-/**
- * A node that reloaded no change, but differs from the local file, has not received that file yet.
- * @param isRequired whether that is a failure. A single node is usually reloaded after editing only its own file.
- */
-export function markDifferingFiles(
-  json: ReloadAllJson,
-  differing: readonly string[],
-  isRequired: boolean,
-): ReloadAllJson {
-  const nodes = json.nodes.map((result) => {
-    if (!result.ok) return result;
-    const marked = { ...result, file_differs: differing.includes(result.node) };
-    if (!isRequired || !marked.file_differs || result.changed.length + result.pending.length > 0) return marked;
-    return {
-      ...marked,
-      ok: false,
-      reason: "the reload changed nothing, and this node's file differs from the local one",
-    };
-  });
-  return { ...json, ok: nodes.every(({ ok }) => ok), nodes };
-}
-
 async function waitForFollowers({ config, tls, report }: RollingReloadOptions): Promise<void> {
   report("waiting for the followers to stream again: the leader needs them while its sidecar restarts");
   await pollUntil(deadlineAfter(SETTLE_MS), POLL_INTERVAL_MS, async () => {
@@ -93,7 +73,7 @@ function emptyResult({ id }: NodeConfig): NodeReloadResult {
 }
 
 async function reloadNode(
-  { config, tls, force, cause, report }: RollingReloadOptions,
+  { config, tls, only, force, cause, report, differs }: RollingReloadOptions,
   node: NodeConfig,
 ): Promise<NodeReloadResult> {
   const { id } = node;
@@ -121,20 +101,23 @@ async function reloadNode(
     };
   const pending = [...pendingSettings(row)];
   const pendingPaths = new Set(pending.map(({ name }) => `postgres.settings.${name}`));
-  const changed = diffConfigs(after.values, values)
+  const differences = diffConfigs(after.values, values);
+  const changed = differences
     .map(({ path, in_force, file }) => ({ path: path.replace(`nodes.${id}.`, ""), from: in_force, to: file }))
     .filter(({ path }) => !pendingPaths.has(path));
   const failed = after.read_at === read_at ? (after.reload_failed?.reason ?? null) : null;
-  return {
-    node: id,
-    ok: failed === null,
-    changed,
-    pending,
-    postgres_restarted: row.postmaster_pid !== pidBefore,
-    refusal: null,
-    reason:
-      failed === null ? null : `could not apply the new configuration, so the previous one was restored: ${failed}`,
-  };
+  const result = { ...emptyResult(node), changed, pending, postgres_restarted: row.postmaster_pid !== pidBefore };
+  if (failed !== null)
+    return { ...result, reason: `could not apply the new configuration, so the previous one was restored: ${failed}` };
+  const file_differs = await differs(node);
+  // The node has not received the local file yet. A single node is usually reloaded after editing only its own file.
+  if (file_differs && differences.length === 0 && only === null)
+    return {
+      ...result,
+      file_differs,
+      reason: "the reload changed nothing, and this node's file differs from the local one",
+    };
+  return { ...result, file_differs, ok: true };
 }
 
 function unsupportedVersionMessage({ id, host }: NodeConfig): string {

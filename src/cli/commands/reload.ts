@@ -7,7 +7,7 @@ import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
 import { reload, requireValidConfig } from "../../admin/restart/reload.js";
-import { markDifferingFiles, type NodeReloadResult, reloadAll } from "../../admin/restart/rolling_reload.js";
+import { type NodeReloadResult, reloadAll } from "../../admin/restart/rolling_reload.js";
 import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import { DEFAULT_REASON, exitCodeOf, formatRefusal, requestCause } from "../../admin/sidecars/requests.js";
 import type { ReloadAllJson, ReloadJson } from "../../api/operation_schemas.js";
@@ -87,21 +87,16 @@ async function reloadEach(context: CliContext, options: ReloadOptions, only: str
   const { config: file, force, output } = options;
   const config = await requireConfig(context, { config: file, secrets: "skip" });
   const tls = await requireClientTls(context, config, undefined);
-  const reloaded = await reloadAll({
+  const json = await reloadAll({
     config,
     tls,
     only,
     force: force === true,
     cause: requestCause(context, DEFAULT_REASON),
     report: (line) => writeLines(context.stderr, line),
+    differs: async (node) => (await compareWithRunningConfig(context, config, node, tls)).differs.length > 0,
   });
-  const compared = await Promise.all(
-    config.nodes
-      .filter(({ id }) => reloaded.nodes.some((result) => result.node === id && result.ok))
-      .map((node) => compareWithRunningConfig(context, config, node, tls)),
-  );
-  const differing = compared.filter(({ differs }) => differs.length > 0).map(({ node }) => node);
-  const json = markDifferingFiles(reloaded, differing, only === null);
+  const differing = json.nodes.filter(({ file_differs }) => file_differs === true).map(({ node }) => node);
   const isRefused = json.nodes.some(({ refusal }) => refusal !== null);
   context.exitWith(json.ok ? EXIT.done : isRefused ? EXIT.refused : EXIT.failed);
   if (output === "json") writeJson(context.stdout, json);

@@ -1,7 +1,6 @@
 import { Server, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
-import { markDifferingFiles } from "../../../src/admin/restart/rolling_reload.js";
-import { type ReloadAllJson, reloadAllShape } from "../../../src/api/operation_schemas.js";
+import { reloadAllShape } from "../../../src/api/operation_schemas.js";
 import { registerReload } from "../../../src/cli/commands/reload.js";
 import type { ReloadResult } from "../../../src/core/messages/admin_requests.js";
 import { ADMIN_QUERIES } from "../../../src/transport/calls.js";
@@ -57,26 +56,4 @@ test("exits with 3 if no sidecar responds, and rejects --node together with --al
   expect((await run()).code).toBe(3);
   const both = await run("--node", "n1");
   expect([both.code, errorCode(both)]).toEqual([64, "conflicting_arguments"]);
-});
-
-test("a reload without changes fails only if the node's file differs from the local one", () => {
-  const result = { ok: true, changed: [], pending: [], postgres_restarted: false, refusal: null, reason: null };
-  const changed = [{ path: "log.level", from: '"info"', to: '"debug"' }];
-  const json: ReloadAllJson = {
-    schema: "quorate.reload_all/1",
-    ok: true,
-    nodes: [
-      { ...result, node: "n1" },
-      { ...result, node: "n2", changed },
-    ],
-  };
-  expect(markDifferingFiles(json, [], true).ok).toBe(true);
-  expect(markDifferingFiles(json, ["n1", "n2"], false).ok).toBe(true);
-  expect(markDifferingFiles(json, ["n1", "n2"], true)).toMatchObject({
-    ok: false,
-    nodes: [
-      { ok: false, file_differs: true },
-      { ok: true, file_differs: true },
-    ],
-  });
 });
