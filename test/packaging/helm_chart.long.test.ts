@@ -116,9 +116,9 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(objects["Role/pg-witness"].rules).toMatchObject([{ verbs: ["get"] }, { verbs: ["get"] }]);
   });
 
-  test("starts PgBouncer only once its agent knows the leader", () => {
-    const [agent] = render({})["Deployment/pg-pooler"].spec.template.spec.initContainers;
-    const [program, ...args] = agent.startupProbe.exec.command.slice(0, -1);
+  test("makes a pooler ready only once its agent knows the leader", () => {
+    const [pgbouncer] = render({})["Deployment/pg-pooler"].spec.template.spec.containers;
+    const [program, ...args] = pgbouncer.startupProbe.exec.command.slice(0, -1);
     const passes = (input: string) => spawnSync(program, args, { input }).status === 0;
     expect([`${NO_LEADER_LINE}\n* = host=/run\n`, "* = host=pg-0\n"].map(passes)).toEqual([false, true]);
   });

@@ -50,12 +50,7 @@ spec:
           args: [pooler, --file, {{ $include }}]
           # In a shared process namespace, tini is not process 1.
           env: [{ name: TINI_SUBREAPER, value: "1" }]
-          # An agent that cannot find the leader, for example because of its certificate, must not replace a working one.
-          startupProbe:
-            exec: { command: [sed, -n, "1{/no leader is known/q1}", {{ $include }}] }
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 3600
+          startupProbe: { exec: { command: [test, -f, {{ $include }}] }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 120 }
           resources: {{ toJson .Values.pooler.agentResources }}
           volumeMounts: &mounts
             - { name: config, mountPath: /etc/quorate }
@@ -68,6 +63,12 @@ spec:
           {{- include "quorate.container" . | nindent 10 }}
           command: [pgbouncer, /etc/pgbouncer/pgbouncer.ini]
           ports: [{ name: postgres, containerPort: 6432 }]
+          # A pod that cannot find the leader, for example because of its certificate, must not replace a working one.
+          startupProbe:
+            exec: { command: [sed, -n, "1{/no leader is known/q1}", {{ $include }}] }
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 3600
           readinessProbe: { tcpSocket: { port: postgres }, periodSeconds: 2 }
           lifecycle:
             preStop:
