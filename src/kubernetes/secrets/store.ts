@@ -1,6 +1,7 @@
 /** Writes Secrets so that concurrent or interrupted runs cannot overwrite each other's values. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { lookUp } from "../../core/lookup.js";
 import { CodedError } from "../../platform/errors.js";
 import { ApiError, type ApiObject, type KubernetesApi, type StringMap } from "../api.js";
 
@@ -65,10 +66,10 @@ export class SecretStore {
   private async update(secret: ApiObject, desired: Desired): Promise<Stored> {
     const { name, resourceVersion, labels } = secret.metadata;
     const values = valuesOf(secret);
-    const changes = Object.entries(await desired(values)).filter(([key, value]) => values[key] !== value);
+    const changes = Object.entries(await desired(values)).filter(([key, value]) => lookUp(values, key) !== value);
     if (changes.length === 0) return { action: "kept", values };
     const ownLabels = Object.entries(this.labels);
-    if (ownLabels.some(([key, value]) => labels?.[key] !== value))
+    if (ownLabels.some(([key, value]) => lookUp(labels, key) !== value))
       throw new CodedError(
         "secret_not_owned",
         `could not set ${changes.map(([key]) => key).join(", ")} in Secret "${name}": it was not created by ` +

@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
+import { lookUp } from "../../core/lookup.js";
 import type { KubernetesApi } from "../../kubernetes/api.js";
 
 const KEY = "quorate.yaml";
@@ -23,7 +24,7 @@ export class PublishedConfig {
   async read(): Promise<ClusterConfig> {
     const { name, running } = this;
     const { data } = await (await this.api()).get("configmaps", name, { timeoutMs: TIMEOUT_MS });
-    const text = data?.[KEY] ?? data?.[basename(running.file)];
+    const text = data?.[KEY] ?? lookUp(data, basename(running.file));
     if (text === undefined) throw new Error(`ConfigMap "${name}" has no key ${KEY}`);
     if (text === this.last?.text) return this.last.config;
     const loaded = await loadConfig({ file: running.file, text, env: process.env, secrets: "skip" });
