@@ -6,7 +6,7 @@ import { AutomaticCluster, ids } from "./cluster/automatic_membership.js";
 import { Bouncer, NEEDS_PGBOUNCER } from "./cluster/bouncer.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
-import { loadOn } from "./cluster/scenarios.js";
+import { Load } from "./cluster/load.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const KUBERNETES = {
@@ -53,10 +53,11 @@ describe("automatic membership", () => {
     for (const id of ids("123")) await auto.start(id, auto.file("123"));
     await auto.expectRunning("123", auto.file("123"));
     await switchOverTo(cluster, "n1");
-    const load = await loadOn(cluster);
     expect((await quorate(["maintenance", "n2", "-c", cluster.home.config])).code).toBe(0);
-    await cluster.killNode("n3");
     cluster.plan = planned;
+    const load = await Load.startOn(cluster, "n1");
+    context.onTestFinished(() => load.abandon());
+    await cluster.killNode("n3");
     for (const id of ids("21")) await auto.reload(id, auto.file("124"));
     await auto.untilPending("node_not_running");
     await auto.start("n4", auto.file("124"));
@@ -69,7 +70,7 @@ describe("automatic membership", () => {
     await cluster.stopSidecar("n1");
     await auto.expectRunning("24", auto.file("24"));
     await cluster.untilHealthy();
-    await load.stopAndVerifyOn(ids("2"), "n4");
+    await load.stopAndVerifyOn(ids("24"), "n4");
   });
 
   test(
@@ -129,7 +130,9 @@ describe("automatic membership", () => {
 async function switchOverTo(cluster: TestCluster, to: string): Promise<void> {
   await waitFor(`${to} to lead`, HEAL_MS, async () => {
     if ((await cluster.leader()) === to) return true;
-    return (await quorate(["switchover", to, "-c", cluster.home.config])).code === 0;
+    const { code, stderr } = await quorate(["switchover", "--to", to, "-c", cluster.home.config]);
+    expect([EXIT.done, EXIT.refused], stderr).toContain(code);
+    return code === EXIT.done;
   });
 }
 
