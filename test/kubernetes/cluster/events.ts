@@ -226,7 +226,10 @@ async function allPodsDeleted(testbed: Testbed): Promise<Outcome> {
       assert(pods.length === release.values.replicas && Number.isFinite(latest), "not all have started");
       return latest;
     });
-    await eventually("a healthy cluster", async () => assert((await release.status()).healthy));
+    await eventually("a healthy cluster", async () => {
+      const status = await release.status();
+      assert(status.healthy, JSON.stringify(status));
+    });
     return { healthy_after_start: Date.now() - startedMs };
   });
 }

@@ -44,7 +44,7 @@ describe("helm template, with a witness, existing Secrets and an arbitrary UID",
     const members = pods.filter(({ component }) => component !== "pooler");
     const zones = Object.fromEntries(members.map((pod) => [pod.name, testbed().nodeOf(pod).zone]));
     expect(new Set(Object.values(zones)).size).toBe(3);
-    expect(status.ruleset?.policy).toEqual({ zones: 2 });
+    expect(status.ruleset?.policy).toEqual({ spread: "zone", at_least: 2 });
     expect(Object.fromEntries(status.ruleset!.members!.map(({ id, labels }) => [id, labels.zone]))).toEqual(zones);
     expect(status.nodes.map(({ role }) => role).sort()).toEqual(["follower", "leader", "witness"]);
     for (const { name } of members) expect(await run(release.exec(name, "id", "-u"))).toBe(`${UID}\n`);
