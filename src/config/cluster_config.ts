@@ -105,7 +105,7 @@ export interface ClusterConfig {
   readonly founded: boolean;
   /** The file sets `founded: false` explicitly: this is a new cluster, regardless of other data on the hosts. */
   readonly declaredNew: boolean;
-  /** Undefined if the file lacks the section, as in the configuration that older sidecars report. */
+  /** Undefined if nothing is automatic, as in the configuration that older sidecars report. */
   readonly automatic?: AutomaticConfig | undefined;
   /** Undefined outside Kubernetes. */
   readonly kubernetes?: KubernetesConfig | undefined;

@@ -118,6 +118,10 @@ function httpPort(top: FileConfig, id: string): number | null {
   return colocated.some(({ http }) => http?.port === undefined) ? null : DEFAULT_HTTP_PORT;
 }
 
+function resolveAutomatic({ reload = false, membership = false, zone = false }: FileConfig["automatic"] = {}) {
+  return reload || membership || zone ? { reload, membership, zone } : undefined;
+}
+
 export function resolveCluster(file: string, top: FileConfig, policy: Policy, passwords: Passwords): ClusterConfig {
   return {
     cluster: top.cluster ?? "",
@@ -128,11 +132,7 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
     insecure: top.insecure ?? false,
     founded: top.founded ?? false,
     declaredNew: top.founded === false,
-    automatic: top.automatic && {
-      reload: top.automatic.reload ?? false,
-      membership: top.automatic.membership ?? false,
-      zone: top.automatic.zone ?? false,
-    },
+    automatic: resolveAutomatic(top.automatic),
     kubernetes: top.kubernetes && {
       service: top.kubernetes.service ?? "",
       config_map: top.kubernetes.config_map ?? "",

@@ -23,8 +23,8 @@ import {
 } from "../ruleset/ruleset.js";
 import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
-import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 import { describeRefusedBootstrap } from "./refused_bootstrap.js";
+import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
 /**
  * @param prefer Orders candidates with equal positions, best first.
