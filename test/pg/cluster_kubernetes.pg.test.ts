@@ -25,7 +25,7 @@ async function createRelease(context: Pick<TestContext, "task">, pods: readonly 
   const cluster = await dedicatedCluster(context, created);
   await appendFile(cluster.home.config, `kubernetes: ${JSON.stringify(OBJECTS)}\n`);
   const expectPublished = async (leader: string) => {
-    const roleOf = (id: string) => (id === leader ? "primary" : id.includes("witness") ? "witness" : "replica");
+    const roleOf = (id: string) => (id === leader ? "primary" : id.includes("witness") ? undefined : "replica");
     const running = pods.filter((id) => cluster.sidecarRuns(id));
     const published = () => [endpointsOf(mock), running.map((id) => roleLabelOf(mock, id))];
     await eventually(published).toEqual([[leader], running.map(roleOf)]);
