@@ -32,8 +32,13 @@ async function createMixedCluster(context: TestContext, created?: TestCluster) {
 /** Makes `id` the leader and returns its term. */
 async function makeLeader(cluster: TestCluster, id: string): Promise<number> {
   const { leader } = await cluster.untilHealthy();
+  // An old leader refuses until its next poll shows that the target is streaming, up to a second after the target does.
   if (leader !== id)
-    expect(await quorate(["switchover", "--to", id, "-c", cluster.home.config])).toMatchObject({ code: 0 });
+    await waitFor(`a switchover to ${id}`, HEAL_MS, async () => {
+      const { code, stderr } = await quorate(["switchover", "--to", id, "-c", cluster.home.config]);
+      expect([0, 4], stderr).toContain(code);
+      return code === 0;
+    });
   const status = await cluster.untilHealthy();
   expect(status.leader).toBe(id);
   return status.term ?? 0;
