@@ -13,7 +13,9 @@ const RECEIVED_MS = 30_000;
 const countSlots = (name: string) => `select count(*) from pg_replication_slots where slot_name = '${name}'`;
 
 async function dropEverywhere(cluster: YearCluster, name: string): Promise<void> {
-  const drop = `select count(pg_drop_replication_slot(slot_name)) from pg_replication_slots where slot_name = '${name}'`;
+  // A standby refuses to drop a synchronized slot, and removes it itself once the primary has.
+  const drop = `select count(pg_drop_replication_slot(slot_name)) from pg_replication_slots s
+                 where slot_name = '${name}' and not (pg_is_in_recovery() and to_jsonb(s) @> '{"synced": true}')`;
   for (const id of cluster.tested.ids) await cluster.queryNode(id, drop);
 }
 
