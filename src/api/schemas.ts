@@ -150,6 +150,11 @@ const statusNode = z.looseObject({
   free_bytes: count.nullable().optional(),
   /** True if PostgreSQL may run out of disk space at any moment. Such a node does not count as a spare. */
   lacks_room: z.boolean().nullable().optional(),
+  /**
+   * The version of the cluster-wide settings that the node last reported as applied, or 0 for none. Absent for a
+   * witness, before the node's first status, and if its sidecar does not support them.
+   */
+  settings_version: count.optional(),
   /** For a witness, the start of its retained WAL. */
   wal_from: lsn.nullable().optional(),
   /**

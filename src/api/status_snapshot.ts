@@ -29,6 +29,7 @@ import {
   problemsJson,
   rejoinJson,
   settingsJson,
+  settingsVersionJson,
   timelineJson,
 } from "./status_snapshot_parts.js";
 
@@ -267,6 +268,7 @@ function nodeJson(
     phases: phasesJson(status),
     rejoin: rejoinJson(status),
     ...settingsJson(reachable ? status : null),
+    ...settingsVersionJson(status),
     ...problemsJson(reachable ? status : null),
     ...findingsJson(reachable ? status : null),
     ...diskSpaceJson(reachable ? status : null),

@@ -137,3 +137,7 @@ export interface KnownNode {
   readonly labels: Readonly<Record<string, string>>;
   readonly dataDir: string;
 }
+
+export function settingsVersionJson(status: NodeStatus | null): { settings_version?: number } {
+  return status?.clusterSettings === undefined ? {} : { settings_version: status.clusterSettings.applied };
+}

@@ -465,6 +465,11 @@ const unmanaged: fc.Arbitrary<UnmanagedPostgres> = fc.record({
   objections: fc.array(fc.record({ code: text(20), reason: text(80), nextStep: text(80) }), { maxLength: 3 }),
 });
 
+const settingsStatus = fc.record({
+  decided: orNull(fc.record({ term: fc.nat(), version: fc.nat(), unconfirmed: fc.boolean() })),
+  applied: fc.nat(),
+});
+
 export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings,
   fc.tuple(withoutSettings, unmanaged).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
@@ -473,6 +478,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   fc.tuple(withoutSettings, diskSpace).map(([status, left]) => ({ ...status, room: left })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
+  fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),
   withoutSettings.map((status) => ({ ...status, receiverBusy: true })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
   fc

@@ -13,11 +13,13 @@ import {
 } from "../../src/transport/calls.js";
 import type { Envelope } from "../../src/transport/envelope.js";
 import * as admin from "../../src/transport/wire/admin_requests.js";
+import * as settings from "../../src/transport/wire/cluster_settings.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
 import * as nodes from "../../src/transport/wire/nodes.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
 import * as any from "./arbitraries.js";
 import { declaredFields, declaredPaths, fieldsIn, readByProto, writeByProto } from "./proto_files.js";
+import * as anySettings from "./settings_arbitraries.js";
 
 interface Kind<T> {
   readonly codec: Codec<T>;
@@ -39,7 +41,17 @@ const adopt = fc.record({
   cause: any.text(50),
 });
 
-/** Every message, by its name in the `.proto` files. */
+/** Messages that no released version sends. */
+const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
+  ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),
+  ReadSettingsResponse: kind(settings.readResponse, anySettings.readResult),
+  ValidateSettingsRequest: kind(settings.validateRequest, anySettings.document),
+  ValidateSettingsResponse: kind(settings.validateResponse, anySettings.validation),
+  ChangeSettingsRequest: kind(settings.changeRequest, anySettings.changeRequest),
+  ChangeSettingsResponse: kind(settings.changeResponse, anySettings.changeResult),
+};
+
+/** Every released message, by its name in the `.proto` files. */
 const KINDS: Readonly<Record<string, Kind<unknown>>> = {
   RecruitRequest: kind(nodes.recruitRequest, any.recruit),
   RecruitResponse: kind(nodes.recruitResult, any.recruited),
@@ -138,7 +150,7 @@ describe("the .proto files describe the wire format", () => {
       if (Object.hasOwn(core, key)) expectSameFields((core as never)[key], value, `${at}.${key}`);
   }
 
-  it.each(Object.entries(KINDS))("%s", (name, { codec, body }) => {
+  it.each(Object.entries({ ...KINDS, ...UNRELEASED }))("%s", (name, { codec, body }) => {
     fc.assert(
       fc.property(any.envelope, body, (envelope, value) => {
         const read = readByProto(name, codec.encode(envelope, value));

@@ -22,6 +22,23 @@ export interface SettingsVersion {
   readonly createdAt: string;
   /** When the leader rolls this version back, in ISO 8601. Null if it needs no confirmation, or has been confirmed. */
   readonly confirmBy: string | null;
+  /** The document that the rollback restores. Present exactly if `confirmBy` is set. */
+  readonly previous?: SettingsDocument;
+}
+
+/** Identifies a version and whether it has been confirmed. Stamps are ordered by their fields, unconfirmed first. */
+export interface SettingsStamp {
+  readonly term: number;
+  readonly version: number;
+  readonly unconfirmed: boolean;
+}
+
+/** Part of the status of a data node. */
+export interface SettingsStatus {
+  /** The newest decided version that the node has. */
+  readonly decided: SettingsStamp | null;
+  /** The version that the node has applied, or 0. */
+  readonly applied: number;
 }
 
 export interface SettingRefusal {
@@ -60,7 +77,7 @@ export interface ReadSettingsRequest {
 }
 
 export interface ReadSettingsResult {
-  /** Decided versions, newest first. Empty if the cluster has no cluster-wide settings. */
+  /** Decided versions, newest first, as many as fit into a message. Empty if there are no cluster-wide settings. */
   readonly versions: readonly SettingsVersion[];
 }
 
@@ -82,6 +99,7 @@ export type SettingsRefusalCode =
   | "settings_invalid"
   | "settings_conflict"
   | "settings_unconfirmed"
+  | "settings_not_stored"
   | "older_sidecars";
 
 export type ChangeSettingsResult =
@@ -102,5 +120,12 @@ export type ChangeSettingsResult =
       readonly nodes: readonly string[];
       readonly validations: readonly SettingsValidation[];
     }
-  /** The leader lost its leadership after writing. The next leader may or may not have the version. */
+  /** The leader stepped down or had no quorum after writing. The version may or may not be decided later. */
   | { readonly kind: "unknown"; readonly version: number };
+
+/** What a sidecar serves. A rejection reaches the client as an error with its message. */
+export interface SettingsService {
+  readonly read: (request: ReadSettingsRequest) => Promise<ReadSettingsResult>;
+  readonly validate: (document: SettingsDocument) => Promise<SettingsValidation>;
+  readonly change: (request: ChangeSettingsRequest) => Promise<ChangeSettingsResult>;
+}

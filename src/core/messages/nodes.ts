@@ -7,6 +7,7 @@ import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, Ruleset
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
+import type { SettingsStatus } from "./cluster_settings.js";
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, Findings } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem, RejoinFacts } from "./postgres_facts.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
@@ -305,6 +306,8 @@ export interface NodeStatus extends Findings {
   readonly knowsGivenUp?: boolean;
   /** Capability: supports rulesets with witnesses, and sends rulesets to witnesses through the WAL. */
   readonly knowsWitnesses?: boolean;
+  /** Absent for a witness, and for a version without cluster-wide settings. */
+  readonly clusterSettings?: SettingsStatus;
   /** Set if this node is a witness. */
   readonly witness?: WitnessWal;
   /** An unmanaged PostgreSQL server, which is waiting to be adopted. */

@@ -3,6 +3,7 @@ import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
+import type { SettingsStatus } from "./cluster_settings.js";
 import type { Findings } from "./informational.js";
 import type {
   CopyProgress,
@@ -237,6 +238,8 @@ export type ServerReport =
   | { readonly kind: "replay_ended" }
   /** Unsolicited, on every change: the settings that are pending a restart. */
   | { readonly kind: "settings_observed"; readonly settings: ObservedSettings }
+  /** Unsolicited, on every change: this node's version of the cluster-wide settings. */
+  | { readonly kind: "cluster_settings_observed"; readonly status: SettingsStatus }
   /** Unsolicited, on every change: all problems of this node. */
   | { readonly kind: "problems_observed"; readonly problems: readonly Problem[] }
   /** Unsolicited, on every change: the free disk space of this node. */

@@ -47,6 +47,8 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "settings_observed":
       ctx.setPostgres({ settings: report.settings });
       return;
+    case "cluster_settings_observed":
+      return ctx.setPostgres({ clusterSettings: report.status });
     case "problems_observed":
       ctx.setPostgres({ troubles: report.problems });
       return;

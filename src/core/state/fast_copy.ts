@@ -87,6 +87,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     troubles: p.troubles,
     room: p.room,
     unreached: p.unreached,
+    clusterSettings: p.clusterSettings,
     findings: p.findings,
   };
   return Object.assign(copy, change);

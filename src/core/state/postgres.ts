@@ -1,3 +1,4 @@
+import type { SettingsStatus } from "../messages/cluster_settings.js";
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { OpId } from "../messages/postgres.js";
 import type {
@@ -85,6 +86,8 @@ export interface LocalPostgres {
   readonly observing: string;
   /** Settings pending a restart, from the running process or an earlier one. */
   readonly settings: ObservedSettings | null;
+  /** Null on a witness, and until the first report. */
+  readonly clusterSettings: SettingsStatus | null;
   /** Detected problems. */
   readonly troubles: readonly Problem[];
   /** Free disk space. Null until the first disk check. */
@@ -165,6 +168,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     postmasterPid: null,
     observing: "idle",
     settings: null,
+    clusterSettings: null,
     troubles: [],
     room: null,
     unreached: [],

@@ -115,6 +115,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (leading === null && volatile.stepDownReason !== null) status.leftWhy = volatile.stepDownReason;
   if (durable.moved !== undefined) status.moved = durable.moved;
   if (settings !== undefined) status.settings = settings;
+  if (postgres.clusterSettings !== null) status.clusterSettings = postgres.clusterSettings;
   if (postgres.unadopted !== null) status.unadopted = postgres.unadopted;
   if (problems.length > 0) status.troubles = problems;
   if (config.witness === true) status.witness = { from: postgres.walFrom };

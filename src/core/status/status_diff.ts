@@ -72,6 +72,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
         ...settings.held.map(({ name, wanted }) => `${name} ${wanted}`),
       ],
   },
+  clusterSettings: { shown: (status) => status && JSON.stringify(status) },
   takesAnyName: NOT_COMPARED,
   takesAnyRules: NOT_COMPARED,
   knowsGivenUp: NOT_COMPARED,

@@ -30,6 +30,10 @@ export const WIRE_LIMITS = Object.freeze({
   openCalls: 64,
   /** Settings of one node that are pending a restart (display only). */
   settings: 64,
+  /** Parameters, hba lines or ident lines in the cluster-wide settings, and entries in each list of a validation. */
+  settingsEntries: 4096,
+  /** Versions of the cluster-wide settings in one response. */
+  settingsVersions: 1000,
   /** Problems of one node (display only). */
   problems: 32,
   /** Status subscriptions from peers. */

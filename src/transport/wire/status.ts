@@ -1,4 +1,6 @@
 /** Codec for a node's status. */
+
+import type { SettingsStamp, SettingsStatus } from "../../core/messages/cluster_settings.js";
 import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWal } from "../../core/messages/nodes.js";
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
@@ -31,6 +33,11 @@ import { arranged, type Kind, listOf, message, named, orAbsent, orEmpty, orNull 
 const blocked = message<Blocked, pb.Blocked>({ code: name, reason: text, missing: missingNodes, nextStep: text });
 
 const diskSpace = message<DiskSpace, pb.Room>({ freeBytes: bytes, lacking: flag });
+
+const clusterSettings = message<SettingsStatus, pb.SettingsStatus>({
+  decided: orNull(message<SettingsStamp, pb.SettingsStamp>({ term: count, version: count, unconfirmed: flag })),
+  applied: count,
+});
 
 const changeCount = checked(large, (value) =>
   value <= BigInt(Number.MAX_SAFE_INTEGER) ? undefined : `is out of range: ${value}`,
@@ -98,6 +105,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   knowsGivenUp: trueOrAbsent,
   knowsWitnesses: trueOrAbsent,
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),
+  clusterSettings: orAbsent(clusterSettings),
   receiverBusy: trueOrAbsent,
   cannotConnect: trueOrAbsent,
   cannotFlush: trueOrAbsent,

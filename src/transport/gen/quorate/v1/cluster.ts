@@ -398,10 +398,22 @@ export interface NodeStatus {
   moved: Move | undefined;
   leftWhy?: string | undefined;
   witness: WitnessLog | undefined;
+  clusterSettings: SettingsStatus | undefined;
 }
 
 export interface WitnessLog {
   from?: bigint | undefined;
+}
+
+export interface SettingsStatus {
+  decided: SettingsStamp | undefined;
+  applied: number;
+}
+
+export interface SettingsStamp {
+  term: number;
+  version: number;
+  unconfirmed: boolean;
 }
 
 function createBaseProtocolRange(): ProtocolRange {
@@ -3449,6 +3461,7 @@ function createBaseNodeStatus(): NodeStatus {
     moved: undefined,
     leftWhy: undefined,
     witness: undefined,
+    clusterSettings: undefined,
   };
 }
 
@@ -3639,6 +3652,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.witness !== undefined) {
       WitnessLog.encode(message.witness, writer.uint32(594).fork()).join();
+    }
+    if (message.clusterSettings !== undefined) {
+      SettingsStatus.encode(message.clusterSettings, writer.uint32(642).fork()).join();
     }
     return writer;
   },
@@ -4080,6 +4096,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             message.witness = WitnessLog.decode(reader, reader.uint32());
             continue;
           }
+          case 80: {
+            if (tag !== 642) {
+              break;
+            }
+
+            message.clusterSettings = SettingsStatus.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4127,6 +4151,131 @@ export const WitnessLog: MessageFns<WitnessLog> = {
             }
 
             message.from = reader.fixed64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSettingsStatus(): SettingsStatus {
+  return { decided: undefined, applied: 0 };
+}
+
+export const SettingsStatus: MessageFns<SettingsStatus> = {
+  encode(message: SettingsStatus, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.decided !== undefined) {
+      SettingsStamp.encode(message.decided, writer.uint32(10).fork()).join();
+    }
+    if (message.applied !== 0) {
+      writer.uint32(16).uint32(message.applied);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SettingsStatus {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSettingsStatus();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.decided = SettingsStamp.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.applied = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSettingsStamp(): SettingsStamp {
+  return { term: 0, version: 0, unconfirmed: false };
+}
+
+export const SettingsStamp: MessageFns<SettingsStamp> = {
+  encode(message: SettingsStamp, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.term !== 0) {
+      writer.uint32(8).uint32(message.term);
+    }
+    if (message.version !== 0) {
+      writer.uint32(16).uint32(message.version);
+    }
+    if (message.unconfirmed !== false) {
+      writer.uint32(24).bool(message.unconfirmed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SettingsStamp {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSettingsStamp();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.term = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.version = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.unconfirmed = reader.bool();
             continue;
           }
         }
