@@ -4,6 +4,7 @@ import { lookUp } from "../core/lookup.js";
 import { findConflictingName, isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT } from "../core/ruleset/node_names.js";
 import { inKubernetes } from "../platform/deployment.js";
 import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
+import { APPLY_DELAY, applyDelayError } from "./apply_delay.js";
 import { LEASES_DISABLED_WARNING } from "./bounds.js";
 import { type CheckInput, isNodeKeyRejected, isRejected } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
@@ -201,7 +202,10 @@ function checkSettings({ source, file, nodes }: CheckInput): readonly Problem[] 
   return blocks.flatMap(([path, postgres]) =>
     Object.entries(postgres?.settings ?? {}).flatMap(([name, value]) => {
       const refusal = checkSetting(name, settingText(value), walSendersNeeded(nodes.length));
-      return refusal === undefined ? [] : [source.problem([...path, name], rejectionMessage(refusal))];
+      const isObserver = path[0] === "nodes" && nodes.some(({ id, observer }) => observer && id === path[1]);
+      const message =
+        name === APPLY_DELAY && isObserver ? applyDelayError(settingText(value)) : refusal && rejectionMessage(refusal);
+      return message === undefined ? [] : [source.problem([...path, name], message)];
     }),
   );
 }

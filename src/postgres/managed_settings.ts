@@ -34,14 +34,12 @@ const MANAGED: Readonly<Record<string, string>> = {
   recovery_end_command: "only the sidecar may promote a standby, after an election",
   standby_mode: "PostgreSQL is always started as a standby",
   allow_alter_system: "the sidecar controls whether ALTER SYSTEM is allowed",
-  recovery_min_apply_delay: "it would delay every failover",
+  recovery_min_apply_delay:
+    "on a member it would delay every failover, so only an observer's own postgres.settings may contain it",
   data_sync_retry: "a commit could be acknowledged after a failed fsync",
   recovery_init_sync_method: "the sidecar selects the method at each start",
   unix_socket_permissions: "the only Unix socket is private to the sidecar",
   unix_socket_group: "the only Unix socket is private to the sidecar",
-  logging_collector: "the sidecar reads the server log from standard error",
-  log_destination: "the sidecar reads the server log from standard error",
-  lc_messages: "the sidecar needs the server log in English",
   zero_damaged_pages: "it discards the rows on damaged pages",
   ignore_invalid_pages: "it discards the rows on damaged pages",
   ignore_checksum_failure: "it would serve data from damaged pages",
@@ -83,6 +81,10 @@ const RESTRICTED: Readonly<Record<string, (value: string, needed: number) => Set
             "without spaces or colons",
         )
       : undefined,
+  lc_messages: (value) =>
+    /^(c|posix|en(_[a-z]+)?)([.@].*)?$/.test(value)
+      ? undefined
+      : correct("the sidecar needs PostgreSQL's messages in English; use C or an English locale such as en_US.UTF-8"),
   max_wal_senders: atLeast,
   max_replication_slots: atLeast,
 };

@@ -145,6 +145,9 @@ const IGNORED_PARAMETERS = new Set([
   "ident_file",
   "cluster_name",
   "log_line_prefix",
+  // Without these, the log goes to the sidecar's file.
+  "logging_collector",
+  "log_destination",
   // Active archiving has a separate blocker.
   "archive_command",
 ]);

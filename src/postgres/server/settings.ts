@@ -8,6 +8,7 @@ import { lookUp } from "../../core/lookup.js";
 import { HOT_STANDBY_SETTINGS } from "../../core/messages/postgres_facts.js";
 import { checkSetting } from "../managed_settings.js";
 import { archiveCommandOf } from "./archiving.js";
+import { logCommandLine, withLogDestination } from "./log_settings.js";
 
 /**
  * This timeout would invalidate the slots of unreachable followers and of a stalled archive just when they are needed.
@@ -56,12 +57,11 @@ const ON_COMMAND_LINE: ReadonlySet<string> = new Set([
  */
 export function fileSettings(userSettings: CommandLineOptions["userSettings"]): Record<string, string> {
   const entries = Object.entries(userSettings ?? {}).map(([name, value]) => [name.toLowerCase(), value] as const);
-  return Object.fromEntries(
-    entries.filter(
-      ([name, value]) =>
-        name !== "archive_command" && !ON_COMMAND_LINE.has(name) && checkSetting(name, value, 0) === undefined,
-    ),
+  const allowed = entries.filter(
+    ([name, value]) =>
+      name !== "archive_command" && !ON_COMMAND_LINE.has(name) && checkSetting(name, value, 0) === undefined,
   );
+  return withLogDestination(Object.fromEntries(allowed));
 }
 
 /** Whether the server synchronizes logical slots, which requires version 17 or later. */
@@ -152,10 +152,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     wal_receiver_status_interval: "1s",
     // With `always` the followers would archive as well.
     archive_mode: archiveCommandOf(options.userSettings) === null ? "off" : "on",
-    // The sidecar parses the log, and needs a single stream in English.
-    logging_collector: "off",
-    log_destination: "stderr",
-    lc_messages: "C",
+    ...logCommandLine(fileSettings(options.userSettings)),
     ...(syncfsReportsErrors(options) ? { recovery_init_sync_method: "syncfs" } : {}),
     ...(options.major >= 17 ? { allow_alter_system: "off" } : {}),
     ...(options.major >= 18 ? { [SLOT_TIMEOUT]: "0" } : {}),
