@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import type { SettingsDocument } from "../core/messages/cluster_settings.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { TlsPaths } from "../tls/material.js";
 import type { Timings } from "./derive.js";
@@ -25,6 +26,10 @@ export interface PostgresConfig {
   readonly settings: Readonly<Record<string, string>>;
   /** Lines of pg_hba.conf, appended to the generated ones. */
   readonly hba: readonly string[];
+  /** The file-only parameters that cluster-wide settings may set nevertheless. */
+  readonly allow_cluster_wide: readonly string[];
+  /** What the node's own block sets, such as `hba` and `settings.work_mem`. It overrides cluster-wide settings. */
+  readonly node_keys: readonly string[];
   readonly superuser: Credentials;
   readonly replication: Credentials;
 }
@@ -99,6 +104,8 @@ export interface ClusterConfig {
   readonly cluster: string;
   /** Sorted by id. These are the seed nodes and the initial members. */
   readonly nodes: readonly NodeConfig[];
+  /** The top-level parameters and rules, which `nodes` includes unless a node overrides them. */
+  readonly shared: SettingsDocument;
   readonly policy: Policy;
   readonly insecure: boolean;
   /** The cluster has been bootstrapped: these nodes never bootstrap another one, even if all are wiped. */

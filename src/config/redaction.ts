@@ -80,6 +80,8 @@ const NODE: Allowlist = {
     locale: "all",
     settings,
     hba,
+    allow_cluster_wide: "all",
+    node_keys: "all",
     superuser: { user: "all" },
     replication: { user: "all" },
   },
@@ -95,6 +97,7 @@ const NODE: Allowlist = {
 const CLUSTER: Allowlist = {
   cluster: "all",
   nodes: NODE,
+  shared: { settings, hba },
   policy: "all",
   insecure: "all",
   founded: "all",

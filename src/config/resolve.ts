@@ -39,6 +39,15 @@ export function settingText(value: string | number | boolean): string {
   return String(value);
 }
 
+function settingTexts(settings: Readonly<Record<string, string | number | boolean>> = {}): Record<string, string> {
+  return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, settingText(value)]));
+}
+
+function nodeKeysOf({ postgres = {} }: FileNode): readonly string[] {
+  const lists = Object.keys(postgres).filter((key) => key === "hba" || key === "ident");
+  return [...lists, ...Object.keys(postgres.settings ?? {}).map((name) => `settings.${name}`)].sort();
+}
+
 /** Relative paths are relative to the configuration file, not to the working directory. */
 export function resolvePath(file: string, path: string): string {
   return resolve(dirname(resolve(file)), path);
@@ -64,7 +73,6 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
     return credentials(user, passwords.get(passwordKey(id, name)) ?? null);
   };
   const postgresDataDir = node.postgres?.data_dir ?? top.postgres?.data_dir;
-  const settings = Object.entries({ ...top.postgres?.settings, ...node.postgres?.settings });
   return {
     id,
     host: node.host ?? "",
@@ -81,8 +89,10 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       data_dir: postgresDataDir === undefined ? null : resolvePath(file, postgresDataDir),
       wal_segment_kb: node.postgres?.wal_segment_size ?? top.postgres?.wal_segment_size ?? DEFAULT_WAL_SEGMENT_KB,
       locale: node.postgres?.locale ?? top.postgres?.locale ?? null,
-      settings: Object.fromEntries(settings.map(([name, value]) => [name, settingText(value)])),
+      settings: settingTexts({ ...top.postgres?.settings, ...node.postgres?.settings }),
       hba: node.postgres?.hba ?? top.postgres?.hba ?? [],
+      allow_cluster_wide: node.postgres?.allow_cluster_wide ?? top.postgres?.allow_cluster_wide ?? [],
+      node_keys: nodeKeysOf(node),
       superuser: role("superuser", DEFAULT_SUPERUSER),
       replication: role("replication", DEFAULT_REPLICATION_USER),
     },
@@ -128,6 +138,7 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
     nodes: Object.keys(top.nodes ?? {})
       .sort()
       .map((id) => resolveNode(file, top, id, passwords)),
+    shared: { settings: settingTexts(top.postgres?.settings), hba: top.postgres?.hba ?? null, ident: null },
     policy,
     insecure: top.insecure ?? false,
     founded: top.founded ?? false,

@@ -57,6 +57,8 @@ const WAL_RETENTION = { min: 256 * 1024, max: 2 ** 31, of: "WAL retention" } as 
 /** Each log file gets a quarter of this and must be large enough to hold the reason for a failed start. */
 const LOG_RETENTION = { min: 1024, max: 2 ** 30, of: "PostgreSQL log retention" } as const;
 
+export const HBA_LINE = /^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/;
+
 const concurrentClones = integerInRange("a number of clones", 1, 8);
 
 /** Accepts lines pasted from a pg_hba.conf as one string, including comments and blank lines. */
@@ -100,17 +102,25 @@ const postgres = z.strictObject(
         z.preprocess(
           hbaLines,
           z.array(
-            z
-              .string({ error: invalidValue("a pg_hba.conf line", "use a string") })
-              .regex(/^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogssenc)\s+[^\r\n]+$/, {
-                error: invalidValue("a valid pg_hba.conf line", "use the form `host all all 10.0.0.0/8 scram-sha-256`"),
-              }),
+            z.string({ error: invalidValue("a pg_hba.conf line", "use a string") }).regex(HBA_LINE, {
+              error: invalidValue("a valid pg_hba.conf line", "use the form `host all all 10.0.0.0/8 scram-sha-256`"),
+            }),
             { error: invalidValue("a list of pg_hba.conf lines", "write each line as `- host ...`") },
           ),
         ),
       ),
       "Client authentication rules: lines of `pg_hba.conf`, as a list or as one multi-line string. They replace the default rule.",
       { text: "`host all all all scram-sha-256`" },
+    ),
+    allow_cluster_wide: key(
+      z.array(
+        z.string({ error: invalidValue("a parameter name", "use a string") }).regex(/^[a-z_][a-z0-9_.]*$/, {
+          error: invalidValue("a parameter name", "use a lower-case name such as shared_preload_libraries"),
+        }),
+        { error: invalidValue("a list of parameter names", "use the form [shared_preload_libraries]") },
+      ),
+      "Parameters that `quorate config set` may change although they run programs, load libraries or choose files that PostgreSQL writes, such as `shared_preload_libraries`. The file's value applies while the cluster-wide settings have none.",
+      { text: "none" },
     ),
     superuser: key(role("superuser", "postgres"), "The PostgreSQL superuser."),
     replication: key(role("replication", "quorate_replication"), "The role for streaming replication and cloning."),

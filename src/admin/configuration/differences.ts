@@ -19,7 +19,7 @@ interface KeyedDifference extends Omit<Difference, "path"> {
 /** Both arguments have the form of `ClusterConfig`, without the file name. */
 export function diffConfigs(file: unknown, running: unknown): Difference[] {
   const [fileValue, runningValue] = [byId(file), byId(running)];
-  const diffs = diffValues(fileValue, runningValue, []);
+  const diffs = diffValues(fileValue, runningValue, []).filter((diff, _, all) => !isImplied(diff, all));
   const shared = nodeIds(fileValue).filter((id) => nodeIds(runningValue).includes(id));
   return [...diffs.filter(isWholeNode), ...mergeSharedDifferences(diffs, shared.length)].map(({ keys, ...values }) => ({
     path: keys.join("."),
@@ -28,6 +28,12 @@ export function diffConfigs(file: unknown, running: unknown): Difference[] {
 }
 
 const isWholeNode = ({ keys }: Pick<KeyedDifference, "keys">) => keys.length === 2 && keys[0] === "nodes";
+
+/** A node's `node_keys` are worth listing only if a key has moved between the blocks without changing its value. */
+function isImplied({ keys }: KeyedDifference, all: readonly KeyedDifference[]): boolean {
+  const isSibling = (other: Keys) => other !== keys && other[1] === keys[1] && other[2] === "postgres";
+  return keys.length === 4 && keys[3] === "node_keys" && all.some((other) => isSibling(other.keys));
+}
 
 function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): KeyedDifference[] {
   // A policy is compared as a whole, because it can be a string on one side and a map on the other.
