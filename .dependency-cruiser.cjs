@@ -14,7 +14,7 @@ const MAY_IMPORT = {
   transport: ["core", "platform/deployment", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
-  config: ["core", "platform/(deployment|shell_quote)", "postgres/managed_settings", "tls"],
+  config: ["core", "platform/(deployment|shell_quote)", "postgres/(ident_lines|managed_settings)", "tls"],
   // Pure functions from data to SVG, shared by the sidecar's web page and reports.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],
@@ -134,7 +134,7 @@ const CORE_LAYERS = [
 
 /** The layers of src/postgres, lowest first. The same rule applies. */
 const POSTGRES_LAYERS = [
-  ["data_directory", "managed_settings", "sql"],
+  ["data_directory", "ident_lines", "managed_settings", "sql"],
   ["binaries", "session"],
   ["server"],
   ["fencing_watchdog", "replication", "rulesets", "validation"],

@@ -26,6 +26,10 @@ export interface PostgresConfig {
   readonly settings: Readonly<Record<string, string>>;
   /** Lines of pg_hba.conf, appended to the generated ones. */
   readonly hba: readonly string[];
+  /** Lines of pg_ident.conf. If there are none, the file that `ident_file` names applies. */
+  readonly ident: readonly string[];
+  /** Absolute paths of directories with a Unix socket for local clients. */
+  readonly socket_dirs: readonly string[];
   /** The file-only parameters that cluster-wide settings may set nevertheless. */
   readonly allow_cluster_wide: readonly string[];
   /** What the node's own block sets, such as `hba` and `settings.work_mem`. It overrides cluster-wide settings. */

@@ -39,7 +39,7 @@ function kindOf(path: Path): Kind {
   if (path[0] === "policy" && path.includes("of")) return "label";
   const [block, key] = path[0] === "nodes" ? path.slice(2) : path;
   if (block === "labels") return "label";
-  if (block === "postgres" && (key === "settings" || key === "hba")) return "postgres";
+  if (block === "postgres" && (key === "settings" || key === "hba" || key === "ident")) return "postgres";
   if (path.length === 1 && block === "cluster") return "name";
   return PATHS.has(String(path.at(-1))) ? "path" : "other";
 }

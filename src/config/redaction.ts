@@ -80,6 +80,8 @@ const NODE: Allowlist = {
     locale: "all",
     settings,
     hba,
+    ident: "all",
+    socket_dirs: "all",
     allow_cluster_wide: "all",
     node_keys: "all",
     superuser: { user: "all" },

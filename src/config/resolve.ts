@@ -91,6 +91,8 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
       locale: node.postgres?.locale ?? top.postgres?.locale ?? null,
       settings: settingTexts({ ...top.postgres?.settings, ...node.postgres?.settings }),
       hba: node.postgres?.hba ?? top.postgres?.hba ?? [],
+      ident: node.postgres?.ident ?? top.postgres?.ident ?? [],
+      socket_dirs: node.postgres?.socket_dirs ?? top.postgres?.socket_dirs ?? [],
       allow_cluster_wide: node.postgres?.allow_cluster_wide ?? top.postgres?.allow_cluster_wide ?? [],
       node_keys: nodeKeysOf(node),
       superuser: role("superuser", DEFAULT_SUPERUSER),

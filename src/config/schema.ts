@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { automatic, kubernetes } from "./automation_schema.js";
 import { key } from "./key.js";
+import { identLines, pastedLines, socketDirs } from "./local_access_schema.js";
 import {
   booleanKey,
   duration,
@@ -61,12 +62,6 @@ export const HBA_LINE = /^\s*(local|host|hostssl|hostnossl|hostgssenc|hostnogsse
 
 const concurrentClones = integerInRange("a number of clones", 1, 8);
 
-/** Accepts lines pasted from a pg_hba.conf as one string, including comments and blank lines. */
-function hbaLines(value: unknown): unknown {
-  if (typeof value !== "string") return value;
-  return value.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line));
-}
-
 const postgres = z.strictObject(
   {
     port: key(portNumber, "TCP port of PostgreSQL.", { value: 5432 }),
@@ -100,7 +95,7 @@ const postgres = z.strictObject(
       withForm(
         { kind: "hba" },
         z.preprocess(
-          hbaLines,
+          pastedLines,
           z.array(
             z.string({ error: invalidValue("a pg_hba.conf line", "use a string") }).regex(HBA_LINE, {
               error: invalidValue("a valid pg_hba.conf line", "use the form `host all all 10.0.0.0/8 scram-sha-256`"),
@@ -111,6 +106,15 @@ const postgres = z.strictObject(
       ),
       "Client authentication rules: lines of `pg_hba.conf`, as a list or as one multi-line string. They replace the default rule.",
       { text: "`host all all all scram-sha-256`" },
+    ),
+    ident: key(
+      identLines,
+      "User name maps: lines of `pg_ident.conf`, as a list or as one multi-line string. They replace the file that `ident_file` names. The first use needs a restart of PostgreSQL.",
+    ),
+    socket_dirs: key(
+      socketDirs,
+      "Directories with a Unix socket for local clients, such as `/var/run/postgresql`. The `local` lines of `postgres.hba` apply; by default, clients need a password. Only PostgreSQL's OS user and root can log in as the superuser, without one. A change needs a restart of PostgreSQL.",
+      { text: "none" },
     ),
     allow_cluster_wide: key(
       z.array(

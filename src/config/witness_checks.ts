@@ -10,6 +10,8 @@ const POSTGRES_ONLY_KEYS: readonly (readonly [Path, (node: FileNode) => unknown]
   [["priority"], ({ priority }) => priority],
   [["postgres", "settings"], ({ postgres }) => postgres?.settings],
   [["postgres", "hba"], ({ postgres }) => postgres?.hba],
+  [["postgres", "ident"], ({ postgres }) => postgres?.ident],
+  [["postgres", "socket_dirs"], ({ postgres }) => postgres?.socket_dirs],
   [["postgres", "bin_dir"], ({ postgres }) => postgres?.bin_dir],
   [["postgres", "data_dir"], ({ postgres }) => postgres?.data_dir],
 ];

@@ -17,7 +17,7 @@ const MANAGED: Readonly<Record<string, string>> = {
   external_pid_file: "the sidecar tracks the postmaster through postmaster.pid",
   port: "set `postgres.port` instead, which the other nodes also use",
   listen_addresses: "it is derived from the node's `host`",
-  unix_socket_directories: "the sidecar connects through a private socket directory",
+  unix_socket_directories: "it includes the sidecar's private directory; set `postgres.socket_dirs` instead",
   hot_standby: "the sidecar must be able to query a standby during recovery",
   restart_after_crash: "an automatic restart would expose commits that have no quorum",
   wal_retrieve_retry_interval: "its default of 5s would delay every failover",

@@ -1,0 +1,50 @@
+/** The types of `postgres.socket_dirs` and `postgres.ident`. */
+import * as z from "zod";
+import { checkIdentLine } from "../postgres/ident_lines.js";
+import { invalidValue, withForm } from "./value_types.js";
+
+/** Accepts lines pasted from a pg_hba.conf or pg_ident.conf as one string, including comments and blank lines. */
+export function pastedLines(value: unknown): unknown {
+  if (typeof value !== "string") return value;
+  return value.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line));
+}
+
+export const identLines = withForm(
+  { kind: "hba" },
+  z.preprocess(
+    pastedLines,
+    z.array(
+      z.string({ error: invalidValue("a pg_ident.conf line", "use a string") }).superRefine((line, context) => {
+        const message = checkIdentLine(line);
+        if (message !== undefined) context.addIssue({ code: "custom", message });
+      }),
+      { error: invalidValue("a list of pg_ident.conf lines", "write each line as `- MAP SYSTEM-USER ROLE`") },
+    ),
+  ),
+);
+
+/** A socket address has at most 103 bytes on every platform, and ends with `/.s.PGSQL.65535`. */
+const SOCKET_DIR_BYTES_MAX = 88;
+
+/** Accepts the value of `unix_socket_directories`. */
+function commaSeparated(value: unknown): unknown {
+  return typeof value === "string" ? value.split(",").flatMap((dir) => dir.trim() || []) : value;
+}
+
+export const socketDirs = withForm(
+  { kind: "hba" },
+  z.preprocess(
+    commaSeparated,
+    z.array(
+      z
+        .string({ error: invalidValue("a directory", "use a string") })
+        .refine((dir) => /^\/[^,"\p{Cc}]*(?<! )$/u.test(dir) && Buffer.byteLength(dir) <= SOCKET_DIR_BYTES_MAX, {
+          error: invalidValue(
+            "a valid socket directory",
+            `use an absolute path of at most ${SOCKET_DIR_BYTES_MAX} bytes, without commas or quotes`,
+          ),
+        }),
+      { error: invalidValue("a list of directories", "use the form [/var/run/postgresql]") },
+    ),
+  ),
+);
