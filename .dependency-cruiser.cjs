@@ -59,6 +59,7 @@ const MAY_IMPORT = {
     "postgres/session",
     "postgres/wal_stream",
     "postgres/monitoring/disk_space",
+    "tls/(certificate_reloader|channel_binding)",
   ],
   // The Kubernetes API client, and the objects that a sidecar maintains with it.
   kubernetes: ["config/cluster_config", "core", "platform", "telemetry/log", "tls"],

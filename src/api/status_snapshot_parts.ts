@@ -3,6 +3,7 @@
 import { type Findings, NO_FINDINGS } from "../core/messages/informational.js";
 import type { NodeStatus } from "../core/messages/nodes.js";
 import type { RejoinWork } from "../core/messages/postgres_facts.js";
+import { offersTls } from "../core/messages/replication_tls.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type SnakeCase, snakeCase } from "../core/snake_case.js";
 import type { State } from "../core/state/state.js";
@@ -140,4 +141,13 @@ export interface KnownNode {
 
 export function settingsVersionJson(status: NodeStatus | null): { settings_version?: number } {
   return status?.clusterSettings === undefined ? {} : { settings_version: status.clusterSettings.applied };
+}
+
+/** A follower's connection is encrypted if the leader's server offers TLS and the follower's sidecar supports it. */
+export function replicationTlsJson(status: NodeStatus | null, leader: NodeStatus | null) {
+  const isKnown = status !== null && leader !== null && leader.replicationTls !== "unknown";
+  return {
+    replication_tls: status?.replicationTls ?? null,
+    replication_encrypted: isKnown ? status.replicationTls !== undefined && offersTls(leader.replicationTls) : null,
+  };
 }

@@ -36,6 +36,8 @@ export type NodePhases = z.output<typeof phases>;
 
 const DEADLINE_MS = 1000;
 
+type ClientTls = Parameters<typeof fetchStatus>[0]["tls"];
+
 interface SidecarAddress {
   readonly id: string;
   /** Defaults to loopback. */
@@ -49,8 +51,8 @@ interface ClusterAddresses {
 }
 
 /** Returns the most up-to-date status among all sidecars, or null if none responds. */
-export async function fetchClusterStatus(plan: ClusterAddresses): Promise<LocalStatus | null> {
-  const responses = await Promise.all(plan.nodes.map((node) => fetchNodeStatus(plan.cluster, node)));
+export async function fetchClusterStatus(plan: ClusterAddresses, tls: ClientTls = null): Promise<LocalStatus | null> {
+  const responses = await Promise.all(plan.nodes.map((node) => fetchNodeStatus(plan.cluster, node, tls)));
   const received = responses.flatMap((response) => response ?? []);
   // Prefer the highest term, then the leader, whose status is the most complete.
   received.sort((a, b) => rank(b) - rank(a));
@@ -66,14 +68,14 @@ function rank({ id, status }: NodeResponse): number {
   return (status.term ?? 0) * 4 + (status.leader === id ? 2 : 0) + (status.established ? 1 : 0);
 }
 
-async function fetchNodeStatus(cluster: string, node: SidecarAddress): Promise<NodeResponse | null> {
+async function fetchNodeStatus(cluster: string, node: SidecarAddress, tls: ClientTls): Promise<NodeResponse | null> {
   const reply = await fetchStatus({
     node: node.id,
     host: node.host ?? HOST,
     port: node.port,
     cluster,
     deadlineMs: DEADLINE_MS,
-    tls: null,
+    tls,
   });
   if (!reply.ok) return null;
   const parsed = localStatusShape.safeParse(JSON.parse(reply.json));

@@ -10,6 +10,7 @@ import type { Passwords } from "./roles/role_manager.js";
 import type { LocaleRequirements } from "./server/locale.js";
 import type { LogRotatorOptions } from "./server/log_files.js";
 import type { SafeStartOptions } from "./server/start_options.js";
+import type { TlsRequirement } from "./session/replication_tls.js";
 import type { ServerAddress } from "./session/server_address.js";
 
 export interface LocalPostgresOptions {
@@ -77,8 +78,20 @@ export interface LocalPostgresOptions {
   readonly onReachable?: (isReachable: boolean) => void;
   /** Called after PostgreSQL was reloaded because its TLS files have changed. */
   readonly onTlsReloaded?: () => void;
+  /** Undefined if the cluster has no `tls`. */
+  readonly tls?: LocalTls | undefined;
   /** How this node became leader of its term, recorded for operators. */
   readonly evidence: () => TermEvidence | null;
+}
+
+export interface LocalTls {
+  /** Whether the server must reject unencrypted connections of the replication role. */
+  readonly isRequired: boolean;
+  on(event: "required", listener: () => void): unknown;
+  /** @param node null for a server whose node is unknown. */
+  requirementFor(node: NodeId | null): TlsRequirement | undefined;
+  /** Checks what the running server offers. @param version changes when it may have loaded other TLS settings. */
+  check(version: string): Promise<void>;
 }
 
 export type ActionOf<Kind extends PostgresAction["kind"]> = Extract<PostgresAction, { readonly kind: Kind }>;

@@ -100,6 +100,7 @@ export class LocalPostgres implements PostgresPort {
       credentials: () => credentials.current(),
     });
     this.clientAccess = new ClientAccessManager(options, lifecycle);
+    options.tls?.on("required", this.refreshHba);
     this.syncStandbyNames = new SyncStandbyNames(warn, lifecycle);
     const as = { self: options.self, user: options.start.hba.replicationUser };
     this.reachability = new ReachabilityMonitor(
@@ -179,6 +180,11 @@ export class LocalPostgres implements PostgresPort {
     this.queue.push(() => this.following.redirect(node));
   }
 
+  private readonly refreshHba = () =>
+    void this.serialized(() => this.clientAccess.refreshHba()).catch((error: unknown) =>
+      this.options.warn("could not apply the changes to postgres.hba; the old rules may still apply", error),
+    );
+
   /** Reattaches to the running server, as decided by the core. */
   private adopt(followers: readonly NodeIdentity[]): void {
     const { runningInstance } = this;
@@ -190,9 +196,7 @@ export class LocalPostgres implements PostgresPort {
       this.following.adopt(facts.as);
       this.lifecycle.adopt(runningInstance);
       this.syncStandbyNames.selfAck.update(instance, facts.as.kind === "primary" ? facts.as.syncStandbyNames : null);
-      this.serialized(() => this.clientAccess.refreshHba()).catch((error: unknown) =>
-        this.options.warn("could not apply the changes to postgres.hba; the old rules may still apply", error),
-      );
+      this.refreshHba();
     }
     this.decided();
   }

@@ -28,6 +28,7 @@ import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
 import type { ClientRouting } from "./client_routing.js";
 import type { KubernetesNode } from "./kubernetes.js";
+import type { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { postgresReserve } from "./reserves.js";
 import { buildStartOptions } from "./start_options.js";
 import { StartRefused } from "./state.js";
@@ -37,6 +38,8 @@ export interface Link {
   loop: Loop | null;
   transport: Transport | null;
   fencingWatchdog: FencingWatchdog | null;
+  /** Undefined if the cluster has no `tls`. */
+  tls?: ReplicationTls;
   readonly kubernetes: KubernetesNode | null;
   readonly clock: SystemClock;
   readonly problems: ProblemRegistry;
@@ -70,6 +73,7 @@ export function createLocalPostgres({ config, node, environment, link, log, logF
     start: buildStartOptions(node, {
       ...environment,
       binaries: () => environment.programs.binaries,
+      nodeCertificate: link.tls?.files,
       warn: (text) => log.logger.warn(text),
     }),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
@@ -119,8 +123,8 @@ export function createLocalPostgres({ config, node, environment, link, log, logF
       link.transport?.route(link.clients.route(loop.state));
       return pauseStatus;
     },
-    idAt: ({ host, port: at }) =>
-      config.nodes.find((n) => n.id !== node.id && n.host === host && n.postgres.port === at)?.id ?? null,
+    idAt: (address) => peerAt(address, config, node, link),
+    tls: link.tls,
     addressOf: peerAddressResolver(config, link),
   });
 }
@@ -130,6 +134,14 @@ function acceptingConnections(state: State): readonly string[] {
   return runningMembers(state).filter((id) => lookUp(state.volatile.peers, id)?.status?.cannotConnect !== true);
 }
 
+function peerAt({ host, port }: ServerAddress, { nodes }: ClusterConfig, self: NodeConfig, { loop }: Link) {
+  const configured = nodes.find((n) => n.id !== self.id && n.host === host && n.postgres.port === port);
+  const peers = Object.values(loop?.state.volatile.peers ?? {});
+  const peer =
+    configured ?? peers.find(({ status }) => status?.facts.host === host && status.facts.postgresPort === port);
+  return peer?.id ?? null;
+}
+
 /** Returns a function that resolves the PostgreSQL address of a peer. */
 export function peerAddressResolver(config: ClusterConfig, link: Link): (id: string) => ServerAddress | null {
   return (id) => {
@@ -137,7 +149,12 @@ export function peerAddressResolver(config: ClusterConfig, link: Link): (id: str
     const facts = lookUp(link.loop?.state.volatile.peers, id)?.status?.facts;
     // A node that joined after this configuration was written, or was relocated, advertises its own address. For all
     // others, the configuration has the address that is reachable from this host.
-    const at = (host: string, port: number) => ({ host, port, known: link.transport?.addressOf(id, host) ?? null });
+    const at = (host: string, port: number) => ({
+      host,
+      port,
+      known: link.transport?.addressOf(id, host) ?? null,
+      tls: link.tls?.requirementFor(id),
+    });
     if (facts !== undefined && (peer === undefined || link.transport?.isUsingAlternate(id) === true))
       return at(facts.host, facts.postgresPort);
     return peer === undefined ? null : at(peer.host, peer.postgres.port);

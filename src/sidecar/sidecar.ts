@@ -43,6 +43,7 @@ import { RecentHistory } from "./recent_history.js";
 import { startAutomaticReload } from "./reload/automatic/automatic_reload.js";
 import { type NodeConfiguration, rereadConfiguration } from "./reload/read_configuration.js";
 import { type ApplyFile, type LoadStatus, type Reload, startReloadable } from "./reload/reloadable.js";
+import { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { switchOverBeforeShutdown } from "./shutdown.js";
 import { snapshotOptions } from "./status_source.js";
 import { createNodeTransport, openCertificates } from "./transport.js";
@@ -104,10 +105,7 @@ async function startSidecar(
   const link = createLink(clock, problems, kubernetes);
   const { failed, fail } = createFailureSignal();
   const parts = { config, node, environment, link, log };
-  const { programs } = environment;
-  const local = await (programs === null
-    ? createWitnessNode(parts)
-    : createDataNode({ ...parts, environment: { ...environment, programs } }));
+  const local = await createLocalNode(parts, certificates);
   const { onDisk } = local;
   const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
   const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
@@ -171,6 +169,26 @@ async function startSidecar(
       );
     }),
   };
+}
+
+async function createLocalNode(
+  parts: NodeConfiguration & { environment: NodeEnvironment; link: Link; log: Log },
+  certificates: CertificateReloader | null,
+): Promise<LocalNode> {
+  const { environment, link, log } = parts;
+  if (certificates !== null)
+    link.tls = await ReplicationTls.open({
+      ...parts,
+      certificates,
+      report: (report) => link.loop?.deliver({ kind: "postgres", report }),
+      warn: (text, err) => log.logger.warn({ err }, text),
+    });
+  const { programs } = environment;
+  const local = await (programs === null
+    ? createWitnessNode(parts)
+    : createDataNode({ ...parts, environment: { ...environment, programs } }));
+  link.tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
+  return local;
 }
 
 function createPorts(
@@ -241,6 +259,7 @@ function afterStep(link: Link, after: State): void {
   renewFencingWatchdog(link, after);
   link.transport?.route(link.clients.route(after));
   link.kubernetes?.afterStep();
+  link.tls?.afterStep(after);
 }
 
 function openRecord(
@@ -348,6 +367,7 @@ function coreConfig(
     ...(node.witness ? { witness: true } : {}),
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
     rewindFromBytes: rewindFromBytes(),
+    tls: node.tls !== null,
     automatic: config.automatic,
   };
 }

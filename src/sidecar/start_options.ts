@@ -5,14 +5,15 @@ import type { SafeStartOptions } from "../postgres/server/start_options.js";
 /** Crash recovery can take a long time, and fencing would only restart it. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;
 
-interface StartEnvironment extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir" | "warn"> {
+interface StartEnvironment
+  extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir" | "warn" | "nodeCertificate"> {
   readonly binaries: () => SafeStartOptions["binaries"];
 }
 
 /** Derives the PostgreSQL start options from the node's configuration. */
 export function buildStartOptions(
   node: NodeConfig,
-  { binaries, user, dataDir, stateDir, warn }: StartEnvironment,
+  { binaries, user, dataDir, stateDir, warn, nodeCertificate }: StartEnvironment,
 ): SafeStartOptions {
   const { superuser, replication, hba, settings, port } = node.postgres;
   return {
@@ -28,6 +29,7 @@ export function buildStartOptions(
     listenAddresses: isLoopback(node.host) ? [node.host] : ["*"],
     hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },
     userSettings: settings,
+    nodeCertificate,
     slotWalKeepKb: node.rejoin.keep_wal_kb,
     deadlineMs: REDO_DEADLINE_MS,
   };

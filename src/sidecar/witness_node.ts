@@ -11,6 +11,8 @@ import type { LocalNode } from "./local_node.js";
 import { type Link, peerAddressResolver } from "./postgres.js";
 import { StartRefused } from "./state.js";
 
+const TLS_CHECK_INTERVAL_MS = 2_000;
+
 interface Parts {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
@@ -28,6 +30,7 @@ export async function createWitnessNode({ config, node, environment, link, log }
     listen: { host: isLoopback(node.host) ? node.host : "::", port: node.postgres.port },
     replicationUser: node.postgres.replication.user,
     password: () => environment.credentials.current()?.replicationPassword ?? null,
+    tls: link.tls,
     addressOf: peerAddressResolver(config, link),
     lowestCopy: () => (link.loop === null ? null : lowestDataNodeLsn(link.loop.state)),
     streamingCopies: () => (link.loop === null ? [] : streamingDataNodeLsns(link.loop.state)),
@@ -59,6 +62,8 @@ export async function createWitnessNode({ config, node, environment, link, log }
         `if all other nodes are healthy, remove ${node.data_dir}; the witness then joins as a new node.`,
     );
   });
+  const checkTls = async () => link.tls?.check(link.tls.certificates.current().cert);
+  let tlsTimer: NodeJS.Timeout | undefined;
   return {
     port: witness,
     onDisk: { ...stored, running: null },
@@ -68,11 +73,17 @@ export async function createWitnessNode({ config, node, environment, link, log }
     },
     leadershipLog: () =>
       Promise.reject(new Error("a witness does not store the leadership history; query a data node instead")),
-    onPeerAddressChanged: () => undefined,
+    onPeerAddressChanged: () => witness.onAddressChanged(),
     inspectForAdoption: () => Promise.resolve(),
-    begin: () => Promise.resolve(),
+    begin: async () => {
+      if (link.tls !== undefined) tlsTimer = setInterval(() => void checkTls(), TLS_CHECK_INTERVAL_MS).unref();
+      await checkTls();
+    },
     // A witness has no process that could outlive the sidecar. Its WAL stays on disk.
     mayKeepRunning: () => Promise.resolve(false),
-    end: () => witness.close(),
+    end: () => {
+      clearInterval(tlsTimer);
+      return witness.close();
+    },
   };
 }

@@ -27,14 +27,22 @@ export class FrameReader {
     private readonly socket: Socket,
     private readonly onMessage: (messageType: string, body: Buffer) => void,
   ) {
-    socket.on("data", (data: Buffer) => this.read(data));
+    socket.on("data", this.read);
+  }
+
+  /** Stops reading. Returns false if bytes were received beyond the last message, and discards them. */
+  detach(): boolean {
+    this.socket.off("data", this.read);
+    const isEmpty = this.rest.length === 0;
+    this.rest = Buffer.alloc(0);
+    return isEmpty;
   }
 
   endStartup(): void {
     this.hasTypeByte = true;
   }
 
-  private read(data: Buffer): void {
+  private readonly read = (data: Buffer): void => {
     this.rest = Buffer.concat([this.rest, data]);
     for (;;) {
       const at = this.hasTypeByte ? 1 : 0;
@@ -50,7 +58,7 @@ export class FrameReader {
       this.rest = this.rest.subarray(at + length);
       this.onMessage(messageType, body);
     }
-  }
+  };
 }
 
 /** Builds a complete result with one row of text columns. */

@@ -4,6 +4,13 @@ import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { Lsn } from "../core/wal/lsn.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
+import type { TlsSource } from "../tls/certificate_reloader.js";
+
+export interface WitnessTls {
+  readonly certificates: Pick<TlsSource, "current">;
+  /** Whether to reject unencrypted connections. */
+  readonly isRequired: boolean;
+}
 
 export interface WitnessOptions {
   readonly self: NodeId;
@@ -16,6 +23,8 @@ export interface WitnessOptions {
   readonly replicationUser: string;
   /** Returns null while the password is unknown. */
   readonly password: () => string | null;
+  /** Undefined if the cluster has no `tls`. */
+  readonly tls?: WitnessTls | undefined;
   readonly addressOf: (node: NodeId) => ServerAddress | null;
   /** The position of the data node that is furthest behind, or null if unknown. */
   readonly lowestCopy: () => Lsn | null;

@@ -15,6 +15,9 @@ const RECONNECT_DELAY_MS = 100;
 
 export class Receiver {
   private readonly abortController = new AbortController();
+  /** Ends the current connection. */
+  private connection = new AbortController();
+  private isEncrypted = false;
   private readonly finished: Promise<void>;
   private isStreaming = false;
   /**
@@ -47,8 +50,14 @@ export class Receiver {
   /** Stops streaming, and resolves once all received WAL is durable. */
   async end(): Promise<void> {
     this.abortController.abort();
+    this.connection.abort();
     await this.finished;
     this.reportWriteFailure(null);
+  }
+
+  /** A connection from before the leader offered TLS would otherwise stay unencrypted until the next election. */
+  reconnectIfUnencrypted(): void {
+    if (!this.isEncrypted && this.options.addressOf(this.leader)?.tls !== undefined) this.connection.abort();
   }
 
   private reportWriteFailure(failed: WalWriteError | null): void {
@@ -71,7 +80,7 @@ export class Receiver {
         (error: unknown) => error,
       );
       this.isStreaming = false;
-      if (signal.aborted) return;
+      if (this.connection.signal.aborted) continue;
       this.wasWalRemoved = hasCode(failed, WAL_REMOVED);
       this.reportWriteFailure(failed instanceof WalWriteError ? failed : null);
       const reason = failed === null ? "" : errorMessage(failed);
@@ -88,7 +97,10 @@ export class Receiver {
   private async connect(): Promise<void> {
     const { options, wal, leader, term } = this;
     const { self: id, incarnation } = options;
-    const client = await connectToLeader(leader, followerName(id, term), options, this.abortController.signal);
+    this.connection = new AbortController();
+    this.isEncrypted = options.addressOf(leader)?.tls !== undefined;
+    const { signal } = this.connection;
+    const client = await connectToLeader(leader, followerName(id, term), options, signal);
     try {
       const { systemid } = await queryReplicationRow(client, "IDENTIFY_SYSTEM");
       if (String(systemid) !== wal.systemIdentifier)
@@ -100,7 +112,7 @@ export class Receiver {
         client,
         log: wal,
         slot: slotName({ id, incarnation }),
-        signal: this.abortController.signal,
+        signal,
         began: () => {
           this.isStreaming = !this.wasWalRemoved;
         },

@@ -4,13 +4,14 @@
  * witness has stopped replication.
  */
 
-import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { constants, X509Certificate } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
+import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import { formatLsn, type Lsn, parseLsn } from "../core/wal/lsn.js";
 import type { Term } from "../core/wal/position.js";
 import { formatHistoryFile, historyFileName } from "../postgres/data_directory/history_file.js";
-import { scramVerifier } from "../postgres/session/scram_verifier.js";
 import { trackBufferGarbage } from "../postgres/wal_stream/stream.js";
+import { channelBindingData } from "../tls/channel_binding.js";
 import {
   commandComplete,
   dataRow,
@@ -20,54 +21,9 @@ import {
   rowDescription,
   singleRowResult,
 } from "./frames.js";
+import type { WitnessTls } from "./options.js";
+import { ScramServer } from "./scram_server.js";
 import type { WalStore } from "./wal_store.js";
-
-const ITERATIONS = 4096;
-const NONCE_BYTES = 18;
-
-/** The server side of SCRAM-SHA-256 for a single role with a known password. RFC 5802, RFC 7677 */
-class ScramServer {
-  private readonly storedKey: Buffer;
-  private readonly serverKey: Buffer;
-  private readonly salt = randomBytes(16);
-  private exchange = { clientFirst: "", serverFirst: "", nonce: "" };
-
-  constructor(password: string) {
-    const [, , keys = ""] = scramVerifier(password, ITERATIONS, this.salt).split("$");
-    const [stored = "", server = ""] = keys.split(":");
-    this.storedKey = Buffer.from(stored, "base64");
-    this.serverKey = Buffer.from(server, "base64");
-  }
-
-  /** @returns the server-first-message, or null if the client's message is malformed. */
-  first(message: string): string | null {
-    // Accept `n,,` or `y,,`: this server does not offer channel binding.
-    const [, clientFirst = "", clientNonce] = /^[ny],[^,]*,(n=[^,]*,r=([^,]+).*)$/.exec(message) ?? [];
-    if (clientNonce === undefined) return null;
-    const nonce = clientNonce + randomBytes(NONCE_BYTES).toString("base64");
-    const serverFirst = `r=${nonce},s=${this.salt.toString("base64")},i=${ITERATIONS}`;
-    this.exchange = { clientFirst, serverFirst, nonce };
-    return serverFirst;
-  }
-
-  /** @returns the server-final-message, or null if authentication fails. */
-  final(message: string): string | null {
-    const [, withoutProof = "", nonce, proof = ""] = /^(c=[^,]*,r=([^,]*).*),p=([^,]+)$/.exec(message) ?? [];
-    const { clientFirst, serverFirst, nonce: expected } = this.exchange;
-    if (nonce === undefined || expected === "" || nonce !== expected) return null;
-    const text = `${clientFirst},${serverFirst},${withoutProof}`;
-    const signature = hmac(this.storedKey, text);
-    const clientProof = Buffer.from(proof, "base64");
-    if (clientProof.length !== signature.length) return null;
-    const clientKey = Buffer.from(clientProof.map((byte, index) => byte ^ (signature[index] ?? 0)));
-    if (!timingSafeEqual(createHash("sha256").update(clientKey).digest(), this.storedKey)) return null;
-    return `v=${hmac(this.serverKey, text).toString("base64")}`;
-  }
-}
-
-function hmac(key: Buffer, text: string): Buffer {
-  return createHmac("sha256", key).update(text).digest();
-}
 
 const SSL_REQUEST = 80877103;
 const GSS_REQUEST = 80877104;
@@ -86,6 +42,7 @@ export interface WalsenderOptions {
   readonly password: () => string | null;
   /** Returns the WAL store while replication is stopped, otherwise null. */
   readonly wal: () => WalStore | null;
+  readonly tls?: WitnessTls | undefined;
   readonly warn: (text: string, cause: unknown) => void;
 }
 
@@ -142,8 +99,28 @@ export class Walsender {
   }
 }
 
+interface ServerCertificate {
+  readonly secureContext: SecureContext;
+  readonly bindingData: Buffer | null;
+}
+
+const certificates = new WeakMap<object, ServerCertificate>();
+
+function serverCertificate(tls: WitnessTls): ServerCertificate {
+  const material = tls.certificates.current();
+  const { cert, key } = material;
+  const certificate = certificates.get(material) ?? {
+    secureContext: createSecureContext({ cert, key, secureOptions: constants.SSL_OP_NO_TICKET }),
+    bindingData: channelBindingData(new X509Certificate(cert)),
+  };
+  certificates.set(material, certificate);
+  return certificate;
+}
+
 class Connection {
-  private readonly frames: FrameReader;
+  private frames: FrameReader;
+  /** Null while the connection is not encrypted. */
+  private certificate: ServerCertificate | null = null;
   private scram: ScramServer | null = null;
   /** Whether the client has authenticated. */
   isAuthenticated = false;
@@ -151,7 +128,7 @@ class Connection {
   private onCopyDone: (() => void) | null = null;
 
   constructor(
-    private readonly socket: Socket,
+    private socket: Socket,
     private readonly options: WalsenderOptions,
   ) {
     socket.setNoDelay(true).on("error", () => undefined);
@@ -174,22 +151,42 @@ class Connection {
 
   private handleStartup(body: Buffer): void {
     const code = body.length >= 4 ? body.readUInt32BE(0) : 0;
+    const { tls } = this.options;
+    if (code === SSL_REQUEST && tls !== undefined && this.certificate === null) return this.startTls(tls);
     if (code === SSL_REQUEST || code === GSS_REQUEST) return void this.socket.write("N");
     this.frames.endStartup();
+    if (tls?.isRequired === true && this.certificate === null)
+      return this.refuse("28000", "the witness accepts only encrypted connections");
     const parameters = body.toString("utf8", 4).split("\0");
     const user = parameters[parameters.indexOf("user") + 1];
     const password = this.options.password();
     if (password === null || user !== this.options.user || this.options.wal() === null)
       return this.refuse("57P03", "the witness is not serving WAL at this time, or does not recognize this role");
-    this.scram = new ScramServer(password);
-    this.socket.write(frame("R", Buffer.concat([encodeInt32(10), Buffer.from("SCRAM-SHA-256\0\0")])));
+    this.scram = new ScramServer(password, this.certificate?.bindingData ?? null);
+    const mechanisms = Buffer.from(`${this.scram.mechanisms.join("\0")}\0\0`);
+    this.socket.write(frame("R", Buffer.concat([encodeInt32(10), mechanisms])));
+  }
+
+  private startTls(tls: WitnessTls): void {
+    const plain = this.socket;
+    // Bytes that follow the request were not encrypted, and may have been inserted on the way.
+    if (!this.frames.detach()) return void plain.destroy();
+    this.certificate = serverCertificate(tls);
+    plain.write("S");
+    this.socket = new TLSSocket(plain, { isServer: true, secureContext: this.certificate.secureContext });
+    this.socket.on("error", () => plain.destroy());
+    this.frames = new FrameReader(this.socket, (messageType, body) => this.handleMessage(messageType, body));
   }
 
   private authenticate(body: Buffer): void {
     const { scram } = this;
     if (scram === null || this.isAuthenticated) return void this.socket.destroy();
-    const isInitialResponse = body.toString("utf8").startsWith("SCRAM-SHA-256\0");
-    const first = isInitialResponse ? scram.first(body.toString("utf8", "SCRAM-SHA-256".length + 5)) : null;
+    // Only the initial response contains a NUL, after the mechanism. A length of four bytes follows.
+    const nameEnd = body.indexOf(0);
+    const isInitialResponse = nameEnd >= 0;
+    const first = isInitialResponse
+      ? scram.first(body.toString("utf8", 0, nameEnd), body.toString("utf8", nameEnd + 5))
+      : null;
     if (first !== null) return void this.socket.write(frame("R", Buffer.concat([encodeInt32(11), Buffer.from(first)])));
     const last = isInitialResponse ? null : scram.final(body.toString("utf8"));
     const version = this.options.wal()?.serverVersion;

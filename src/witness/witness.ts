@@ -46,10 +46,10 @@ export class Witness implements PostgresPort {
   private unreadableRulesets = "";
 
   constructor(private readonly options: WitnessOptions) {
-    const { dir, listen, replicationUser, password, warn } = options;
+    const { dir, listen, replicationUser, password, tls, warn } = options;
     this.directories = { now: dir, next: `${dir}.new`, old: `${dir}.old` };
     const wal = () => (this.receiver === null && !this.isBusy ? this.wal : null);
-    this.walsender = new Walsender({ ...listen, user: replicationUser, password, wal, warn });
+    this.walsender = new Walsender({ ...listen, user: replicationUser, password, wal, tls, warn });
     this.retention = new Retention(options);
   }
 
@@ -115,6 +115,11 @@ export class Witness implements PostgresPort {
   }
 
   permitPromotion(): void {}
+
+  /** Called when another node's address or TLS offer changes. */
+  onAddressChanged(): void {
+    this.receiver?.reconnectIfUnencrypted();
+  }
 
   /** A witness has no process that could serve clients, so this only stops replication. */
   emergencyFence(): void {

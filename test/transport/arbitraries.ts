@@ -480,6 +480,12 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),
   withoutSettings.map((status) => ({ ...status, receiverBusy: true })),
+  fc
+    .tuple(
+      withoutSettings,
+      fc.constantFrom("unknown", "off", "unverified", "ca", "channel_binding", "ca_and_channel_binding"),
+    )
+    .map(([status, replicationTls]) => ({ ...status, replicationTls })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
   fc
     .tuple(withoutSettings, orNull(lsn))

@@ -32,6 +32,7 @@ export function statusWithWarnings(
       ...rulesetDriftWarnings(config, status),
       ...(tls === null ? localAuthWarnings(config, platform) : []),
       ...certificateWarnings(responses, tls),
+      ...replicationTlsWarnings(status),
     ],
   };
 }
@@ -99,6 +100,24 @@ function certificateWarnings(responses: readonly StatusResponse[], tls: TlsMater
     const expiry = untilMs === null ? null : describeUpcomingExpiry(untilMs, Date.now());
     return expiry === null ? [] : [`the certificate of ${subject} ${expiry}. Hint: ${renew}.`];
   });
+}
+
+/** Not problems of a node, because older sidecars would regard an unknown problem as degraded. */
+function replicationTlsWarnings({ nodes }: StatusJson): string[] {
+  const off = nodes.filter(({ replication_tls }) => replication_tls === "off");
+  const unverified = nodes.filter(({ replication_tls }) => replication_tls === "unverified");
+  const warnings: string[] = [];
+  if (off.length > 0)
+    warnings.push(
+      `replication from ${joinIds(off)} is not encrypted, because PostgreSQL does not offer TLS. Hint: set \`ssl: on\` ` +
+        "in postgres.settings, and use a PostgreSQL build with SSL support.",
+    );
+  if (unverified.length > 0)
+    warnings.push(
+      `the PostgreSQL certificate of ${joinIds(unverified)} cannot be verified for replication. Hint: use a ` +
+        "certificate with an RSA or ECDSA signature, or a valid one from the cluster's CA.",
+    );
+  return warnings;
 }
 
 const UNIT_FILES = ["/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"].map(

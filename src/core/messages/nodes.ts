@@ -10,6 +10,7 @@ import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, Findings } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem, RejoinFacts } from "./postgres_facts.js";
+import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /**
@@ -308,6 +309,8 @@ export interface NodeStatus extends Findings {
   readonly knowsWitnesses?: boolean;
   /** Absent for a witness, and for a version without cluster-wide settings. */
   readonly clusterSettings?: SettingsStatus;
+  /** Absent if the cluster has no `tls`, and from older sidecars, which cannot encrypt all replication. */
+  readonly replicationTls?: TlsOffer;
   /** Set if this node is a witness. */
   readonly witness?: WitnessWal;
   /** An unmanaged PostgreSQL server, which is waiting to be adopted. */

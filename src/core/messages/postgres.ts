@@ -14,6 +14,7 @@ import type {
   RestartRecord,
   WalDamage,
 } from "./postgres_facts.js";
+import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** Identifies an operation on the local PostgreSQL server. The operation's report carries the same number. */
@@ -246,6 +247,7 @@ export type ServerReport =
   | { readonly kind: "disk_space_observed"; readonly diskSpace: DiskSpace }
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
   | { readonly kind: "reachability_observed"; readonly unreached: readonly NodeId[] }
+  | { readonly kind: "tls_observed"; readonly offer: TlsOffer }
   /** Unsolicited: a new inspection of an unmanaged server. */
   | { readonly kind: "unmanaged_observed"; readonly unmanaged: UnmanagedPostgres }
   /** Unsolicited, on every change: the results of the informational checks on the primary. */

@@ -58,6 +58,9 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "reachability_observed":
       ctx.setPostgres({ unreached: report.unreached });
       return;
+    case "tls_observed":
+      ctx.setPostgres({ tlsOffer: report.offer });
+      return;
     case "unmanaged_observed":
       // The last inspection may be reported after the recruitment that took over the server.
       if (ctx.postgres.data === "unmanaged") ctx.setPostgres({ unadopted: report.unmanaged });

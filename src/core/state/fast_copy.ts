@@ -87,6 +87,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     troubles: p.troubles,
     room: p.room,
     unreached: p.unreached,
+    tlsOffer: p.tlsOffer,
     clusterSettings: p.clusterSettings,
     findings: p.findings,
   };

@@ -9,6 +9,7 @@ import type {
   StartupData,
   WalDamage,
 } from "../messages/postgres_facts.js";
+import type { TlsOffer } from "../messages/replication_tls.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
 import type { Lsn } from "../wal/lsn.js";
@@ -94,6 +95,8 @@ export interface LocalPostgres {
   readonly room: DiskSpace | null;
   /** Nodes that this node could not follow. */
   readonly unreached: readonly NodeId[];
+  /** From the running server or an earlier one. */
+  readonly tlsOffer: TlsOffer;
   /** From this node's last term as leader. */
   readonly findings: Findings;
 }
@@ -172,6 +175,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     troubles: [],
     room: null,
     unreached: [],
+    tlsOffer: "unknown",
     findings: NO_FINDINGS,
   };
 }

@@ -38,6 +38,8 @@ export interface NodeConfig {
    * leads.
    */
   readonly witness?: boolean;
+  /** Whether the cluster has `tls`. */
+  readonly tls?: boolean;
   readonly sidecarPid: number;
   /** Wall clock minus monotonic clock, in ms. For display only. */
   readonly unixOffsetMs: number;

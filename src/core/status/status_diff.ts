@@ -86,6 +86,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   receiverBusy: NOT_COMPARED,
   cannotConnect: IMMEDIATE,
   cannotFlush: IMMEDIATE,
+  replicationTls: IMMEDIATE,
   facts: {
     shown: ({ postmasterPid, phases, rejoin }) => [
       ...[postmasterPid, phases?.term, phases?.recruitMs, phases?.establishMs],

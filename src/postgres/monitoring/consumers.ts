@@ -123,7 +123,7 @@ export class Consumers {
     const address = { host, port };
     const id = idAt(address);
     const leader = await this.leader.queryRow<UserSlotsRow>(
-      (id === null ? null : addressOf(id)) ?? address,
+      (id === null ? null : addressOf(id)) ?? { ...address, tls: this.options.tls?.requirementFor(null) },
       USER_SLOTS,
       [ARCHIVE_SLOT],
     );

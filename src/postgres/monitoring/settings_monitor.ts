@@ -83,6 +83,8 @@ export class SettingsMonitor {
     } catch (error) {
       if (this.running.instance() === instance) this.failed(errorMessage(error), error);
     } finally {
+      if (this.running.instance() === instance)
+        await this.options.tls?.check(`${instance.running.pid} ${this.last?.loadedAt}`);
       this.checking = false;
     }
   }

@@ -87,7 +87,9 @@ export class ClientAccessManager {
   }
 
   private optionsFor(instance: Instance): ClientAccessOptions {
-    return { ...clientAccessOptions(instance, this.options.start), deadlineMs: DEADLINE_MS };
+    const common = clientAccessOptions(instance, this.options.start);
+    const hba = { ...common.hba, requiresTls: this.options.tls?.isRequired === true };
+    return { ...common, hba, deadlineMs: DEADLINE_MS };
   }
 }
 

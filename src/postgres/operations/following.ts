@@ -130,6 +130,8 @@ export class Following {
     if (followed?.leader !== node) return;
     try {
       const address = knownAddress ?? this.sources.address(node);
+      // Until the leader reports its status, the settings of the previous sidecar are better than a guess.
+      if (address.tls?.isAssumed === true && this.configuredAddress === null) return;
       if (!isDeepStrictEqual(address, this.configuredAddress)) await this.startWalreceiver(followed, address);
     } catch (error) {
       this.options.warn(`could not update the address of ${node} in primary_conninfo; retrying`, error);

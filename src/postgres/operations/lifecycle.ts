@@ -94,6 +94,8 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     this.over();
     this.watch(instance);
     void this.settings.check();
+    // Other nodes may connect as soon as this start is reported.
+    await this.options.tls?.check(String(instance.running.pid));
     return instance;
   }
 

@@ -1,7 +1,7 @@
-import type { Client, ClientConfig } from "pg";
+import type { Client } from "pg";
 import { parseLsn } from "../../core/wal/lsn.js";
 import type { Target } from "../session/connect_remote.js";
-import { ScramClient } from "../session/scram_client.js";
+import { ScramClient, type ScramClientConfig } from "../session/scram_client.js";
 import type { Identity } from "./revoke.js";
 
 /** `host` is a host name, an IP address or a socket directory. */
@@ -18,10 +18,12 @@ export interface ReplicationTarget extends Target {
 /** Creates an unconnected client in physical replication mode, which accepts only replication commands. */
 export function replicationClient(target: ReplicationTarget): Client {
   // `pg` sends `replication` in the startup packet, although its type declarations omit it.
-  const config: ClientConfig & { replication: string } = {
+  const config: ScramClientConfig & { replication: string } = {
     host: target.host,
     port: target.port,
     ...(target.stream === undefined ? {} : { stream: target.stream }),
+    ssl: target.ssl,
+    requireChannelBinding: target.requireChannelBinding === true,
     user: target.user,
     ...(target.password === null ? {} : { password: target.password }),
     application_name: target.applicationName,

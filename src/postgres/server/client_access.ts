@@ -24,6 +24,11 @@ export interface HbaOptions {
   readonly replicationUser: string;
   /** The lines of `postgres.hba`. If there are none, all clients authenticate with SCRAM. */
   readonly userLines?: readonly string[];
+  /**
+   * Rejects unencrypted connections of the replication role while client access is open. An older sidecar that
+   * reattaches to the server rewrites the file only in that state.
+   */
+  readonly requiresTls?: boolean;
 }
 
 /** Rejects every connection that no earlier line matches. */
@@ -69,6 +74,9 @@ export function hbaContent(options: HbaOptions): string {
     ...SIDECAR_LINES,
     `local all ${superuser} trust`,
     `local replication ${superuser} trust`,
+    ...(options.requiresTls === true && options.clientAccess === "open"
+      ? [`hostnossl replication,postgres ${quoteRole(options.replicationUser)} all reject`]
+      : []),
     `host replication ${quoteRole(options.replicationUser)} all scram-sha-256`,
   ];
   const userLines = options.userLines ?? [];

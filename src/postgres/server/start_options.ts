@@ -17,6 +17,8 @@ export interface SafeStartOptions {
   readonly userSettings?: Readonly<Record<string, string>>;
   /** The valid lines of the data directory's postgresql.conf. By default the file is included as is. */
   readonly dataDirConfLines?: readonly string[];
+  /** The default for `ssl_cert_file` and `ssl_key_file`. Undefined if the cluster has no `tls`. */
+  readonly nodeCertificate?: { readonly certificateFile: string; readonly hasChannelBinding: boolean } | undefined;
   /** Only for the first start after a rewind: parameters with which PostgreSQL streams until it is consistent. */
   readonly receive?: Readonly<Record<string, string>>;
   /** Never empty. The default is a value that no follower satisfies. */

@@ -2,10 +2,11 @@
 import { lookup } from "node:dns";
 import { isIP, type LookupFunction, Socket } from "node:net";
 import { type Client, type ClientConfig, DatabaseError } from "pg";
+import { type PgTlsOptions, pgTlsOptions } from "./replication_tls.js";
 import { type KnownAddress, preferDns, type ServerAddress } from "./server_address.js";
 
 /** The `pg` options for connecting to an address. */
-export interface Target extends Pick<ClientConfig, "stream"> {
+export interface Target extends Pick<ClientConfig, "stream">, PgTlsOptions {
   readonly host: string;
   readonly port: number;
 }
@@ -37,8 +38,9 @@ async function connectOnce<C extends Client>(address: ServerAddress, createClien
   }
 }
 
-function targetOf({ host, port, known }: ServerAddress): Target {
-  return known == null ? { host, port } : { host, port, stream: () => new KnownAddressSocket(known) };
+function targetOf({ host, port, known, tls }: ServerAddress): Target {
+  const target = { host, port, ...pgTlsOptions(tls) };
+  return known == null ? target : { ...target, stream: () => new KnownAddressSocket(known) };
 }
 
 /** A socket that resolves the host name with the known IP address. `pg` keeps the name for TLS verification. */

@@ -1,12 +1,15 @@
 import { isIP } from "node:net";
+import { isDeepStrictEqual } from "node:util";
+import { libpqTlsOptions, type TlsRequirement } from "./replication_tls.js";
 
 /** The address of a node's PostgreSQL server. */
 export interface ServerAddress {
-  /** TLS verifies this name, even when connecting to the known IP address. */
   readonly host: string;
   readonly port: number;
   /** Absent or null if no IP address is known, or if `host` is one. */
   readonly known?: KnownAddress | null;
+  /** Undefined if the cluster has no `tls`, or the node has reported that its server offers none. */
+  readonly tls?: TlsRequirement | undefined;
 }
 
 /** The IP address at which the host's sidecar was last reachable. */
@@ -26,7 +29,7 @@ export function isHostName(host: string): boolean {
 }
 
 export function sameServerAddress(a: ServerAddress, b: ServerAddress): boolean {
-  return a.host === b.host && a.port === b.port && a.known?.ip === b.known?.ip;
+  return a.host === b.host && a.port === b.port && a.known?.ip === b.known?.ip && isDeepStrictEqual(a.tls, b.tls);
 }
 
 /**
@@ -34,8 +37,8 @@ export function sameServerAddress(a: ServerAddress, b: ServerAddress): boolean {
  * entries of a list in turn, and resolves the name where `hostaddr` is empty.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-MULTIPLE-HOSTS
  */
-export function libpqTarget({ host, port, known }: ServerAddress): Readonly<Record<string, string>> {
-  const base = { host, port: String(port) };
+export function libpqTarget({ host, port, known, tls }: ServerAddress): Readonly<Record<string, string>> {
+  const base = { host, port: String(port), ...libpqTlsOptions(tls) };
   if (known == null) return base;
   if (known.current) return { ...base, hostaddr: known.ip };
   return { ...base, host: `${host},${host}`, hostaddr: `,${known.ip}` };

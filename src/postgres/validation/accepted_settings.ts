@@ -6,6 +6,7 @@ import { setRejectedLines } from "../data_directory/auto_conf.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import { Instance } from "../server/instance.js";
 import { makeServerDir, type SafeStartOptions } from "../server/start_options.js";
+import { defaultTlsParts, isDefaultTls } from "./default_tls.js";
 import { dataDirConfLinesOf, dryStart, removeValidationDirs, settingsOf } from "./dry_start.js";
 import { type Attempt, BaselineStartFailed, familyOf, findRefused, type Refused } from "./find_rejected.js";
 import { digestOf, fingerprintFiles, type Part, readConfigParts, referencedFiles } from "./parts.js";
@@ -126,7 +127,8 @@ export class AcceptedSettings {
 
   private async readInputs(desired: SafeStartOptions) {
     const paths = [join(resolve(desired.dataDir), "postgresql.auto.conf"), resolve(desired.stateDir), this.dir];
-    const parts = await readConfigParts(desired.dataDir, desired.userSettings, (path) => paths.push(path));
+    const configured = await readConfigParts(desired.dataDir, desired.userSettings, (path) => paths.push(path));
+    const parts = [...defaultTlsParts(desired, configured, (await this.file.read())?.accepted ?? []), ...configured];
     return { parts, digest: await digestOf(desired, parts), paths: [...paths, ...referencedFiles(desired, parts)] };
   }
 
@@ -213,7 +215,9 @@ export class AcceptedSettings {
     this.cached = null;
     if (await disableRejectedLines(desired, refused)) this.options.onLinesChanged();
     await this.file.write(outcome);
-    this.reportProblems(refused.map((each) => rejectedSettingProblem(each, accepted)));
+    // A PostgreSQL build without SSL rejects the defaults. That is no error in the configuration, and `status` warns.
+    const configured = refused.filter(({ parts }) => !parts.every(isDefaultTls));
+    this.reportProblems(configured.map((each) => rejectedSettingProblem(each, accepted)));
     return withParts(desired, withLoadedValues(outcome));
   }
 

@@ -40,9 +40,7 @@ export async function connectToLeader(
   const { client } = await connectRemote(address, (target) => {
     signal.throwIfAborted();
     const newClient = replicationClient({
-      host: target.host,
-      port: target.port,
-      ...(target.stream === undefined ? {} : { stream: target.stream }),
+      ...target,
       user: options.replicationUser,
       password,
       applicationName,

@@ -94,6 +94,11 @@ export function nextSteps({
     ...(as.kind === "standby" && as.conninfo === null
       ? [`set primary_conninfo = 'host=... user=... passfile=FILE' in ${conf}`]
       : []),
+    ...(node.tls === null || Object.hasOwn(node.postgres.settings, "ssl_cert_file")
+      ? []
+      : [
+          `if clients use TLS, check ssl, ssl_cert_file and ssl_key_file in ${conf}: the node's certificate no longer applies`,
+        ]),
     "prevent the sidecar from starting again: systemctl disable quorate",
     `start PostgreSQL: ${startCommand(configLocation.debian, start)}`,
     ...failedDrops.map(

@@ -39,6 +39,8 @@ const clusterSettings = message<SettingsStatus, pb.SettingsStatus>({
   applied: count,
 });
 
+const tlsOffer = enumOf(pb.TlsOffer);
+
 const changeCount = checked(large, (value) =>
   value <= BigInt(Number.MAX_SAFE_INTEGER) ? undefined : `is out of range: ${value}`,
 );
@@ -110,4 +112,5 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   cannotConnect: trueOrAbsent,
   cannotFlush: trueOrAbsent,
   unadopted: orAbsent(unmanaged),
+  replicationTls: orAbsent(tlsOffer),
 });

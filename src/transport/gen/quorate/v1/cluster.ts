@@ -85,6 +85,28 @@ export namespace CopyPhase {
   export type REPLAYING = typeof CopyPhase.REPLAYING;
 }
 
+export const TlsOffer = {
+  UNSPECIFIED: 0,
+  UNKNOWN: 1,
+  OFF: 2,
+  UNVERIFIED: 3,
+  CA: 4,
+  CHANNEL_BINDING: 5,
+  CA_AND_CHANNEL_BINDING: 6,
+} as const;
+
+export type TlsOffer = typeof TlsOffer[keyof typeof TlsOffer];
+
+export namespace TlsOffer {
+  export type UNSPECIFIED = typeof TlsOffer.UNSPECIFIED;
+  export type UNKNOWN = typeof TlsOffer.UNKNOWN;
+  export type OFF = typeof TlsOffer.OFF;
+  export type UNVERIFIED = typeof TlsOffer.UNVERIFIED;
+  export type CA = typeof TlsOffer.CA;
+  export type CHANNEL_BINDING = typeof TlsOffer.CHANNEL_BINDING;
+  export type CA_AND_CHANNEL_BINDING = typeof TlsOffer.CA_AND_CHANNEL_BINDING;
+}
+
 export interface ProtocolRange {
   min: number;
   max: number;
@@ -398,6 +420,7 @@ export interface NodeStatus {
   moved: Move | undefined;
   leftWhy?: string | undefined;
   witness: WitnessLog | undefined;
+  replicationTls?: TlsOffer | undefined;
   clusterSettings: SettingsStatus | undefined;
 }
 
@@ -3461,6 +3484,7 @@ function createBaseNodeStatus(): NodeStatus {
     moved: undefined,
     leftWhy: undefined,
     witness: undefined,
+    replicationTls: undefined,
     clusterSettings: undefined,
   };
 }
@@ -3652,6 +3676,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.witness !== undefined) {
       WitnessLog.encode(message.witness, writer.uint32(594).fork()).join();
+    }
+    if (message.replicationTls !== undefined) {
+      writer.uint32(720).int32(message.replicationTls);
     }
     if (message.clusterSettings !== undefined) {
       SettingsStatus.encode(message.clusterSettings, writer.uint32(642).fork()).join();
@@ -4094,6 +4121,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.witness = WitnessLog.decode(reader, reader.uint32());
+            continue;
+          }
+          case 90: {
+            if (tag !== 720) {
+              break;
+            }
+
+            message.replicationTls = reader.int32() as any;
             continue;
           }
           case 80: {
