@@ -1,29 +1,14 @@
 /** @module-tag gate */
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parseDocument } from "yaml";
 import type { StatusJson } from "../../src/api/schemas.js";
 import { fetchStatus } from "../../src/transport/admin_client.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
+import { configureTls } from "./cluster/tls.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
-
-/** Configures each node with the certificate directory that `tls init` creates for it on this machine. */
-async function configureTls(cluster: TestCluster): Promise<void> {
-  const { config } = cluster.home;
-  const document = parseDocument(await readFile(config, "utf8"));
-  for (const id of cluster.ids) {
-    const certDir = `quorate-tls/nodes/${id}`;
-    document.setIn(["nodes", id, "tls"], {
-      ca: `${certDir}/ca.crt`,
-      cert: `${certDir}/tls.crt`,
-      key: `${certDir}/tls.key`,
-    });
-  }
-  await writeFile(config, document.toString());
-}
 
 async function untilHealthy(
   cluster: TestCluster,

@@ -14,7 +14,7 @@ runs:
       with:
         node-version: ${{ inputs.node }}
         cache: npm
-    - name: Install PostgreSQL, PgBouncer, HAProxy, pgBackRest and Patroni
+    - name: Install PostgreSQL, PgBouncer, HAProxy, pgBackRest, Patroni and tcpdump
       shell: bash
       env:
         MAJOR: ${{ inputs.postgres }}
@@ -24,7 +24,7 @@ runs:
         sudo /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
         echo 'create_main_cluster = false' | sudo tee -a /etc/postgresql-common/createcluster.conf
         sudo apt-get install -qq -y --no-install-recommends postgresql-15 "postgresql-$MAJOR" \
-          pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server
+          pgbouncer haproxy pgbackrest patroni python3-etcd etcd-server tcpdump
         echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
         # A sidecar that root starts continues as the user postgres, which must reach the checkout.
         chmod o+x "$HOME"

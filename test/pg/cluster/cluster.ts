@@ -24,6 +24,7 @@ import {
 import { type ProcEntry, readEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../src/local_cluster/sidecars.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
+import type { TlsMaterial } from "../../../src/tls/material.js";
 import { clusterBinaries } from "./binaries.js";
 import { type CommandResult, quorate } from "./command.js";
 import { formatLogTail, type LogEntry, readLog, readPlainLines } from "./log_reader.js";
@@ -47,6 +48,9 @@ export class TestCluster {
   readonly entryPoints = new Map<string, string>();
   /** Wrapper scripts that start a node's sidecar in its own mount namespace. */
   readonly wrappers = new Map<string, string>();
+
+  /** The certificate for status requests, if the cluster has `tls`. */
+  adminTls: TlsMaterial | null = null;
 
   /** Set by a test that destroys a quorum and forces an election, after which acknowledged commits may be missing. */
   losesCommits = false;
@@ -257,7 +261,7 @@ export class TestCluster {
   }
 
   status(): Promise<LocalStatus | null> {
-    return fetchClusterStatus(this.plan);
+    return fetchClusterStatus(this.plan, this.adminTls);
   }
 
   /** Waits until the cluster status satisfies the predicate. Intermediate states are not checked. */
