@@ -80,7 +80,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
       effective === undefined || leader === null
         ? []
         : spareFollowers(effective, leader.node, streamingVoters(effective, observed), lowOnDisk),
-    nodes: addresses.map((address) => nodeJson(state, address, observed.get(address.id), leader, effective, rates)),
+    nodes: addresses.map((address) => nodeJson(state, address, observed, leader, effective, rates)),
     timeline: timelineJson(state, leader),
     lease: leaseJson(state),
     blocked: blockedJson(state, observed, leader, effective),
@@ -229,11 +229,12 @@ function estimateFailover(
 function nodeJson(
   state: State,
   address: KnownNode,
-  entry: PeerObservation | undefined,
+  observed: ReadonlyMap<string, PeerObservation>,
   leader: NodeStatus | null,
   effective: EffectiveRulesets | undefined,
   rates: ReplayRates,
 ) {
+  const entry = observed.get(address.id);
   const status = entry?.status ?? null;
   const { member, isOtherIncarnation } = lookUpMembership(address.id, status, effective);
   const sender = lookUp(state.volatile.leading?.senders, address.id);
@@ -271,7 +272,7 @@ function nodeJson(
     rejoin: rejoinJson(status),
     ...settingsJson(reachable ? status : null),
     ...settingsVersionJson(status),
-    ...problemsJson(reachable ? status : null),
+    ...problemsJson(reachable ? status : null, reachableStatuses(observed), leader),
     ...findingsJson(reachable ? status : null),
     ...diskSpaceJson(reachable ? status : null),
     // The ruleset identifies a witness even before it has sent a status.
@@ -280,6 +281,10 @@ function nodeJson(
       : { wal_from: lsnText(status?.witness?.from ?? null) }),
     founds: status === null ? null : parseBootstrapNodes(status.initial),
   };
+}
+
+function reachableStatuses(observed: ReadonlyMap<string, PeerObservation>): readonly NodeStatus[] {
+  return [...observed.values()].flatMap(({ reachable, status }) => (reachable && status !== null ? [status] : []));
 }
 
 /** With `automatic.zone`, a node's zone is in the ruleset but not in its configuration. */

@@ -7,6 +7,7 @@ import { offersTls } from "../core/messages/replication_tls.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import { type SnakeCase, snakeCase } from "../core/snake_case.js";
 import type { State } from "../core/state/state.js";
+import { ruleDriftProblems } from "../core/status/rule_drift.js";
 import { leaseOf } from "../core/term/lease_deadlines.js";
 import { activeAdminRequests } from "../core/view/active_requests.js";
 import { formatLsn } from "../core/wal/lsn.js";
@@ -84,8 +85,10 @@ export function settingsJson(status: NodeStatus | null) {
 }
 
 /** The field is null for an unreachable node. */
-export function problemsJson(status: NodeStatus | null) {
-  return { troubles: status === null ? null : (status.troubles ?? []).map((problem) => ({ ...problem })) };
+export function problemsJson(status: NodeStatus | null, reachable: readonly NodeStatus[], leader: NodeStatus | null) {
+  if (status === null) return { troubles: null };
+  const problems = [...(status.troubles ?? []), ...ruleDriftProblems(status, reachable, leader?.node ?? null)];
+  return { troubles: problems.map((problem) => ({ ...problem })) };
 }
 
 /** The fields are null for an unreachable node. */

@@ -2,6 +2,7 @@
 
 import { lookUp } from "../core/lookup.js";
 import type { SettingRefusal, SettingsDocument } from "../core/messages/cluster_settings.js";
+import { checkIdentLine } from "../postgres/ident_lines.js";
 import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
 import type { ClusterConfig, NodeConfig, PostgresConfig } from "./cluster_config.js";
 import { walSendersNeeded } from "./derive.js";
@@ -161,10 +162,10 @@ function checkLine(list: "hba" | "ident", line: string, index: number): SettingR
   if (unsafe !== null) return unsafe;
   if (line.trimEnd().endsWith("\\"))
     return refusal(setting, "invalid", "a backslash would join this line with the next; write one rule per line");
-  if (list === "ident")
-    return /^\s*(?!"?include(_dir|_if_exists)?"?\s+("[^"]*"|\S+)\s*(#|$))\S+\s+\S+\s+\S/.test(line)
-      ? null
-      : refusal(setting, "invalid", "not a valid pg_ident.conf line; use the form `MAP SYSTEM_USER DATABASE_USER`");
+  if (list === "ident") {
+    const error = checkIdentLine(line);
+    return error === undefined ? null : refusal(setting, "invalid", error);
+  }
   if (!HBA_LINE.test(line))
     return refusal(
       setting,
@@ -184,19 +185,32 @@ function checkLine(list: "hba" | "ident", line: string, index: number): SettingR
 export function effectivePostgres(node: NodeConfig, document: SettingsDocument | null): PostgresConfig {
   const { postgres } = node;
   if (document === null) return postgres;
-  const isOwn = (key: string) => postgres.node_keys.includes(key);
-  const fromFile = Object.entries(postgres.settings);
   const settings = Object.fromEntries([
     // Listing a parameter in `allow_cluster_wide` must not unset it before a document has it.
-    ...fromFile.filter(([name]) => isFileOnly(name)),
-    ...Object.entries(document.settings).filter(([name, value]) => checkParameter(name, value, node, 0) === null),
-    ...fromFile.filter(([name, value]) => isOwn(`settings.${name}`) || whyInFile(name, value, postgres) !== null),
+    ...Object.entries(postgres.settings).filter(([name]) => isFileOnly(name) || staysInFile(name, postgres)),
+    ...Object.entries(document.settings).filter(
+      ([name, value]) => !staysInFile(name, postgres) && checkParameter(name, value, node, 0) === null,
+    ),
   ]);
-  const lines = (list: "hba", own: readonly string[]) => {
+  const lines = (list: "hba" | "ident") => {
     const given = document[list];
-    return given === null || isOwn(list) ? own : usableLines(list, given);
+    return given === null || postgres.node_keys.includes(list) ? postgres[list] : usableLines(list, given);
   };
-  return { ...postgres, settings, hba: lines("hba", postgres.hba) };
+  return { ...postgres, settings, hba: lines("hba"), ident: lines("ident") };
+}
+
+function staysInFile(name: string, postgres: PostgresConfig): boolean {
+  const value = lookUp(postgres.settings, name);
+  if (value === undefined) return false;
+  return postgres.node_keys.includes(`settings.${name}`) || whyInFile(name, value, postgres) !== null;
+}
+
+/** The parameters and lists of a document that have no effect on a node, because its file takes precedence. */
+export function overriddenKeys({ postgres }: NodeConfig, document: SettingsDocument): readonly string[] {
+  return [
+    ...Object.keys(document.settings).filter((name) => staysInFile(name, postgres)),
+    ...(["hba", "ident"] as const).filter((list) => document[list] !== null && postgres.node_keys.includes(list)),
+  ];
 }
 
 /** Ends before a refused line, which may be a `reject` rule. The comment keeps the default rule from applying. */

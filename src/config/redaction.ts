@@ -99,7 +99,7 @@ const NODE: Allowlist = {
 const CLUSTER: Allowlist = {
   cluster: "all",
   nodes: NODE,
-  shared: { settings, hba },
+  shared: { settings, hba, ident: "all" },
   policy: "all",
   insecure: "all",
   founded: "all",

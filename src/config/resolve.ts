@@ -140,7 +140,11 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
     nodes: Object.keys(top.nodes ?? {})
       .sort()
       .map((id) => resolveNode(file, top, id, passwords)),
-    shared: { settings: settingTexts(top.postgres?.settings), hba: top.postgres?.hba ?? null, ident: null },
+    shared: {
+      settings: settingTexts(top.postgres?.settings),
+      hba: top.postgres?.hba ?? null,
+      ident: top.postgres?.ident ?? null,
+    },
     policy,
     insecure: top.insecure ?? false,
     founded: top.founded ?? false,

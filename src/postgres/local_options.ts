@@ -1,5 +1,5 @@
 import type { PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
-import type { MigrationStatus, Problem, StartupData } from "../core/messages/postgres_facts.js";
+import type { MigrationStatus, Problem, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
@@ -16,7 +16,10 @@ import type { ServerAddress } from "./session/server_address.js";
 export interface LocalPostgresOptions {
   readonly self: NodeId;
   readonly incarnation: Incarnation;
+  /** Its parameters and rules change with each settings version, so they are read when needed and never stored. */
   readonly start: SafeStartOptions;
+  /** Identifies the current authentication rules in the status. */
+  readonly ruleDigests?: () => RuleDigests;
   readonly walSegmentSizeMb?: number;
   /** Called when this node bootstraps a cluster. */
   readonly localeRequirement?: () => LocaleRequirements;

@@ -30,6 +30,7 @@ import { Following } from "./operations/following.js";
 import { Leading } from "./operations/leading.js";
 import { ServerLifecycle } from "./operations/lifecycle.js";
 import { PromotionPermits } from "./operations/permits.js";
+import { Reconfiguration } from "./operations/reconfiguration.js";
 import { Rejoining } from "./operations/rejoining.js";
 import { ReplayBacklog } from "./operations/replay_backlog.js";
 import { SyncStandbyNames } from "./operations/sync_standby_names.js";
@@ -57,6 +58,7 @@ export class LocalPostgres implements PostgresPort {
   private readonly promotionPermits: PromotionPermits;
   private readonly observer: Observer;
   private readonly leaderships: LeadershipRecorder;
+  readonly reconfiguration: Reconfiguration;
   readonly diskSpace: DiskSpaceMonitor;
   readonly reachability: ReachabilityMonitor;
   readonly times: ServerTimesReader;
@@ -101,6 +103,7 @@ export class LocalPostgres implements PostgresPort {
     });
     this.clientAccess = new ClientAccessManager(options, lifecycle);
     options.tls?.on("required", this.refreshHba);
+    this.reconfiguration = new Reconfiguration(options, lifecycle, this.clientAccess, this.serialized);
     this.syncStandbyNames = new SyncStandbyNames(warn, lifecycle);
     const as = { self: options.self, user: options.start.hba.replicationUser };
     this.reachability = new ReachabilityMonitor(

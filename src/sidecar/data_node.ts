@@ -1,17 +1,19 @@
 /** Wires up a node with PostgreSQL: its adapter, the adoption adapter in front of it, and the fencing watchdog. */
 
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
+import type { SettingsVersion } from "../core/messages/cluster_settings.js";
 import { buildWatchdogUpdate } from "../core/sidecar_restart/restart_record.js";
 import type { State } from "../core/state/state.js";
 import { repairDataDirMode } from "../postgres/data_directory/modes.js";
 import { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
+import type { LocalPostgres } from "../postgres/local_postgres.js";
 import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
 import { createAdoptedPostgres, inspectUnmanaged } from "./adoption.js";
 import { containsUnknownData } from "./data_dir_checks.js";
 import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
-import { createLocalPostgres, type Link } from "./postgres.js";
+import { createLocalPostgres, createNodeSettings, type Link } from "./postgres.js";
 import { forwardPostgresLog } from "./postgres_log.js";
 import { prepareRestart } from "./shutdown.js";
 
@@ -23,13 +25,14 @@ interface Parts {
   readonly log: Log;
 }
 
-export async function createDataNode(parts: Parts): Promise<LocalNode> {
+export async function createDataNode(parts: Parts, cached: SettingsVersion | null = null): Promise<LocalNode> {
   const { environment, link, log } = parts;
   const isUnknownData = await containsUnknownData(environment);
   // Settings are validated before the first start, and may refer to a TLS key in the data directory.
   if (!isUnknownData) await repairDataDirMode(environment.dataDir, (text) => log.logger.warn(text));
   const logForwarder = await forwardPostgresLog(environment.stateDir, log);
-  const postgres = createLocalPostgres({ ...parts, logForwarder });
+  const settings = createNodeSettings(parts, () => postgres.reconfiguration, cached);
+  const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings });
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
     if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);
@@ -39,6 +42,7 @@ export async function createDataNode(parts: Parts): Promise<LocalNode> {
   return {
     port: adopted,
     onDisk,
+    settings,
     times: postgres.times,
     leadershipLog: () => postgres.leadershipLog(),
     onPeerAddressChanged: (peer) => postgres.onAddressChanged(peer),

@@ -20,6 +20,7 @@ import type { Logger } from "../telemetry/log.js";
 import type { EventMetrics } from "../telemetry/prometheus.js";
 import type { Callback } from "./callbacks/callback.js";
 import { createCallbacks } from "./callbacks/events.js";
+import type { LocalSettings } from "./cluster_settings/local_settings.js";
 import type { KubernetesNode } from "./kubernetes.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
 import type { RecentHistory } from "./recent_history.js";
@@ -27,6 +28,7 @@ import { LoopSource, snapshotOptions } from "./status_source.js";
 
 /** Queries reject if PostgreSQL is unavailable, and block for as long as it hangs. */
 interface PostgresQueries {
+  readonly settings: Pick<LocalSettings, "effective"> | null;
   /** Reads the leadership history stored on this node. */
   leadershipLog(): Promise<LeadershipLog>;
   readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };
@@ -148,7 +150,7 @@ export class Endpoints {
       version,
       startedUnixSeconds: () => postgres.times.startedUnixSeconds(),
       apiUrlOf: (id) => apiUrl(config.nodes.find((n) => n.id === id)),
-      publicSettings: () => redactSettings(node.postgres.settings),
+      publicSettings: () => redactSettings((postgres.settings?.effective ?? node.postgres).settings),
       termStarts: () =>
         postgres.leadershipLog().then(
           (log) => leaderships(log, null),

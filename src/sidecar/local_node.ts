@@ -5,6 +5,7 @@ import type { PostgresTimes } from "../http/patroni_metrics.js";
 import type { StartupInspection } from "../postgres/local_options.js";
 import type { Loop } from "../runtime/loop.js";
 import type { PostgresPort } from "../runtime/ports.js";
+import type { LocalSettings } from "./cluster_settings/local_settings.js";
 
 /** What happens to PostgreSQL when its sidecar stops. */
 export type ShutdownMode =
@@ -27,6 +28,8 @@ export interface Sidecar {
 export interface LocalNode {
   readonly port: PostgresPort;
   readonly onDisk: StartupInspection;
+  /** Null on a witness. */
+  readonly settings: LocalSettings | null;
   /** Reads the leadership history stored on this node. Rejects if PostgreSQL is unavailable. */
   leadershipLog(): Promise<LeadershipLog>;
   readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };

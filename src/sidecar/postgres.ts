@@ -3,9 +3,11 @@
  * (sidecar.ts).
  */
 
-import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
+import type { ClusterConfig, NodeConfig, PostgresConfig } from "../config/cluster_config.js";
+import { ruleDigestsOf } from "../config/rule_digests.js";
 import { REWIND_FROM_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
+import type { SettingsVersion } from "../core/messages/cluster_settings.js";
 import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import { keptSlots } from "../core/status/kept_slots.js";
@@ -27,6 +29,12 @@ import type { Reserve } from "../store/reserve.js";
 import type { Log } from "../telemetry/log.js";
 import type { Transport } from "../transport/transport.js";
 import type { ClientRouting } from "./client_routing.js";
+import {
+  type LocalSettings,
+  NodeSettings,
+  type NodeSettingsOptions,
+  withClusterWideHint,
+} from "./cluster_settings/local_settings.js";
 import type { KubernetesNode } from "./kubernetes.js";
 import type { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { postgresReserve } from "./reserves.js";
@@ -63,19 +71,47 @@ interface Wiring {
   readonly link: Link;
   readonly log: Log;
   readonly logForwarder: LogForwarder | null;
+  readonly settings: Pick<LocalSettings, "effective">;
 }
 
-export function createLocalPostgres({ config, node, environment, link, log, logForwarder }: Wiring): LocalPostgres {
+type NodeParts = Omit<Wiring, "logForwarder" | "settings">;
+
+function startOptionsOf({ node, environment, link, log }: NodeParts, effective: () => PostgresConfig | null) {
+  return buildStartOptions(node, {
+    ...environment,
+    effective,
+    binaries: () => environment.programs.binaries,
+    nodeCertificate: link.tls?.files,
+    warn: (text) => log.logger.warn(text),
+  });
+}
+
+export function createNodeSettings(
+  parts: NodeParts,
+  server: NodeSettingsOptions["server"],
+  cached: SettingsVersion | null,
+): LocalSettings {
+  const { config, node, environment, link, log } = parts;
+  const options: NodeSettingsOptions = {
+    config,
+    node,
+    server,
+    owner: environment,
+    startOptionsFor: (postgres) => startOptionsOf(parts, () => postgres),
+    reportProblems: (problems) => link.problems.report("local_settings", problems),
+    warn: (text, err) => log.logger.warn({ err }, text),
+  };
+  return new NodeSettings(options, cached);
+}
+
+export function createLocalPostgres(wiring: Wiring): LocalPostgres {
+  const { config, node, environment, link, log, logForwarder, settings } = wiring;
   const { max_rate_kb_per_s, at_once } = node.rejoin;
   return new LocalPostgres({
     self: node.id,
     incarnation: environment.durable.incarnation,
-    start: buildStartOptions(node, {
-      ...environment,
-      binaries: () => environment.programs.binaries,
-      nodeCertificate: link.tls?.files,
-      warn: (text) => log.logger.warn(text),
-    }),
+    start: startOptionsOf(wiring, () => settings.effective),
+    ruleDigests: () => ruleDigestsOf(settings.effective ?? node.postgres),
     walSegmentSizeMb: node.postgres.wal_segment_kb / 1024,
     localeRequirement: () => localeRequirement(config, node, link.loop),
     reserve: postgresReserve({
@@ -91,7 +127,8 @@ export function createLocalPostgres({ config, node, environment, link, log, logF
     timed: (what, ms) =>
       log.logger.debug({ mark: "operation", what, ms: Math.round(ms * 10) / 10 }, `${what} took ${Math.round(ms)} ms`),
     warn: (text, cause) => log.logger.warn({ err: cause }, text),
-    reportProblems: link.problems.report,
+    reportProblems: (source, problems) =>
+      link.problems.report(source, settings.effective === null ? problems : problems.map(withClusterWideHint)),
     logLine: (text) => log.logger.info({ mark: "said" }, text),
     onTlsReloaded: () =>
       log.logger.info({ mark: "postgres_tls_reloaded" }, "reloaded PostgreSQL because its TLS files have changed"),

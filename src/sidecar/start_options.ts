@@ -1,4 +1,4 @@
-import type { NodeConfig } from "../config/cluster_config.js";
+import type { NodeConfig, PostgresConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import type { SafeStartOptions } from "../postgres/server/start_options.js";
 
@@ -8,14 +8,17 @@ const REDO_DEADLINE_MS = 24 * 3_600_000;
 interface StartEnvironment
   extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir" | "warn" | "nodeCertificate"> {
   readonly binaries: () => SafeStartOptions["binaries"];
+  /** The node's configuration under the current cluster-wide settings, or null if there are none. */
+  readonly effective?: () => PostgresConfig | null;
 }
 
 /** Derives the PostgreSQL start options from the node's configuration. */
 export function buildStartOptions(
   node: NodeConfig,
-  { binaries, user, dataDir, stateDir, warn, nodeCertificate }: StartEnvironment,
+  { binaries, user, dataDir, stateDir, warn, nodeCertificate, effective = () => null }: StartEnvironment,
 ): SafeStartOptions {
-  const { superuser, replication, hba, settings, port } = node.postgres;
+  const { port } = node.postgres;
+  const current = () => changeableOptions(effective() ?? node.postgres);
   return {
     // A getter, because a clone can bring data of another major version.
     get binaries() {
@@ -27,10 +30,25 @@ export function buildStartOptions(
     ...(warn === undefined ? {} : { warn }),
     port,
     listenAddresses: isLoopback(node.host) ? [node.host] : ["*"],
-    hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },
-    userSettings: settings,
+    get hba() {
+      return current().hba;
+    },
+    get userSettings() {
+      return current().userSettings;
+    },
+    get fromFile() {
+      return effective() === null ? undefined : changeableOptions(node.postgres);
+    },
     nodeCertificate,
     slotWalKeepKb: node.rejoin.keep_wal_kb,
     deadlineMs: REDO_DEADLINE_MS,
+  };
+}
+
+/** The options that cluster-wide settings change while the sidecar runs. */
+function changeableOptions({ superuser, replication, hba, settings }: PostgresConfig) {
+  return {
+    hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },
+    userSettings: settings,
   };
 }

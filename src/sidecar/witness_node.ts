@@ -71,6 +71,7 @@ export async function createWitnessNode({ config, node, environment, link, log }
       fetch: () => Promise.reject(new Error("a witness has no PostgreSQL server")),
       startedUnixSeconds: () => null,
     },
+    settings: null,
     leadershipLog: () =>
       Promise.reject(new Error("a witness does not store the leadership history; query a data node instead")),
     onPeerAddressChanged: () => witness.onAddressChanged(),

@@ -9,7 +9,7 @@ import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { ChangeSummary, ElectionPhases, EnforcedSetting, Findings } from "./informational.js";
-import type { DiskSpace, ObservedSettings, Problem, RejoinFacts } from "./postgres_facts.js";
+import type { DiskSpace, ObservedSettings, Problem, RejoinFacts, RuleDigests } from "./postgres_facts.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
@@ -346,7 +346,7 @@ export interface Blocked {
 }
 
 /** Information about a node, for display only. */
-export interface NodeFacts {
+export interface NodeFacts extends RuleDigests {
   readonly postgresVersion: string | null;
   readonly host: string;
   readonly postgresPort: number;

@@ -75,13 +75,19 @@ export interface Problem {
   readonly next: string;
 }
 
-export interface ObservedSettings {
+export interface ObservedSettings extends RuleDigests {
   /** The inspected process. The values are obsolete once it has exited. */
   readonly postmasterPid: number;
   /** The running PostgreSQL version. */
   readonly version?: string;
   readonly pending: readonly PendingSetting[];
   readonly held: readonly HeldSetting[];
+}
+
+/** Identify the lines of `postgres.hba` and `postgres.ident`. Absent for lines that are meant for one node only. */
+export interface RuleDigests {
+  readonly hbaDigest?: string;
+  readonly identDigest?: string;
 }
 
 /**

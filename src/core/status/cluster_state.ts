@@ -16,6 +16,7 @@ const WARNING_CODES: readonly unknown[] = [
   ...["policy_ignored", "members_ignored", "in_maintenance", "slow_for_detect", "few_letters"],
   // The normal progress of `automatic.membership`.
   ...["membership_pending", "leaving_cluster"],
+  ...["settings_ignored", "hba_differs", "ident_differs"],
   "damaged_data_kept",
   // Any role with CREATEDB can cause it.
   "move_database_untrusted",

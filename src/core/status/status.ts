@@ -133,7 +133,8 @@ function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T
 
 function factsOf({ config, volatile }: State): NodeFacts {
   const { postgres, phases, rejoin } = volatile;
-  return {
+  const { hbaDigest, identDigest } = postgres.settings ?? {};
+  const facts: { -readonly [K in keyof NodeFacts]: NodeFacts[K] } = {
     postgresVersion: postgres.settings?.version ?? config.postgresVersion,
     host: config.host,
     postgresPort: config.postgresPort,
@@ -144,6 +145,9 @@ function factsOf({ config, volatile }: State): NodeFacts {
     rejoin,
     ...configuredFacts(config),
   };
+  if (hbaDigest !== undefined) facts.hbaDigest = hbaDigest;
+  if (identDigest !== undefined) facts.identDigest = identDigest;
+  return facts;
 }
 
 /** The status fields that depend on `volatile.lease`. */

@@ -50,7 +50,6 @@ const ARCHIVER_STATE = `
     from pg_stat_archiver`;
 
 export class ArchiveManager {
-  private readonly command: string | null;
   /** The history whose files have all been archived. */
   private completed: History | null = null;
   /** Why archiving a history file failed. */
@@ -59,8 +58,10 @@ export class ArchiveManager {
   private behindSinceMs: number | null = null;
   private notBeforeMs = 0;
 
-  constructor(private readonly options: ArchiveManagerOptions) {
-    this.command = archiveCommandOf(options.start.userSettings);
+  constructor(private readonly options: ArchiveManagerOptions) {}
+
+  private get command(): string | null {
+    return archiveCommandOf(this.options.start.userSettings);
   }
 
   /** Whether an archive_command is configured. */

@@ -3,15 +3,11 @@ import { errorMessage, hasCode } from "../../platform/errors.js";
 import { signal } from "../../platform/proc_table.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
 import type { LocalPostgresOptions } from "../local_options.js";
+import { updateArchiveCommand } from "../server/archiving.js";
 import type { Instance } from "../server/instance.js";
 import { changedParameterNames, pendingAndHeld } from "../server/pending_settings.js";
 import { fileSettings } from "../server/settings.js";
-import {
-  parsePostmasterOpts,
-  readStartParameters,
-  startArguments,
-  writeSettingsFile,
-} from "../server/settings_file.js";
+import { nextStartParameters, readStartParameters, writeSettingsFile } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
 import {
@@ -49,7 +45,10 @@ interface Running {
 export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
   private checking = false;
-  private last: { readonly instance: Instance; readonly loadedAt: string } | null = null;
+  /** Settles when no check is running. An overlapping one could write outdated settings. */
+  private idle: Promise<unknown> = Promise.resolve();
+  private last: { readonly instance: Instance; readonly loadedAt: string; readonly userSettings: unknown } | null =
+    null;
   private tlsLoaded: { readonly instance: Instance; readonly files: string | null } | null = null;
   private lastReported = "";
   private failure = { text: "", sinceMs: 0, reported: false };
@@ -78,7 +77,7 @@ export class SettingsMonitor {
     if (this.checking || instance === null) return;
     this.checking = true;
     try {
-      await this.checkInstance(instance);
+      await this.exclusively(() => this.checkInstance(instance, false));
       this.failure = { text: "", sinceMs: 0, reported: false };
     } catch (error) {
       if (this.running.instance() === instance) this.failed(errorMessage(error), error);
@@ -87,6 +86,21 @@ export class SettingsMonitor {
         await this.options.tls?.check(`${instance.running.pid} ${this.last?.loadedAt}`);
       this.checking = false;
     }
+  }
+
+  /** Writes the current settings and reports what is pending. @throws if that fails, unlike `check`. */
+  refresh(instance: Instance): Promise<void> {
+    return this.exclusively(async () => {
+      await this.checkInstance(instance, this.accepted.isInconclusive);
+      if (this.accepted.isInconclusive)
+        throw new Error("could not validate the PostgreSQL settings with a test start. Hint: check the sidecar log.");
+    });
+  }
+
+  private exclusively(run: () => Promise<void>): Promise<void> {
+    const done = this.idle.then(run);
+    this.idle = done.catch(() => undefined);
+    return done;
   }
 
   /**
@@ -100,14 +114,18 @@ export class SettingsMonitor {
     this.options.warn(`could not determine which settings are pending a restart: ${text}`, error);
   }
 
-  private async checkInstance(instance: Instance): Promise<void> {
-    const revalidate = performance.now() - this.validatedMs > REVALIDATE_INTERVAL_MS;
+  private async checkInstance(instance: Instance, force: boolean): Promise<void> {
+    const revalidate = force || performance.now() - this.validatedMs > REVALIDATE_INTERVAL_MS;
     if (revalidate) this.validatedMs = performance.now();
     const { start: desired, report, reportProblems } = this.options;
+    const { userSettings } = desired;
+    const digests = this.options.ruleDigests?.();
     const start = await this.accepted.validate(desired, revalidate);
     await this.reloadTlsFiles(instance, start);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
-    if (this.last?.instance === instance && this.last.loadedAt === loadedAt) return;
+    const { last } = this;
+    if (!force && last?.instance === instance && last.loadedAt === loadedAt && last.userSettings === userSettings)
+      return;
     // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
     await this.running.serialized(async () => {
       if (this.running.instance() === instance) await applySettings(instance, start);
@@ -118,9 +136,9 @@ export class SettingsMonitor {
       throw error;
     });
     reportProblems("ident", refused.slice(0, 1).map(identProblem));
-    const settings = await observeSettings(instance, start);
+    const settings = { ...(await observeSettings(instance, start)), ...digests };
     if (this.running.instance() !== instance) return;
-    this.last = { instance, loadedAt };
+    this.last = { instance, loadedAt, userSettings };
     const text = JSON.stringify(settings);
     if (text !== this.lastReported) report({ kind: "settings_observed", settings });
     this.lastReported = text;
@@ -147,7 +165,7 @@ export class SettingsMonitor {
 async function observeSettings(instance: Instance, start: SafeStartOptions): Promise<ObservedSettings> {
   const settings = {
     running: await readStartParameters(start.dataDir),
-    wanted: await nextCommandLine(start),
+    wanted: await nextStartParameters(start),
     filed: fileSettings(start.userSettings),
     userSettings: start.userSettings ?? {},
   };
@@ -155,15 +173,11 @@ async function observeSettings(instance: Instance, start: SafeStartOptions): Pro
   return { postmasterPid: instance.running.pid, version: start.binaries.version, ...pendingAndHeld(settings, rows) };
 }
 
-/** Returns the command line of the next start. */
-async function nextCommandLine(start: SafeStartOptions): Promise<Map<string, string>> {
-  return parsePostmasterOpts(` "${(await startArguments(start)).join('" "')}"`);
-}
-
 /** Applies changed settings, as far as a reload can. Returns whether it reloaded the server. */
 async function applySettings(instance: Instance, start: SafeStartOptions): Promise<boolean> {
+  const isCommandChanged = start.fromFile !== undefined && (await updateArchiveCommand(start));
   const changed = await writeSettingsFile(start);
-  if (!changed) return false;
+  if (!changed && !isCommandChanged) return false;
   const overridden = Object.keys(fileSettings(start.userSettings)).map((name) => [name, null] as const);
   await writeAutoConf(start.dataDir, Object.fromEntries(overridden), start.user);
   await instance.session.query("SELECT pg_reload_conf()");

@@ -19,6 +19,8 @@ const DEADLINE_MS = 5_000;
 /** Controls whether the running server accepts client connections, and under which hba lines. */
 export class ClientAccessManager {
   private currentState: "open" | "closed" = "closed";
+  /** Set by an attempt to close access, even a failed one, which a change of the rules must not undo. */
+  private isClosing = false;
   private readonly hba: AcceptedHba;
 
   constructor(
@@ -54,6 +56,7 @@ export class ClientAccessManager {
   async open(instance: Instance, userLines: readonly string[], beforeOpen: () => Promise<void>): Promise<void> {
     const common = this.optionsFor(instance);
     this.currentState = "open";
+    this.isClosing = false;
     await beforeOpen();
     await openClientAccess({ ...common, hba: { ...common.hba, userLines } });
   }
@@ -61,6 +64,7 @@ export class ClientAccessManager {
   async close(walsenders: CloseClientAccessOptions["walsenders"]): Promise<void> {
     const instance = this.lifecycle.requireInstance();
     const { session, observer } = instance;
+    this.isClosing = true;
     await closeClientAccess({ ...this.optionsFor(instance), session, spare: [observer.backendPid], walsenders });
     this.currentState = "closed";
   }
@@ -69,17 +73,15 @@ export class ClientAccessManager {
   async drain(deadlineMs: number): Promise<void> {
     const instance = this.lifecycle.requireInstance();
     const { session, observer } = instance;
+    this.isClosing = true;
     await drain({ ...this.optionsFor(instance), deadlineMs, session, spare: [observer.backendPid] });
     this.currentState = "closed";
   }
 
-  /**
-   * After reattaching to a server that accepts clients, applies any changes that the operator has made to
-   * `postgres.hba`.
-   */
+  /** Applies changed hba lines to a server that accepts clients. */
   async refreshHba(): Promise<void> {
     const { instance } = this.lifecycle;
-    if (instance === null || this.currentState === "closed") return;
+    if (instance === null || this.currentState === "closed" || this.isClosing) return;
     const common = this.optionsFor(instance);
     const hba = { ...common.hba, userLines: await this.userLines(instance) };
     if ((await readFile(common.hbaFile, "utf8")) !== hbaContent({ ...hba, clientAccess: "open" }))

@@ -112,7 +112,9 @@ SELECT CASE current_setting('archive_mode') WHEN 'off' THEN '' ELSE current_sett
 
 async function hasConfiguredArchiveCommand({ session }: Instance, { start }: FindOptions): Promise<boolean> {
   const { archive_command } = await oneRow<{ archive_command: string }>(session, ARCHIVE_COMMAND);
-  return archive_command === (archiveCommandOf(start.userSettings) ?? "");
+  const command = archiveCommandOf(start.userSettings) ?? "";
+  // A cluster-wide command is applied by a reload, which the previous sidecar may not have reached.
+  return start.fromFile === undefined ? archive_command === command : (archive_command === "") === (command === "");
 }
 
 interface RoleState {

@@ -24,7 +24,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   readonly closing = new AbortController();
   private hbaUpdate: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
-  private readonly settings: SettingsMonitor;
+  readonly settings: SettingsMonitor;
 
   constructor(options: LocalPostgresOptions, serialized: Serializer) {
     super();

@@ -7,7 +7,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { History } from "../../core/wal/history.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { writeAutoConf } from "../data_directory/auto_conf.js";
+import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { SqlRunner } from "../session/runner.js";
 import { changeStatus, containsSwitchPoint, filesWithStatus, isInHistory, markDone } from "./archive_status.js";
@@ -52,6 +52,14 @@ export async function beginArchiving(
   await writeAutoConf(options.dataDir, { archive_command: command }, options.user);
   await instance.session.query("SELECT pg_reload_conf()");
   timed(`archiving: started, ${requeued} files queued again`, performance.now() - fromMs);
+}
+
+/** Replaces the command of a server that is archiving. Returns whether a reload is needed. */
+export async function updateArchiveCommand({ dataDir, user, userSettings }: Archiving): Promise<boolean> {
+  const [present, command] = [archiveCommandOf(await readAutoConf(dataDir)), archiveCommandOf(userSettings)];
+  if (present === null || command === null || present === command) return false;
+  await writeAutoConf(dataDir, { archive_command: command }, user);
+  return true;
 }
 
 async function requeueHistory({ dataDir, user }: Archiving, history: History): Promise<number> {

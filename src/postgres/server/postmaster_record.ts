@@ -33,7 +33,7 @@ export async function recordPostmaster(options: SafeStartOptions, { pid, startTi
     pid,
     start_ticks: startTicks,
     boot_id: await bootId(),
-    started_with: digest(options),
+    started_with: digest({ ...options, ...options.fromFile }),
   };
   const content = `${JSON.stringify(record)}\n`;
   await writeFileDurably({ path: recordPath(options.stateDir), content, user: options.user, sync: "none" });
@@ -56,7 +56,8 @@ export async function findAdoptablePostmaster(options: SafeStartOptions): Promis
   if (record === null || !same || record.boot_id !== (await bootId()))
     return "the server was not started by this node's sidecar";
   rememberPostmaster(options.dataDir, postmaster);
-  if (record.started_with !== digest(options) && record.started_with !== legacyDigest(options))
+  const configured = { ...options, ...options.fromFile };
+  if (record.started_with !== digest(configured) && record.started_with !== legacyDigest(configured))
     return "the configuration or the PostgreSQL version has changed since the server started";
   const file = await readPostmasterPid(options.dataDir);
   return file?.status === "ready" ? postmaster : "the server is not ready";

@@ -98,3 +98,8 @@ export async function startArguments(options: SafeStartOptions, configFile?: str
     floors: (await readControlData(resolve(options.dataDir))).primarySettings,
   });
 }
+
+/** Returns the command line parameters of the next start. */
+export async function nextStartParameters(options: SafeStartOptions): Promise<Map<string, string>> {
+  return parsePostmasterOpts(` "${(await startArguments(options)).join('" "')}"`);
+}

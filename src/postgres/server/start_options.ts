@@ -15,6 +15,11 @@ export interface SafeStartOptions {
   readonly listenAddresses: readonly string[];
   readonly hba: Omit<HbaOptions, "clientAccess">;
   readonly userSettings?: Readonly<Record<string, string>>;
+  /**
+   * Set while cluster-wide settings are in effect: what the configuration file alone would give. It decides whether a
+   * new sidecar restarts the server, so that no settings version does.
+   */
+  readonly fromFile?: Pick<SafeStartOptions, "hba" | "userSettings"> | undefined;
   /** The valid lines of the data directory's postgresql.conf. By default the file is included as is. */
   readonly dataDirConfLines?: readonly string[];
   /** The default for `ssl_cert_file` and `ssl_key_file`. Undefined if the cluster has no `tls`. */

@@ -109,18 +109,28 @@ export async function chooseHbaLines(
   return { lines: [...desired.slice(0, first.index), `${REFUSED}line ${first.index + 1} of postgres.hba`], refused };
 }
 
-/** Appends the lines below rules that reject everyone, has PostgreSQL parse the file, and restores it. */
-async function validateLines(instance: Instance, lines: readonly string[]): Promise<readonly RefusedLine[]> {
-  const { user, session, start } = instance;
-  const path = instance.running.hbaFile;
+export async function validateLines(instance: Instance, lines: readonly string[]): Promise<readonly RefusedLine[]> {
+  const query = hbaErrorsQuery(instance.start.binaries.major);
+  const { rows, offset } = await queryWithTrialLines<HbaErrorRow>(instance, lines, query);
+  return rows.map((row) => ({ index: indexOf(row, instance.running.hbaFile, offset, lines), error: row.error }));
+}
+
+/**
+ * Appends the lines below rules that reject everyone, has PostgreSQL parse the file, and restores it. Also returns the
+ * `present` content, and the line number of the first appended line.
+ */
+export async function queryWithTrialLines<Row extends Record<string, unknown>>(
+  { user, session, running }: Instance,
+  lines: readonly string[],
+  query: string,
+): Promise<{ readonly rows: readonly Row[]; readonly present: string; readonly offset: number }> {
+  const path = running.hbaFile;
   const [present = ""] = (await readFile(path, "utf8")).split(TRIED);
   const above = `${present}${TRIED}\n${REJECT_ALL.join("\n")}\n`;
   const write = (content: string) => writeFileDurably({ path, content, user, sync: "none" });
   try {
     await write(`${above}${lines.join("\n")}\n`);
-    const rows = await session.query<HbaErrorRow>(hbaErrorsQuery(start.binaries.major));
-    const offset = above.split("\n").length;
-    return rows.map((row) => ({ index: indexOf(row, path, offset, lines), error: row.error }));
+    return { rows: await session.query<Row>(query), present, offset: above.split("\n").length };
   } finally {
     await write(present);
   }

@@ -23,6 +23,8 @@ export interface AcceptedSettingsOptions {
 
 interface CachedResult {
   readonly wanted: SafeStartOptions;
+  /** Cluster-wide settings replace these within the same options. */
+  readonly userSettings: SafeStartOptions["userSettings"];
   /** Directory and version of the PostgreSQL binaries. */
   readonly binaryVersion: string;
   /** All files and directories on which the outcome depends. */
@@ -69,6 +71,17 @@ export class AcceptedSettings {
    */
   validate(desired: SafeStartOptions, force = false): Promise<SafeStartOptions> {
     return this.serialized(() => this.validateIfChanged(desired, force));
+  }
+
+  /** Whether `validate` last returned earlier settings, because it could not try the current ones. */
+  get isInconclusive(): boolean {
+    return this.inconclusiveDigest !== "";
+  }
+
+  /** Returns the parts of a configuration that is not in effect, and the parts that PostgreSQL rejects at present. */
+  async partsOf(candidate: SafeStartOptions): Promise<Record<"parts" | "rejected", readonly Part[]>> {
+    const { parts } = await this.readInputs(candidate);
+    return { parts, rejected: ((await this.file.read())?.refused ?? []).flatMap((each) => each.parts) };
   }
 
   /** Returns the settings for a start: the validated ones if they are current, otherwise all configured ones. */
@@ -138,12 +151,14 @@ export class AcceptedSettings {
    */
   private async validateIfChanged(desired: SafeStartOptions, force: boolean): Promise<SafeStartOptions> {
     const { cached } = this;
+    const { userSettings } = desired;
     const binaryVersion = `${desired.binaries.binDir} ${desired.binaries.version}`;
     const fingerprint = cached === null ? "" : await fingerprintFiles(cached.paths);
     if (
       !force &&
       cached?.fingerprint === fingerprint &&
       cached.wanted === desired &&
+      cached.userSettings === userSettings &&
       cached.binaryVersion === binaryVersion
     )
       return cached.outcome;
@@ -156,6 +171,7 @@ export class AcceptedSettings {
     const complete = cached !== null && sameItems(cached.paths, inputs.paths);
     this.cached = {
       wanted: desired,
+      userSettings,
       binaryVersion,
       paths: inputs.paths,
       fingerprint: complete ? fingerprint : "",
@@ -185,6 +201,7 @@ export class AcceptedSettings {
     // Revalidate after a sidecar restart, since the operator may have fixed the cause.
     const mayBeFixed = !this.validatedOnce && (stored?.refused ?? []).length > 0;
     this.validatedOnce = true;
+    if (this.inconclusiveDigest !== digest) this.inconclusiveDigest = "";
     if (!force && !mayBeFixed && stored?.digest === digest) return this.applyOutcome(desired, stored);
     const known = stored === null ? desired : withParts(desired, stored.accepted);
     if (!force && this.inconclusiveDigest === digest) return known;

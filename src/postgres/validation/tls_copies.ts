@@ -23,7 +23,7 @@ function tlsCopyDir(stateDir: string): string {
   return join(resolve(stateDir), "postgres", "tls");
 }
 
-function isSslOn(parts: readonly Part[]): boolean {
+export function isSslOn(parts: readonly Part[]): boolean {
   const ssl = parts.findLast(({ name }) => name === "ssl");
   return ssl !== undefined && /^(on|true|yes|1)$/i.test(settingValue(ssl));
 }

@@ -23,6 +23,8 @@ const TIMEOUT_MS = 30_000;
 export interface Refusal extends Problem {
   /** Path of the key under `postgres` in the configuration, or empty if the cause is elsewhere. */
   readonly key: readonly (string | number)[];
+  /** PostgreSQL's own message. */
+  readonly detail?: string;
 }
 
 /** Creates a temporary cluster, because PostgreSQL needs a catalog to report errors in hba lines. */
@@ -45,10 +47,25 @@ export async function validateConfiguration(start: SafeStartOptions): Promise<re
 }
 
 async function validateSettings(start: SafeStartOptions, dir: string): Promise<readonly Refusal[]> {
-  const parts = await readConfigParts(start.dataDir, start.userSettings);
+  return validateParts(start, await readConfigParts(start.dataDir, start.userSettings), dir);
+}
+
+/** @param dir owned by PostgreSQL's OS user. */
+export async function validateParts(
+  start: SafeStartOptions,
+  parts: readonly Part[],
+  dir: string,
+): Promise<readonly Refusal[]> {
   try {
     const { refused } = await findRefused(parts, (tried) => dryStart(start, tried, dir));
-    return refused.map((each) => ({ ...rejectedSettingProblem(each), key: keyOf(each.parts[0], start.userSettings) }));
+    return refused.map((each) => ({
+      ...rejectedSettingProblem(each),
+      key: keyOf(
+        each.parts.find(({ from }) => from === "settings"),
+        start.userSettings,
+      ),
+      detail: each.said,
+    }));
   } catch (error) {
     if (error instanceof BaselineStartFailed) return [{ ...wouldNotStartProblem(error.message), key: [] }];
     throw error;
@@ -72,7 +89,11 @@ async function validateHba(
   await chownToUser(start.user, path);
   const queryOutput = await querySingleUser(start, path, hbaErrorsQuery(start.binaries.major));
   const first = parseHbaErrors(queryOutput)[0];
-  return first === undefined ? [] : [{ ...hbaProblem(first, lines), key: ["hba", first.index] }];
+  return first === undefined ? [] : [hbaRefusal(first, lines)];
+}
+
+export function hbaRefusal(line: RefusedLine, lines: readonly string[]): Refusal {
+  return { ...hbaProblem(line, lines), key: ["hba", line.index], detail: line.error };
 }
 
 /** Parses rows as single-user mode prints them: `1: line = "2"`, and so on. */

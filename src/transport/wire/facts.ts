@@ -76,6 +76,8 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   priority: orAbsent(count),
   locale: orAbsent(name),
   quorateVersion: orAbsent(name),
+  hbaDigest: orAbsent(name),
+  identDigest: orAbsent(name),
 });
 
 export const change = message<ChangeSummary, pb.ChangeShown>({

@@ -247,6 +247,8 @@ export interface NodeFacts {
   priority?: number | undefined;
   locale?: string | undefined;
   quorateVersion?: string | undefined;
+  hbaDigest?: string | undefined;
+  identDigest?: string | undefined;
 }
 
 export interface LeaseAsk {
@@ -1893,6 +1895,8 @@ function createBaseNodeFacts(): NodeFacts {
     priority: undefined,
     locale: undefined,
     quorateVersion: undefined,
+    hbaDigest: undefined,
+    identDigest: undefined,
   };
 }
 
@@ -1936,6 +1940,12 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.quorateVersion !== undefined) {
       writer.uint32(106).string(message.quorateVersion);
+    }
+    if (message.hbaDigest !== undefined) {
+      writer.uint32(114).string(message.hbaDigest);
+    }
+    if (message.identDigest !== undefined) {
+      writer.uint32(122).string(message.identDigest);
     }
     return writer;
   },
@@ -2055,6 +2065,22 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.quorateVersion = reader.string();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.hbaDigest = reader.string();
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.identDigest = reader.string();
             continue;
           }
         }
