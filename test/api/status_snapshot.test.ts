@@ -4,6 +4,7 @@ import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { initialDurable } from "../../src/core/state/durable.js";
 import { initialState } from "../../src/core/state/state.js";
+import { isOnlyWarning } from "../../src/core/status/cluster_state.js";
 import { timingsFrom } from "../../src/core/timings.js";
 import { ReplayMeter } from "../../src/runtime/replay_meter.js";
 import { STATUS } from "../http/fake_view.js";
@@ -66,6 +67,19 @@ function whyNot(
 test("each node has the version that it reports, 0.1.0 if it reports none, and null if it was never reachable", () => {
   const { nodes } = snapshotWith({ n2: { facts: { ...STATUS.facts, quorateVersion: "0.3.1" } }, n3: {}, n4: null });
   expect(nodes.map((node) => node.quorate_version)).toEqual(["0.2.0", "0.3.1", "0.1.0", null]);
+});
+
+test("a node whose authentication rules differ has a warning, unless it or the other node reports no digest", () => {
+  const digests = (facts: Partial<NodeStatus["facts"]>) => ({ facts: { ...STATUS.facts, ...facts } });
+  const { nodes } = snapshotWith({
+    n2: digests({ hbaDigest: "a" }),
+    n3: digests({ hbaDigest: "a", identDigest: "x" }),
+    n4: digests({ hbaDigest: "b", identDigest: "y" }),
+    n5: {},
+  });
+  const codes = nodes.map(({ troubles }) => troubles?.map(({ code }) => code));
+  expect(codes).toEqual([[], [], [], ["hba_differs", "ident_differs"], []]);
+  expect(nodes[3]?.troubles?.every(isOnlyWarning)).toBe(true);
 });
 
 test("a sidecar that announced a restart is reported as restarting until its deadline", {

@@ -267,6 +267,8 @@ const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
     priority: fc.nat(1000),
     locale: text(20),
     quorateVersion: text(20),
+    hbaDigest: text(16),
+    identDigest: text(16),
   }),
 );
 
