@@ -168,6 +168,8 @@ test(
     expect(await cluster.queryValue(leader, UNENCRYPTED_SENDERS)).toBe("1");
     // The old leader turns `ssl` off, so the follower must stop requiring it.
     await restart(leader, released);
+    await untilValue(cluster, leader, "show ssl", "off");
+    await cluster.queryValue(leader, "select count(pg_terminate_backend(pid)) from pg_stat_replication");
     await untilValue(cluster, leader, UNENCRYPTED_SENDERS, "2");
     for (const id of [leader, WITNESS]) await restart(id, null);
     await untilValue(cluster, leader, ENCRYPTED_SENDERS, "2");
