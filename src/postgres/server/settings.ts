@@ -177,7 +177,7 @@ const MINIMUMS: Readonly<Record<string, number>> = {
 
 /** Whether the value is below Quorate's minimum and is therefore raised. */
 export function isRaised(name: string, value: string): boolean {
-  return Number(value) < (lookUp(MINIMUMS, name) ?? 0);
+  return Number(value) < (lookUp(MINIMUMS, name) ?? Number.NEGATIVE_INFINITY);
 }
 
 /** Raises a value to the minimum. A non-numeric value is kept, so that PostgreSQL reports the error. */
