@@ -32,6 +32,7 @@ const MAY_IMPORT = {
     "feed/(api|login|running_feed)",
     "kubernetes/(api|secrets)",
     "migration/api",
+    "patroni_import",
     "platform",
     "telemetry",
     "tls",
@@ -44,6 +45,14 @@ const MAY_IMPORT = {
     "postgres/roles/login_check",
     "postgres/session/scram_verifier",
     "postgres/sql/(authentication|migration_state)",
+  ],
+  // The translation of a Patroni configuration, for `config import` and `adopt --plan`.
+  patroni_import: [
+    "config",
+    "core/lookup",
+    "platform",
+    "postgres/(ident_lines|managed_settings|server/settings)",
+    "telemetry/redact",
   ],
   // `quorate pooler`, which controls a PgBouncer.
   pooler: ["core", "config", "platform", "telemetry/log", "tls", "transport/route_client"],
@@ -72,6 +81,7 @@ const MAY_IMPORT = {
     "http",
     "kubernetes",
     "no_debugger",
+    "patroni_import",
     "postgres",
     "store",
     "platform",

@@ -44,7 +44,7 @@ export function readNodeList({ hosts, witnesses, zones }: NodeArguments): readon
   return nodes;
 }
 
-function readNode(text: string, defaultId: string): Pick<NewNode, "id" | "host"> {
+export function readNode(text: string, defaultId: string): Pick<NewNode, "id" | "host"> {
   const separator = text.indexOf("=");
   const id = separator === -1 ? defaultId : text.slice(0, separator);
   if (!isNodeName(id))

@@ -16,6 +16,7 @@ import type { CliContext } from "../context.js";
 import { lossLines } from "../output/policy_text.js";
 import { renderFields, renderTable, writeJson } from "../output/render.js";
 import { addConfigDiff } from "./config_diff.js";
+import { addConfigImport } from "./config_import.js";
 
 const EXAMPLES = `
 Examples:
@@ -42,6 +43,7 @@ export function registerConfigCheck(program: Command, context: CliContext): void
     .addHelpText("after", EXAMPLES)
     .action((file: string | undefined, options: CheckOptions) => checkConfig(context, file, options));
   addConfigDiff(config, context);
+  addConfigImport(config, context);
 }
 
 async function checkConfig(context: CliContext, file: string | undefined, options: CheckOptions): Promise<void> {
