@@ -73,12 +73,12 @@ process.exitCode = await runCli(
     version: await readVersion(),
     nodeVersion: process.versions.node,
     readNodeFile: async (node, path) => (await import("./sidecar/privileges/command.js")).readNodeFile(node, path),
-    planAdoption: async (target) => {
+    planAdoption: async (target, patroniFiles) => {
       // `pg` reads the password from these variables if the connection string has none.
       const { PGPASSWORD, PGPASSFILE } = originalEnv;
       if (PGPASSWORD !== undefined) process.env.PGPASSWORD = PGPASSWORD;
       if (PGPASSFILE !== undefined) process.env.PGPASSFILE = PGPASSFILE;
-      return (await import("./sidecar/plan_adoption.js")).planAdoption(target);
+      return (await import("./sidecar/plan_adoption.js")).planAdoption(target, patroniFiles);
     },
     validateNode: async (node) => (await loadValidators()).validateNode(node),
   },

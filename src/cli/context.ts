@@ -12,7 +12,7 @@ export interface CliContext extends AdminContext {
    * Generates a configuration for a running PostgreSQL server, given its data directory or a connection string. Given a
    * directory, a root process permanently switches to the directory's owner.
    */
-  readonly planAdoption?: (target: string) => Promise<string>;
+  readonly planAdoption?: (target: string, patroniFiles: readonly string[]) => Promise<string>;
   /** Sets the exit code, which defaults to 0. The last call wins. */
   exitWith(code: ExitCode): void;
 }

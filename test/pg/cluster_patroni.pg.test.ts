@@ -19,7 +19,15 @@ test("adopts a Patroni cluster under load without data loss, per docs/installati
   onTestFinished(() => load.abandon());
   const planned = await quorate(["adopt", "--plan", unmanagedDataDir(cluster, leader)], HEAL_MS);
   expect(planned.code, planned.stderr).toBe(0);
-  const { postgres } = parse(planned.stdout) as { postgres: { settings: Record<string, string> } };
+  const { postgres, nodes, ...top } = parse(planned.stdout) as {
+    postgres: { settings: Record<string, string> };
+    nodes: Record<string, object>;
+  };
+  // These come from Patroni's dynamic configuration, from the file of its running process, and from its standbys.
+  expect(top).toMatchObject({ cluster: "before", policy: { at_least: 2 } });
+  expect(nodes[leader]).toMatchObject({ host: "127.0.0.1", http: { host: "127.0.0.1" } });
+  expect(Object.keys(nodes).sort()).toEqual(cluster.ids);
+  expect(planned.stdout).not.toContain("secret");
   expect(postgres.settings).toMatchObject({ work_mem: "7MB", max_connections: "50" });
   await cluster.configure(postgres.settings);
   cluster.startAll();

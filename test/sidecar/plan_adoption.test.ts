@@ -11,6 +11,8 @@ const FACTS = {
   data_directory: "/var/lib/postgresql/15/main",
   port: 5433,
   in_recovery: false,
+  patroni_dynamic: null,
+  named_standbys: [],
   ident: "# MAPNAME SYSTEM-USERNAME PG-USERNAME\n",
   hba: "# a comment\nlocal all postgres peer\n\nhost all all 10.0.0.0/8 md5\n",
   standbys: ["10.0.0.2", "10.0.0.3"],
@@ -25,6 +27,7 @@ test("the configuration generated for a Debian cluster keeps supported settings 
     { name: "DateStyle", value: "ISO, DMY" },
     { name: "shared_preload_libraries", value: "pg_stat_statements" },
     { name: "wal_level", value: "replica" },
+    { name: "log_temp_files", value: "-1" },
     { name: "archive_command", value: "(disabled)" },
     { name: "listen_addresses", value: "*" },
     // The configuration would reject this value for three nodes.
@@ -36,6 +39,7 @@ test("the configuration generated for a Debian cluster keeps supported settings 
   ]);
   expect(plan.settings).toEqual({
     datestyle: "ISO, DMY",
+    log_temp_files: "-1",
     shared_preload_libraries: "pg_stat_statements",
     wal_level: "logical",
   });

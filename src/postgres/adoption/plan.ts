@@ -19,6 +19,8 @@ export interface AdoptionPlan {
   readonly host: string | null;
   readonly dataDir: string;
   readonly port: number;
+  /** `dynamic` is Patroni's copy of its dynamic configuration, or null if Patroni does not manage the server. */
+  readonly patroni: { readonly dynamic: string | null; readonly standbys: PlanFactsRow["named_standbys"] };
   readonly settings: Readonly<Record<string, string>>;
   /** Parameters that cannot be preserved, each with the reason and a hint. */
   readonly left: readonly { readonly name: string; readonly value: string; readonly why: string }[];
@@ -130,7 +132,8 @@ export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettin
   const { version, data_directory: dataDir, port, standbys } = facts;
   const cluster = rows.find(({ name }) => name === "cluster_name")?.value ?? "";
   const lines = hba.map((line) => line.trim());
-  return { version, cluster, host: null, dataDir, port, settings, left, standbys, notes, hba: lines };
+  const patroni = { dynamic: facts.patroni_dynamic, standbys: facts.named_standbys };
+  return { version, cluster, patroni, host: null, dataDir, port, settings, left, standbys, notes, hba: lines };
 }
 
 /**

@@ -53,10 +53,13 @@ export async function readStoppedServerConfig(target: string): Promise<StoppedSe
     );
   });
   const standby = existsSync(join(dataDir, "standby.signal"));
+  const dynamic = join(dataDir, "patroni.dynamic.json");
   const facts: PlanFactsRow = {
     version: binaries.version,
     data_directory: dataDir,
     in_recovery: standby,
+    patroni_dynamic: existsSync(dynamic) ? await readFile(dynamic, "utf8") : null,
+    named_standbys: [],
     standbys: [],
     local_users: [],
     port: Number(commandLine.get("port") ?? port),

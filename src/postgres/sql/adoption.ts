@@ -37,6 +37,11 @@ export const PLAN_FACTS = `
          current_setting('data_directory') as data_directory,
          current_setting('port')::int as port,
          pg_is_in_recovery() as in_recovery,
+         pg_read_file('patroni.dynamic.json', 0, 1000000, true) as patroni_dynamic,
+         (select coalesce(json_agg(json_build_object('name', r.application_name, 'host', host(r.client_addr))
+                                   order by r.application_name), '[]')
+            from pg_stat_replication r join pg_stat_activity a using (pid)
+           where r.client_addr is not null and r.replay_lsn is not null and a.datid is null) as named_standbys,
          pg_read_file(current_setting('hba_file')) as hba,
          coalesce(pg_read_file(current_setting('ident_file'), 0, 1000000, true), '') as ident,
          array(select distinct host(client_addr) from pg_stat_replication
@@ -53,6 +58,8 @@ export type PlanFactsRow = {
   data_directory: string;
   port: number;
   in_recovery: boolean;
+  patroni_dynamic: string | null;
+  named_standbys: { name: string; host: string }[];
   hba: string;
   ident: string;
   standbys: string[];
