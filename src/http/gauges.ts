@@ -93,6 +93,11 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       status.settings?.pending.length ?? 0,
     ],
     [
+      "quorate_settings_version",
+      "Version of the cluster-wide settings that this node has applied; 0 if there is none",
+      status.clusterSettings?.applied ?? null,
+    ],
+    [
       "quorate_troubles",
       "Number of detected problems that would affect the next failover, restart or backup of this node; listed " +
         "by quorate status",

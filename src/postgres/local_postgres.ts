@@ -37,7 +37,7 @@ import { SyncStandbyNames } from "./operations/sync_standby_names.js";
 import { UpstreamMonitor } from "./operations/upstream_monitor.js";
 import { LeadershipRecorder } from "./rulesets/leadership_recorder.js";
 import { fence } from "./server/fence.js";
-import { STOP_DEADLINE_MS } from "./server/instance.js";
+import { type Instance, STOP_DEADLINE_MS } from "./server/instance.js";
 import { removeSocketDir } from "./session/socket_dir.js";
 import { Sources } from "./session/sources.js";
 
@@ -358,6 +358,10 @@ export class LocalPostgres implements PostgresPort {
     await this.lifecycle.fence();
     await this.rejoining.stop();
     await removeSocketDir(this.options.start);
+  }
+
+  get instance(): Instance | null {
+    return this.lifecycle.instance;
   }
 
   /** Returns the leadership history from this node's replica. @throws if PostgreSQL does not respond. */

@@ -43,6 +43,7 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
     port: adopted,
     onDisk,
     settings,
+    instance: () => postgres.instance,
     times: postgres.times,
     leadershipLog: () => postgres.leadershipLog(),
     onPeerAddressChanged: (peer) => postgres.onAddressChanged(peer),

@@ -3,6 +3,7 @@
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
 import type { StartupInspection } from "../postgres/local_options.js";
+import type { Instance } from "../postgres/server/instance.js";
 import type { Loop } from "../runtime/loop.js";
 import type { PostgresPort } from "../runtime/ports.js";
 import type { LocalSettings } from "./cluster_settings/local_settings.js";
@@ -30,6 +31,8 @@ export interface LocalNode {
   readonly onDisk: StartupInspection;
   /** Null on a witness. */
   readonly settings: LocalSettings | null;
+  /** The running PostgreSQL server, if any. */
+  instance(): Instance | null;
   /** Reads the leadership history stored on this node. Rejects if PostgreSQL is unavailable. */
   leadershipLog(): Promise<LeadershipLog>;
   readonly times: { fetch(): Promise<PostgresTimes>; startedUnixSeconds(): number | null };

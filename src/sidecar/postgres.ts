@@ -46,6 +46,7 @@ export interface Link {
   loop: Loop | null;
   transport: Transport | null;
   fencingWatchdog: FencingWatchdog | null;
+  settings: { afterStep(): void } | null;
   /** Undefined if the cluster has no `tls`. */
   tls?: ReplicationTls;
   readonly kubernetes: KubernetesNode | null;

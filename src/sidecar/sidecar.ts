@@ -27,6 +27,7 @@ import type { CertificateReloader } from "../tls/certificate_reloader.js";
 import { DISK_TLS_FILES } from "../tls/files.js";
 import type { Transport } from "../transport/transport.js";
 import { ClientRouting } from "./client_routing.js";
+import { ReplicatedSettings } from "./cluster_settings/replicated_settings.js";
 import { checkDataDirLocation } from "./data_dir_checks.js";
 import { createDataNode, renewFencingWatchdog } from "./data_node.js";
 import { Endpoints, timedStore } from "./endpoints.js";
@@ -105,8 +106,9 @@ async function startSidecar(
   const link = createLink(clock, problems, kubernetes);
   const { failed, fail } = createFailureSignal();
   const parts = { config, node, environment, link, log };
-  const local = await createLocalNode(parts, certificates);
-  const { onDisk } = local;
+  const settings = await ReplicatedSettings.open(parts, certificates);
+  const local = await createLocalNode(parts, certificates, settings);
+  const onDisk = { ...local.onDisk, clusterSettings: settings.initialStatus };
   const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
   const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
   const membership = new AutomaticMembership(parts, certificates, failed);
@@ -119,6 +121,7 @@ async function startSidecar(
     history: async () => historyText(await local.leadershipLog(), link, config),
     report: () => buildNodeReport({ config, node, version: options.version, environment, recentHistory, lines }),
     loadStatus,
+    settings: settings.service,
     membershipReport: () => membership.report(),
     reload: (request) => reload(request, currentSnapshot(link, config)),
     onPeerAddressChanged: (peer) => local.onPeerAddressChanged(peer),
@@ -142,6 +145,7 @@ async function startSidecar(
   // From here on, problems detected by the sidecar's components reach the core.
   problems.connect((report) => loop.deliver({ kind: "postgres", report }));
   await local.begin(loop);
+  settings.start(loop, local, (event) => logCoreEvent(event, metrics, log));
   const endpoints = new Endpoints({
     ...parts,
     version: options.version,
@@ -164,7 +168,7 @@ async function startSidecar(
     stop: once(async (how) => {
       await Promise.all([reloader?.close(how), membership.stop(how)]);
       await stopAll(
-        { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes },
+        { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes, settings },
         how,
       );
     }),
@@ -174,8 +178,10 @@ async function startSidecar(
 async function createLocalNode(
   parts: NodeConfiguration & { environment: NodeEnvironment; link: Link; log: Log },
   certificates: CertificateReloader | null,
+  settings: ReplicatedSettings,
 ): Promise<LocalNode> {
   const { environment, link, log } = parts;
+  link.settings = settings;
   if (certificates !== null)
     link.tls = await ReplicationTls.open({
       ...parts,
@@ -186,7 +192,7 @@ async function createLocalNode(
   const { programs } = environment;
   const local = await (programs === null
     ? createWitnessNode(parts)
-    : createDataNode({ ...parts, environment: { ...environment, programs } }));
+    : createDataNode({ ...parts, environment: { ...environment, programs } }, settings.initial));
   link.tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
   return local;
 }
@@ -217,6 +223,7 @@ function createLink(clock: SystemClock, problems: ProblemRegistry, kubernetes: K
     loop: null,
     transport: null,
     fencingWatchdog: null,
+    settings: null,
     observedMs: Number.NEGATIVE_INFINITY,
   };
 }
@@ -254,11 +261,12 @@ function logCoreEvent(event: LogEvent, metrics: EventMetrics, log: Log): void {
   log.logger[event.level]({ mark: event.mark, ...event.data }, event.text);
 }
 
-/** Updates the fencing watchdog, the connected poolers and Kubernetes after each step. */
+/** Updates the fencing watchdog, the connected poolers, Kubernetes and the cluster-wide settings after each step. */
 function afterStep(link: Link, after: State): void {
   renewFencingWatchdog(link, after);
   link.transport?.route(link.clients.route(after));
   link.kubernetes?.afterStep();
+  link.settings?.afterStep();
   link.tls?.afterStep(after);
 }
 
@@ -285,12 +293,14 @@ type Parts = {
   log: Log;
   record: RecordFile | null;
   kubernetes: KubernetesNode | null;
+  settings: ReplicatedSettings;
 };
 
 async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
   const { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes } = parts;
   if (mode === "hand_over") await switchOverBeforeShutdown({ loop, clock, kubernetes });
   else if (keepsPostgresRunning(mode)) endpoints.pauseCallbacks();
+  const cached = parts.settings.stop();
   const how = (await local.mayKeepRunning(mode)) ? "leave" : "fence";
   // Notify the peers that this node is no longer leader, so that they hold an election while PostgreSQL is being
   // fenced.
@@ -301,7 +311,7 @@ async function stopAll(parts: Parts, mode: ShutdownMode): Promise<void> {
   } finally {
     loop.end();
     await (mode === "reload" ? record?.detach() : record?.close());
-    await notified;
+    await Promise.all([notified, cached]);
     await endpoints.close();
     await transport.close();
     certificates?.close();

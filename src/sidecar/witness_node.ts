@@ -67,6 +67,7 @@ export async function createWitnessNode({ config, node, environment, link, log }
   return {
     port: witness,
     onDisk: { ...stored, running: null },
+    instance: () => null,
     times: {
       fetch: () => Promise.reject(new Error("a witness has no PostgreSQL server")),
       startedUnixSeconds: () => null,

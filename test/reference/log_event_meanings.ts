@@ -191,6 +191,15 @@ export const LOG_EVENT_MEANINGS: Meanings = {
       "The current ruleset was deleted or replaced in `quorate.ruleset_history`. The leader writes it again.",
     rulesets_dropped: "The ruleset table is empty or missing. The schema `quorate` may have been dropped.",
   },
+  "Cluster-wide settings": {
+    settings_decided: "A quorum has stored a new version. Logged by the leader.",
+    settings_applied: "The node has applied a version.",
+    settings_confirmed: "A quorum has stored the confirmation of a version.",
+    settings_rolled_back: "A version was not confirmed in time. The leader stores the previous settings again.",
+    settings_restored: "`quorate.settings_history` had lost the current version. The leader wrote it again.",
+    settings_superseded: "The node's version was lost in a forced promotion or a restore, and another replaces it.",
+    settings_cache_damaged: "The node's cached version is unreadable. It rejects clients until it receives one.",
+  },
   "TLS and connections between sidecars": {
     connection_refused: "The sidecar rejected an incoming connection.",
     untrusted: "The connection to another sidecar failed authentication.",

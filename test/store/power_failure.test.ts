@@ -18,11 +18,13 @@ import { wasStartedHere } from "../../src/postgres/server/postmaster_record.js";
 import { settingsText, writeSettingsFile } from "../../src/postgres/server/settings_file.js";
 import { clearSockets } from "../../src/postgres/session/socket_dir.js";
 import { AcceptedFile } from "../../src/postgres/validation/stored.js";
+import { readSettingsCache, writeSettingsCache } from "../../src/sidecar/cluster_settings/cache.js";
 import { CredentialFile } from "../../src/store/credential_file.js";
 import { durableCodec } from "../../src/store/durable_codec.js";
 import { lockDirectory } from "../../src/store/lock.js";
 import { StateFile } from "../../src/store/state_file.js";
 import { writeCertificateDir } from "../../src/tls/certificate_dir.js";
+import { settingsVersion } from "../runtime/settings_version.js";
 import { tempDir } from "../temp_dir.js";
 
 /** The synced inodes. Tracking inodes makes later renames irrelevant. */
@@ -76,6 +78,10 @@ const SYNCED: readonly (readonly [readonly string[], (dir: string) => Promise<un
     },
   ],
   [["credentials.json", "."], async (dir) => (await CredentialFile.open(dir, {})).ensure()],
+  [
+    ["cluster_settings.json", "."],
+    (stateDir) => writeSettingsCache({ stateDir, incarnation: "a" }, user, settingsVersion(1)),
+  ],
   [["pgdata.rewind", "."], (dir) => markRewindBegun(join(dir, "pgdata"), user, "n2")],
   [["postgresql.auto.conf"], (dir) => writeAutoConf(dir, { primary_slot_name: "n1" }, user)],
   [
@@ -135,6 +141,11 @@ const TOLERATED: readonly (readonly [string, string, (dir: string, path: string)
       await writeSettingsFile({ stateDir: dir, dataDir: dir, user, dataDirConfLines: [], userSettings: {} });
       return (await readFile(path, "utf8")) === settingsText([], {});
     },
+  ],
+  [
+    "cluster_settings.json",
+    '{"format":1',
+    async (stateDir) => (await readSettingsCache({ stateDir, incarnation: "a" })).damage !== null,
   ],
   // The remaining digits are the pid of a running process that is not PostgreSQL.
   ["postmaster.pid", "1", (dataDir, path) => sweepOrphans({ dataDir }).then(() => !existsSync(path))],

@@ -4,6 +4,7 @@
 
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
+import type { SettingsStatus } from "./cluster_settings.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** How this node rejoined, or is rejoining. For display only. */
@@ -112,6 +113,8 @@ export interface StartupData {
   readonly rewindIncomplete?: boolean;
   /** The state file has no record of the existing data, or no sidecar has taken it over yet. */
   readonly unmanaged?: UnmanagedPostgres;
+  /** Even the first status must have it, or peers would mistake this sidecar for an older one. */
+  readonly clusterSettings?: SettingsStatus | null;
 }
 
 /** PostgreSQL did not start, and WAL that its recovery needs is missing or invalid. */

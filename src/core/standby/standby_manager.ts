@@ -19,6 +19,7 @@ import { hasPassed } from "../state/clock.js";
 import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import { hasActiveLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { hasLostData } from "../view/self.js";
@@ -351,7 +352,7 @@ function describeUnavailableWal(local: FinalPosition | null): string {
 function finishRejoin(ctx: StepContext): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;
-  if (postgres.clientAccess === "closed" && ctx.config.witness !== true) {
+  if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
     ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;
   }

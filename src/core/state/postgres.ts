@@ -87,7 +87,7 @@ export interface LocalPostgres {
   readonly observing: string;
   /** Settings pending a restart, from the running process or an earlier one. */
   readonly settings: ObservedSettings | null;
-  /** Null on a witness, and until the first report. */
+  /** Null on a witness. */
   readonly clusterSettings: SettingsStatus | null;
   /** Detected problems. */
   readonly troubles: readonly Problem[];
@@ -171,7 +171,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     postmasterPid: null,
     observing: "idle",
     settings: null,
-    clusterSettings: null,
+    clusterSettings: data.clusterSettings ?? null,
     troubles: [],
     room: null,
     unreached: [],

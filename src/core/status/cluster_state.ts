@@ -20,6 +20,7 @@ const WARNING_CODES: readonly unknown[] = [
   "damaged_data_kept",
   // Any role with CREATEDB can cause it.
   "move_database_untrusted",
+  ...["settings_behind", "settings_ahead", "settings_unconfirmed"],
   // The normal progress of `automatic.reload`.
   ...["reload_pending", "reload_skipped", "restart_scheduled", "change_queued", "change_running"],
 ];

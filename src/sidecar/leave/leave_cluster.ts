@@ -5,13 +5,14 @@
  */
 
 import { existsSync } from "node:fs";
-import { type FileHandle, readFile, rename, rm } from "node:fs/promises";
+import { copyFile, type FileHandle, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { postgresDirOf } from "../../config/cluster_config.js";
+import { effectivePostgres } from "../../config/cluster_settings.js";
 import { checkLastLeader } from "../../core/proposal/last_leader.js";
 import type { Durable } from "../../core/state/durable.js";
-import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
+import { syncDirectory, syncFile, writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { deadlineAfter, pollUntil } from "../../platform/polling.js";
@@ -34,6 +35,7 @@ import { type StandaloneFiles, writeStandaloneFiles } from "../../postgres/unins
 import { durableCodec } from "../../store/durable_codec.js";
 import { lockDirectory } from "../../store/lock.js";
 import { STATE_FILE_NAME, StateFile } from "../../store/state_file.js";
+import { readSettingsCache, SETTINGS_CACHE_NAME } from "../cluster_settings/cache.js";
 import { dropPrivilegesForNode, resolveUserAndBinaries } from "../privileges/command.js";
 import { openDebianFiles } from "../privileges/debian_files.js";
 import { dropReserves } from "../reserves.js";
@@ -57,10 +59,24 @@ export async function leaveCluster(request: LeaveRequest): Promise<LeaveOutcome>
   const rootOwnedFiles = await openDebianFiles(postgresDirOf(request.node));
   try {
     await dropPrivilegesForNode(request.node);
-    return await convertToStandalone(request, rootOwnedFiles);
+    const { state, work } = directoriesOf(request.node);
+    const stateDir = existsSync(join(state, STATE_FILE_NAME)) ? state : work;
+    const { version, damage } = await readSettingsCache({ stateDir });
+    if (damage !== null)
+      return refuse(
+        "settings_cache_damaged",
+        damage,
+        "start the sidecar, which fetches the cluster-wide settings again",
+      );
+    const node = { ...request.node, postgres: effectivePostgres(request.node, version?.document ?? null) };
+    return await convertToStandalone({ ...request, node }, rootOwnedFiles);
   } finally {
     for (const file of rootOwnedFiles.values()) await file.close();
   }
+}
+
+function directoriesOf({ data_dir }: LeaveRequest["node"]) {
+  return { state: join(data_dir, "state"), work: join(data_dir, "leaving") };
 }
 
 async function convertToStandalone(
@@ -68,7 +84,7 @@ async function convertToStandalone(
   rootOwnedFiles: ReadonlyMap<string, FileHandle>,
 ): Promise<LeaveOutcome> {
   const { node, as } = request;
-  const directories = { state: join(node.data_dir, "state"), work: join(node.data_dir, "leaving") };
+  const directories = directoriesOf(node);
   const dataDir = await findDataDir(node);
   const decided = await readDecided(directories.work);
   const hasState = existsSync(join(directories.state, STATE_FILE_NAME));
@@ -146,6 +162,11 @@ async function detachFromCluster(
 ): Promise<void> {
   if (user !== null) await writeFileDurably({ path: join(work, DECIDED_FILE), content: `${as.kind}\n`, user });
   if (!existsSync(join(state, STATE_FILE_NAME))) return;
+  // An interrupted run must resume with the cluster-wide settings too.
+  if (existsSync(join(state, SETTINGS_CACHE_NAME))) {
+    await copyFile(join(state, SETTINGS_CACHE_NAME), join(work, SETTINGS_CACHE_NAME));
+    await syncFile(join(work, SETTINGS_CACHE_NAME));
+  }
   await rename(state, `${state}.left-${Date.now()}`);
   await syncDirectory(node.data_dir);
 }

@@ -141,7 +141,8 @@ export class Checker {
       this.world.violate("I10", `standby ${postgres.machine.id} served a read without having streamed since its start`);
   }
 
-  private decide(tip: Tip, description: string): void {
+  /** Requires that this WAL position is never lost. */
+  decide(tip: Tip, description: string): void {
     const { decided } = this;
     if (holds(tip, decided)) this.decided = tip;
     else if (!holds(decided, tip))

@@ -1,6 +1,7 @@
 /** The last phase of a run: repairs some machines and checks liveness. */
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
+import { waitForSettings } from "./cluster_settings.js";
 import { waitForConvergence } from "./convergence.js";
 import { assertTimelyFailover } from "./failover_time.js";
 import { assertFewTerms, staySlow } from "./slow_hosts.js";
@@ -50,6 +51,7 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
   const boundUs = slower * (BOUND_US + BOUND_DETECTS * world.config.detectMs * 1000);
   if (!waitForConvergence(world, core, boundUs)) return;
   world.mark("progress_after_healing");
+  if (world.settings.enabled && !waitForSettings(world, core, boundUs)) return;
   if (world.config.slowAtTheEnd > 0) assertFewTerms(world, core);
   const [fault] = world.config.leaderFaults;
   if (fault !== undefined && healAll(world, core, boundUs)) assertTimelyFailover(world, world.machines, fault);

@@ -3,6 +3,7 @@ import { ADMIN_REQUEST_MUTANTS } from "./list_admin_requests.js";
 import { ADOPT_MUTANTS } from "./list_adopt.js";
 import { CATCH_UP_MUTANTS } from "./list_catch_up.js";
 import { CHANGE_MUTANTS } from "./list_change.js";
+import { CLUSTER_SETTINGS_MUTANTS } from "./list_cluster_settings.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
 import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
@@ -41,4 +42,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...REWIND_MUTANTS,
   ...ADOPT_MUTANTS,
   ...WITNESS_MUTANTS,
+  ...CLUSTER_SETTINGS_MUTANTS,
 ];

@@ -56,6 +56,7 @@ const BOOTSTRAP_US = 20_000_000;
 function play(world: World, schedule: readonly Action[]): void {
   let chaos = true;
   const { founded, adopted, detectMs, chaosUs, ending } = world.config;
+  world.settings.enabled = schedule.some(({ kind }) => kind === "settings");
   if (adopted) startUnmanagedCluster(world);
   for (const machine of world.machines)
     world.after(founded ? 0 : machine.rng.below(detectMs * 500), () => machine.startSidecar());

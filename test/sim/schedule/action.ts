@@ -79,6 +79,18 @@ export type Action =
       readonly draw: number;
       readonly waitMs: number;
     }
+  /** Concerns the cluster-wide settings, which are simulated only if the schedule has such an action. */
+  | {
+      readonly at: number;
+      readonly kind: "settings";
+      readonly node: number;
+      /** `invalid` is a change that one node rejects. `damage_cache` takes effect at the next start. */
+      readonly what: "change" | "invalid" | "confirm" | "drop_table" | "damage_cache";
+      readonly confirmWithinMs?: number;
+      /** The node crashes instead of starting or completing its store's operation number `step`, counted from 0. */
+      readonly crash?: "machine" | "sidecar" | "postgres";
+      readonly step?: number;
+    }
   /** An operator sends `node` an administrative request. Without a `target`, the best candidate becomes leader. */
   | {
       readonly at: number;

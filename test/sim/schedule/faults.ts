@@ -18,7 +18,7 @@ export function plan(world: World, schedule: readonly Action[], active: () => bo
     if (action.kind === "restored") planSnapshot(world, action.node, action.at / 2);
     world.after(action.at, () => {
       if (!active()) return;
-      if (ENDS_A_SIDECAR.has(action.kind) && hasUndetectedRestore(world)) {
+      if ((ENDS_A_SIDECAR.has(action.kind) || "crash" in action) && hasUndetectedRestore(world)) {
         world.mark("left_out_while_remembering");
         return;
       }
@@ -118,6 +118,8 @@ function apply(world: World, action: Action): void {
     case "admin_request":
       world.adminRequests.send(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
       return;
+    case "settings":
+      return world.settings.perform(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
     case "stranger":
       return sendFromUnknownNode(
         world.machine(action.node === LEADER ? currentLeader(world) : action.node),
@@ -172,7 +174,7 @@ function resolveMask(world: World, mask: number): number {
 
 type OnNode = Exclude<
   Extract<Action, { readonly node: number }>,
-  { readonly kind: "change" | "admin_request" | "stranger" }
+  { readonly kind: "change" | "admin_request" | "stranger" | "settings" }
 >;
 type TimedAction = Exclude<OnNode, { readonly kind: "dies_at_effect" | "slot_lost" | "clock_jump" }>;
 

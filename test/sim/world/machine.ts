@@ -169,6 +169,7 @@ export class Machine {
     markLeasesHeld(this);
     markSettings(this);
     this.world.checker.check(this);
+    this.world.settings.afterEvent(this);
   }
 
   /** Runs now, or when the frozen sidecar resumes and handles its whole backlog at once. */

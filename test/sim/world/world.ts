@@ -10,6 +10,7 @@ import { labelsIn } from "../schedule/rulesets.js";
 import { AdminRequests } from "./admin_requests.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
+import { ClusterSettings } from "./cluster_settings.js";
 import type { ScheduledEvent } from "./heap.js";
 import { EventHeap } from "./heap.js";
 import { Machine } from "./machine.js";
@@ -37,6 +38,7 @@ export class World {
   readonly clients: Clients;
   readonly operators: Operators;
   readonly adminRequests: AdminRequests;
+  readonly settings: ClusterSettings;
   readonly initial: InitialRuleset;
   readonly marks = new Map<string, number>();
   /** The trace lines, or null if tracing is off. */
@@ -75,6 +77,7 @@ export class World {
     this.clients = new Clients(this);
     this.operators = new Operators(this);
     this.adminRequests = new AdminRequests(this);
+    this.settings = new ClusterSettings(this);
     for (let i = 0; i < config.nodes; i++) this.machines.push(new Machine(this, i));
   }
 
