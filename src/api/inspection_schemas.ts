@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { parts, statusShape } from "./schemas.js";
+import { settingsDocumentShape } from "./settings_schemas.js";
 
 /** The JSON output of `watch`, `history`, `explain` and `uri`. The compatibility rules in schemas.ts apply. */
 
@@ -139,6 +140,8 @@ export const configurationShape = z.looseObject({
   reload_failed: z.looseObject({ at: z.iso.datetime(), reason: z.string() }).nullish(),
   /** Identifies the content of the file. Null if the sidecar does not run with it. Absent in older versions. */
   file_digest: z.string().nullish(),
+  /** The file's top-level block as cluster-wide settings, and what cannot be part of them. Absent in older versions. */
+  cluster_settings: z.looseObject({ document: settingsDocumentShape, left_out: z.array(z.string()) }).optional(),
   values: z.record(z.string(), z.unknown()),
 });
 

@@ -13,6 +13,7 @@ const EXAMPLES = `
 Examples:
   quorate init --cluster shop db1 db2 db3       write the configuration and certificates of a new cluster
   quorate config check quorate.yaml             validate the configuration
+  quorate config set work_mem=64MB              change a PostgreSQL parameter on all nodes
   quorate run -c quorate.yaml --node n1         run the sidecar of n1
   quorate status -c quorate.yaml -o json        show the leader, replication lag and problems
   quorate watch -c quorate.yaml                 show the status continuously

@@ -87,7 +87,7 @@ function refusal(setting: string, code: SettingRefusalCode, message: string): Se
   return { setting, code, message };
 }
 
-function checkSize(document: SettingsDocument): readonly SettingRefusal[] {
+export function checkSize(document: SettingsDocument): readonly SettingRefusal[] {
   const { parameters, lines, bytes } = DOCUMENT_LIMITS;
   const sizes: readonly (readonly [string, number, number])[] = [
     ["parameters", Object.keys(document.settings).length, parameters],

@@ -3,7 +3,7 @@ import { lookUp } from "../core/lookup.js";
 import { readAtMost } from "../tls/files.js";
 
 /** A larger file was certainly specified by mistake. */
-const BYTES_MAX = 1_000_000;
+export const BYTES_MAX = 1_000_000;
 
 export type TextRead =
   | { readonly kind: "read"; readonly text: string }
@@ -23,6 +23,10 @@ export async function readText(file: string): Promise<TextRead> {
       "the file is larger than 1 MB, too large for a configuration file; specify the correct file with --config";
     return { kind: "refused", line: 1, message };
   }
+  return decodeText(bytes);
+}
+
+export function decodeText(bytes: Buffer): TextRead {
   const text = decode(bytes);
   // A file without line feeds uses classic Mac OS line endings.
   if (text !== null) return { kind: "read", text: text.includes("\n") ? text : text.replaceAll("\r", "\n") };

@@ -35,8 +35,8 @@ export async function checkLeader(
   if (level?.wal_level !== "logical")
     throw new FeedError(
       "refused",
-      `wal_level is ${level?.wal_level}, but a feed requires logical. Hint: set wal_level: logical in ` +
-        "postgres.settings on all nodes, then run quorate restart --pending.",
+      `wal_level is ${level?.wal_level}, but a feed requires logical. Hint: run quorate config set ` +
+        "wal_level=logical --restart.",
     );
   const { rows } = await session.query<{ pubname: string }>("select pubname from pg_catalog.pg_publication");
   const missing = publications.filter((name) => !rows.some(({ pubname }) => pubname === name));

@@ -17,7 +17,9 @@ export async function servedCluster() {
   await writeFile(file, `cluster: shop\nnodes:\n${nodes.join("\n")}\npolicy: majority\n`);
   onTestFinished(closeAll);
   const portOf = (id: string) => ports[Number(id.slice(1)) - 1] ?? 0;
-  const serve = (id: string, handlers: Pick<TestPeerOptions, "snapshot" | "history" | "tls" | "reload">) =>
-    createPeer({ id, port: portOf(id), peers: [], ...handlers }).transport.start();
+  const serve = (
+    id: string,
+    handlers: Pick<TestPeerOptions, "snapshot" | "history" | "tls" | "reload" | "configuration" | "settings">,
+  ) => createPeer({ id, port: portOf(id), peers: [], ...handlers }).transport.start();
   return { file, portOf, serve };
 }

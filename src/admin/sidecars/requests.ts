@@ -22,11 +22,17 @@ export function requestTarget(
 export const DEFAULT_REASON = "no reason given";
 
 /** Builds the cause of a request, including the user who sent it. It appears in `status`, the logs and the history. */
-export function requestCause({ env }: AdminContext, reason: string): string {
-  const user = env.SUDO_USER ?? env.USER ?? env.LOGNAME;
-  if (user === undefined || user === "") return reason;
-  const origin = `${user} on ${hostname()}`;
+export function requestCause(context: AdminContext, reason: string): string {
+  if (userOf(context) === "") return reason;
+  const origin = requestOrigin(context);
   return reason === DEFAULT_REASON ? `by ${origin}` : `${reason} (${origin})`;
+}
+
+const userOf = ({ env }: AdminContext) => env.SUDO_USER ?? env.USER ?? env.LOGNAME ?? "";
+
+/** The user, if known, and the host that run this command. */
+export function requestOrigin(context: AdminContext): string {
+  return userOf(context) === "" ? hostname() : `${userOf(context)} on ${hostname()}`;
 }
 
 export function exitCodeOf({ ok, refusal }: { readonly ok: boolean; readonly refusal: Refusal | null }): ExitCode {

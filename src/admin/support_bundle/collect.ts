@@ -185,7 +185,12 @@ function redactBundle(all: BundleContents, config: ClusterConfig | null, passwor
   });
   const nodes = all.nodes.map((node, i) => ({
     ...node,
-    configuration: node.configuration === null ? null : { ...node.configuration, values: nodeConfigs[i]?.shown },
+    // `cluster_settings` repeats values that may be withheld.
+    configuration: node.configuration && {
+      ...node.configuration,
+      cluster_settings: undefined,
+      values: nodeConfigs[i]?.shown,
+    },
   }));
   return maskDeep(
     { ...all, nodes, configuration: config === null ? null : localConfig.shown },

@@ -32,11 +32,12 @@ const PHRASES: readonly (readonly [string, string])[] = [
   ["show uri|dsn", "uri"],
   ["enable maintenance|drain|cordon", "maintenance NODE"],
   ["disable maintenance|uncordon", "maintenance NODE --end"],
-  ["config show|config get|show-config|show settings", "config check --details"],
+  ["config get|show-config|show settings", "config show"],
   ["diff|config-diff", "config diff"],
   ["tls-init|tls create|tls generate", "tls init"],
   ["config validate|config test|validate|lint", "config check"],
-  ["config edit|config set|edit-config|apply|daemon-reload|try-restart", "reload --all"],
+  ["edit-config", "config edit"],
+  ["daemon-reload|try-restart", "reload --all"],
   ["query|exec|connect|sql|\\l|\\conninfo|\\d", "psql"],
   ["top|monitor", "watch"],
   ["list|ls|ps", "status"],
@@ -71,7 +72,7 @@ const LEADER_TRANSFERS = new Set(["switchover", "failover"]);
  */
 const READ_ONLY = new Set([
   ...["status", "watch", "history", "explain", "uri", "version"],
-  ...["config check", "config check --details", "config diff"],
+  ...["config check", "config show", "config diff"],
 ]);
 /** Options that are often typed without dashes. */
 const BARE_OPTIONS = new Map([

@@ -28,7 +28,7 @@ const stop = () =>
 const config = () =>
   inKubernetes()
     ? "change the chart's values, and run helm upgrade"
-    : "edit the configuration file, then validate it with quorate config check";
+    : "quorate config set, edit and apply change the PostgreSQL settings of all nodes; quorate config show prints them";
 const PSQL = "quorate psql opens psql on the primary; quorate uri prints the connection string";
 const CANCEL = "quorate cancel cancels a pending request";
 
@@ -42,7 +42,7 @@ const adviceByKeyword = (): readonly (readonly [string, string])[] => [
   ["list ls show topology members nodes node cluster info ps state health", STATUS],
   ["monitor top follow tail", WATCH],
   ["log logs events audit", history()],
-  ["refresh apply sync rehash sighup", RELOAD],
+  ["refresh sync rehash sighup", RELOAD],
   ["add register attach clone", join()],
   ["start up boot", start()],
   [
@@ -52,7 +52,8 @@ const adviceByKeyword = (): readonly (readonly [string, string])[] => [
       : "quorate init prepares a new cluster, and quorate setup starts it on each host",
   ],
   ["stop down shutdown halt kill", stop()],
-  ["edit edit-config show-config set get settings validate check lint", config()],
+  ["edit edit-config show-config set get settings apply", config()],
+  ["validate check lint", "quorate config check validates the configuration file"],
   ["dsn query sql connect url", PSQL],
   ["flush abort undo", CANCEL],
   ["freeze disable", "quorate pause disables automatic failover; quorate resume enables it again"],

@@ -17,6 +17,7 @@ import { lossLines } from "../output/policy_text.js";
 import { renderFields, renderTable, writeJson } from "../output/render.js";
 import { addConfigDiff } from "./config_diff.js";
 import { addConfigImport } from "./config_import.js";
+import { addSettingsCommands } from "./config_settings.js";
 
 const EXAMPLES = `
 Examples:
@@ -33,7 +34,7 @@ interface CheckOptions extends CommonOptions {
 export function registerConfigCheck(program: Command, context: CliContext): void {
   const config = program
     .command("config")
-    .description("validate the configuration, or compare it with the running configuration");
+    .description("change the PostgreSQL settings of all nodes, or check the configuration file");
   const check = config
     .command("check")
     .argument("[file]", "configuration file; same as --config")
@@ -44,6 +45,7 @@ export function registerConfigCheck(program: Command, context: CliContext): void
     .action((file: string | undefined, options: CheckOptions) => checkConfig(context, file, options));
   addConfigDiff(config, context);
   addConfigImport(config, context);
+  addSettingsCommands(config, context);
 }
 
 async function checkConfig(context: CliContext, file: string | undefined, options: CheckOptions): Promise<void> {

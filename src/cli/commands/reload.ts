@@ -109,7 +109,8 @@ function differingFilesWarning({ file, automatic }: ClusterConfig, nodes: readon
   const hint =
     automatic?.reload === true
       ? "each node applies its own file automatically once that has changed"
-      : "Quorate does not distribute files; quorate config diff prints the commands to copy this one";
+      : "quorate config diff prints the commands to copy this file; quorate config apply FILE distributes only its " +
+        "PostgreSQL settings";
   return `the local ${file} differs from the file on ${nodes.join(", ")}. Hint: ${hint} (warning)`;
 }
 

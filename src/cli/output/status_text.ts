@@ -61,6 +61,13 @@ function failoverFields({ failover_estimate: estimate }: StatusJson): [string, s
   return [["expected failover", `about ${time}${replay}`]];
 }
 
+function settingsFields({ nodes }: StatusJson): [string, string][] {
+  const newest = Math.max(0, ...nodes.map(({ settings_version = 0 }) => settings_version));
+  if (newest === 0) return [];
+  const behind = nodes.filter(({ settings_version = newest }) => settings_version < newest).map(({ id }) => id);
+  return [["settings", `version ${newest}${behind.length === 0 ? "" : `, not yet applied on ${behind.join(", ")}`}`]];
+}
+
 function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
   return poolers.length === 0 ? [] : [["poolers", poolers.map(({ name }) => name).join(", ")]];
 }
@@ -100,6 +107,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ...(copies === null ? [] : ([["copies of the data", copies]] as const)),
     ...changeFields(status),
     ...timelineFields(status),
+    ...settingsFields(status),
     ...poolerFields(status),
     ...(uri === null ? [] : ([["connect", uri]] as const)),
   ];

@@ -148,7 +148,7 @@ export function targetProblems(target: Endpoint, databases: number): Promise<rea
         stop(
           "target_wal_level",
           `wal_level of the target is ${level}, and reverse replication needs logical`,
-          "set wal_level: logical in postgres.settings, then run quorate reload --all and quorate restart --all --pending",
+          "run quorate config set wal_level=logical --restart",
         ),
       );
     // A worker for each database, and one for a table copy. Their launcher is a process too.

@@ -7,6 +7,7 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { documentOf } from "../../config/cluster_settings.js";
 import { comparableValues, fileDigest, hasSameValues } from "../../config/comparison.js";
 import { loadConfig } from "../../config/load.js";
 import { readText } from "../../config/text.js";
@@ -165,6 +166,7 @@ export async function configurationText(
   membership?: object,
 ): Promise<string> {
   const { file } = config;
+  const { document, leftOut } = documentOf(config);
   const changedMs = await stat(file).then(
     ({ mtimeMs }) => mtimeMs,
     () => null,
@@ -180,6 +182,8 @@ export async function configurationText(
     reload_failed: failed === null ? null : { at: failed.at, reason: redactText(failed.reason) },
     membership,
     file_digest: await runningFileDigest(config),
+    /** Not redacted, because the first cluster-wide version starts from it. It omits secrets instead. */
+    cluster_settings: { document, left_out: leftOut.map(({ setting }) => setting) },
     values: comparableValues(config, redactText),
   });
 }

@@ -80,8 +80,9 @@ const MISTAKES: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["list -f json", "status --output json"],
     ["pause --wait", "pause"],
     ["resume --wait", "resume"],
-    ["edit-config", "reload --all"],
-    ["show-config", "config check --details"],
+    ["edit-config", "config edit"],
+    ["edit-config shop", "config edit"],
+    ["show-config", "config show"],
     ["history shop", "history"],
     ["dsn", "uri"],
     ["query -c select", "psql"],
@@ -167,6 +168,7 @@ test.each(rows)("%s: quorate %s", async (_, typed, intended) => {
 const WITHOUT_SUGGESTION = [
   ...["adopt --check", "adopt --plan", "reinit n2 --noop", "reinit shop", "remove n3 --dry-run", "remove --node n3"],
   ...["failover --dry-run", "switchover --in 5m", "promote n9", "pause n2", "restart n2 later", "psql --node n9"],
+  ...["config set work_mem", "config rollback last", "config apply"],
 ];
 
 test.each(["delete n2", "drop n2", "removee n2", "rm n2", "kill n1", ...WITHOUT_SUGGESTION])(

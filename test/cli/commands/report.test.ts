@@ -46,6 +46,7 @@ postgres:
     work_mem: 8MB
     archive_command: "AWS_SECRET=geheim-of-s3 aws s3 cp %p s3://bucket/%f"
     my.api_key: geheim-of-an-extension
+    my.licence: geheim-under-an-unusual-name
 `,
   );
   return { home: rootDir, file, ports };
