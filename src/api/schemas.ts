@@ -124,6 +124,8 @@ const statusNode = z.looseObject({
   replay_lag_ms: ms.nullable().optional(),
   /** Null until the node has replayed a backlog. Until then, estimates assume a default rate. */
   replay_bytes_per_s: count.nullable().optional(),
+  /** The `recovery_min_apply_delay` of a delayed observer, which reports no replay lag. */
+  apply_delay_ms: ms.optional(),
   ack_age_ms: ms.nullable(),
   seen_age_ms: ms.nullable(),
   voter: z.boolean(),

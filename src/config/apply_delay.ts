@@ -26,3 +26,9 @@ export function applyDelayError(value: string): string | undefined {
 export function applyDelayOf({ postgres }: NodeConfig): number {
   return parseApplyDelay(lookUp(postgres.settings, APPLY_DELAY) ?? "0") ?? 0;
 }
+
+/** Uses the largest unit that is exact, as `SHOW` does. */
+export function formatApplyDelay(ms: number): string {
+  const [unit, factor] = Object.entries(UNIT_MS).findLast(([, size]) => ms % size === 0) ?? ["ms", 1];
+  return `${ms / factor}${unit}`;
+}

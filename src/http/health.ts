@@ -40,11 +40,12 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
   if (is("leader")) return local.leads;
   if (path === "/" || is("master", "primary", "read-write")) return servesWrites(local);
   if (is("liveness")) return true;
-  if (is("readiness")) return requiresMember(query) ? isReadyMember(query, view) : isReady(query, view);
+  if (is("readiness")) return isFlagSet(query, "member") ? isReadyMember(query, view) : isReady(query, view);
   const tagged = () => hasTags(query, view);
   const replica = () =>
     servesReads(local) &&
     !hasNoLoadBalanceLabel(local.status.facts.labels) &&
+    isDelayed(local) === isFlagSet(query, "delayed") &&
     tagged() &&
     matchesReplicaFilters(query, view);
   if (is("replica")) return replica();
@@ -59,7 +60,8 @@ export function isHealthy(path: string, query: URLSearchParams, view: View): boo
 
 function isReady(query: URLSearchParams, view: View): boolean {
   if (servesWrites(view.local)) return true;
-  return servesReads(view.local) && isCaughtUp(query, query.get("mode") === "write" ? "write" : "apply", view);
+  const mode = query.get("mode") === "write" || isDelayed(view.local) ? "write" : "apply";
+  return servesReads(view.local) && isCaughtUp(query, mode, view);
 }
 
 function isCaughtUp(query: URLSearchParams, mode: "write" | "apply", view: View): boolean {
@@ -67,9 +69,13 @@ function isCaughtUp(query: URLSearchParams, mode: "write" | "apply", view: View)
   return view.local.status.streaming && isLagWithin(limit, mode, view) === true;
 }
 
-/** A misspelled value selects the stricter check. */
-function requiresMember(query: URLSearchParams): boolean {
-  return query.has("member") && query.get("member") !== "false";
+/** Any value but `false` sets the flag, so a misspelled value of `member` selects the stricter check. */
+function isFlagSet(query: URLSearchParams, name: string): boolean {
+  return query.has(name) && query.get(name) !== "false";
+}
+
+function isDelayed({ status }: LocalNodeView): boolean {
+  return status.facts.applyDelayMs !== undefined;
 }
 
 /**

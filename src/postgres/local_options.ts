@@ -46,7 +46,7 @@ export interface LocalPostgresOptions {
   readonly report: (report: PostgresReport) => void;
   /** Logs a harmless failure of a background step for which the core has no event. */
   readonly warn: (text: string, cause: unknown) => void;
-  /** Receives each line of pg_rewind's output. */
+  /** Logs a line about a rejoin, such as each line of pg_rewind's output. */
   readonly logLine: (text: string) => void;
   readonly credentials: Passwords & {
     /** @param adopted true if the superuser already exists. It keeps its password unless one is configured. */

@@ -157,8 +157,9 @@ export class LocalPostgres implements PostgresPort {
   async inspect(): Promise<StartupInspection> {
     const { dataDir, user } = this.options.start;
     await finishSwap(dataDir, user);
-    const runningInstance = await findRunning(this.options);
-    if (runningInstance === null) await fence({ dataDir });
+    const isKept = await this.following.delayed.reattach();
+    const runningInstance = isKept ? null : await findRunning(this.options);
+    if (runningInstance === null && !isKept) await fence({ dataDir });
     const present = await hasDataOrIsEmpty(dataDir);
     this.runningInstance = runningInstance;
     if (runningInstance !== null)

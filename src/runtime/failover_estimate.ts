@@ -15,6 +15,8 @@ export type ReplayRates = Pick<ReplayMeter, "bytesPerSecond" | "replayedBytes">;
 /** WAL that a standby has flushed and not replayed; null for a primary, a witness and a stopped server. */
 function replayLag(status: NodeStatus | null): number | null {
   if (status?.flushLsn == null || status.replayLsn === null || status.postgres !== "running") return null;
+  // The backlog of a delayed observer is intended.
+  if (status.facts.applyDelayMs !== undefined) return null;
   return Math.max(0, Number(status.flushLsn - status.replayLsn));
 }
 
@@ -26,7 +28,13 @@ function replayMs(bytes: number, bytesPerS: number | null): number {
 export function replayJson(status: NodeStatus | null, rates: ReplayRates) {
   const lag = replayLag(status);
   const rate = status === null ? null : rates.bytesPerSecond(status.node);
-  return { replay_lag_bytes: lag, replay_bytes_per_s: rate, replay_lag_ms: lag === null ? null : replayMs(lag, rate) };
+  const json = {
+    replay_lag_bytes: lag,
+    replay_bytes_per_s: rate,
+    replay_lag_ms: lag === null ? null : replayMs(lag, rate),
+  };
+  const delayMs = status?.facts.applyDelayMs;
+  return delayMs === undefined ? json : { ...json, apply_delay_ms: delayMs };
 }
 
 export interface FailoverFacts {

@@ -3,6 +3,7 @@
  * (sidecar.ts).
  */
 
+import { applyDelayOf } from "../config/apply_delay.js";
 import type { ClusterConfig, NodeConfig, PostgresConfig } from "../config/cluster_config.js";
 import { ruleDigestsOf } from "../config/rule_digests.js";
 import { REWIND_FROM_BYTES } from "../core/limits.js";
@@ -12,6 +13,7 @@ import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import { keptSlots } from "../core/status/kept_slots.js";
 import { termEvidence } from "../core/status/term_evidence.js";
+import { applyDelayMsOf } from "../core/view/apply_delay.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
 import type { OsUser } from "../platform/os_user.js";
@@ -82,6 +84,7 @@ function startOptionsOf({ node, environment, link, log }: NodeParts, effective: 
     ...environment,
     effective,
     binaries: () => environment.programs.binaries,
+    applyDelayMs: applyDelaySource(node, link),
     nodeCertificate: link.tls?.files,
     warn: (text) => log.logger.warn(text),
   });
@@ -165,6 +168,12 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     tls: link.tls,
     addressOf: peerAddressResolver(config, link),
   });
+}
+
+function applyDelaySource(node: NodeConfig, link: Link): (() => number) | undefined {
+  const configuredMs = applyDelayOf(node);
+  if (configuredMs === 0) return undefined;
+  return () => (link.loop === null ? configuredMs : applyDelayMsOf(link.loop.state));
 }
 
 /** A node that cannot connect to its own server reports that itself: the network is not the cause. */

@@ -1,8 +1,10 @@
 /**
  * The composition root of a sidecar: configuration → adapters → loop. Only this file and main.ts refer to all adapters.
  */
+
 import type { FileHandle } from "node:fs/promises";
 import { buildSnapshot } from "../api/status_snapshot.js";
+import { applyDelayOf } from "../config/apply_delay.js";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { coreTimings } from "../config/derive.js";
 import { initialRuleset } from "../config/initial_ruleset.js";
@@ -376,6 +378,7 @@ function coreConfig(
     ...(environment.place === undefined ? {} : { place: environment.place }),
     ...(node.witness ? { witness: true } : {}),
     observers: config.nodes.filter(({ observer }) => observer).map(({ id }) => id),
+    applyDelayMs: applyDelayOf(node),
     rewindFromBytes: rewindFromBytes(),
     tls: node.tls !== null,
     automatic: config.automatic,

@@ -6,7 +6,7 @@ import type { SafeStartOptions } from "../postgres/server/start_options.js";
 const REDO_DEADLINE_MS = 24 * 3_600_000;
 
 interface StartEnvironment
-  extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir" | "warn" | "nodeCertificate"> {
+  extends Pick<SafeStartOptions, "user" | "dataDir" | "stateDir" | "warn" | "nodeCertificate" | "applyDelayMs"> {
   readonly binaries: () => SafeStartOptions["binaries"];
   /** The node's configuration under the current cluster-wide settings, or null if there are none. */
   readonly effective?: () => PostgresConfig | null;
@@ -15,7 +15,7 @@ interface StartEnvironment
 /** Derives the PostgreSQL start options from the node's configuration. */
 export function buildStartOptions(
   node: NodeConfig,
-  { binaries, user, dataDir, stateDir, warn, nodeCertificate, effective = () => null }: StartEnvironment,
+  { binaries, user, dataDir, stateDir, warn, nodeCertificate, applyDelayMs, effective = () => null }: StartEnvironment,
 ): SafeStartOptions {
   const { port } = node.postgres;
   const current = () => changeableOptions(effective() ?? node.postgres);
@@ -40,6 +40,7 @@ export function buildStartOptions(
       return effective() === null ? undefined : changeableOptions(node.postgres);
     },
     nodeCertificate,
+    applyDelayMs,
     slotWalKeepKb: node.rejoin.keep_wal_kb,
     deadlineMs: REDO_DEADLINE_MS,
   };

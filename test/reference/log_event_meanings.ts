@@ -48,6 +48,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     probe_recovered: "A health probe that had failed succeeds again.",
     started_afresh: "PostgreSQL is restarted from the last complete WAL record.",
     wal_damaged: "The local WAL is corrupt, so the node does not vote.",
+    delayed_data_kept: "A delayed observer cannot stream. It is not cloned or rewound until an operator decides.",
     foreign_data: "The data directory has a different system identifier than this node's data.",
     foreign_names: "`synchronous_standby_names` on the primary was changed outside Quorate.",
     operation: "Duration of an operation on the local PostgreSQL server, in `ms`.",

@@ -17,7 +17,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
-    postgres.retryAtMs postgres.rewindTerm postgres.settings postgres.slotLostInTerm postgres.troubles
+    postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs

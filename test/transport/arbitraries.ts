@@ -269,6 +269,7 @@ const facts: fc.Arbitrary<NodeStatus["facts"]> = fc.oneof(
     quorateVersion: text(20),
     hbaDigest: text(16),
     identDigest: text(16),
+    applyDelayMs: fc.nat(),
   }),
 );
 

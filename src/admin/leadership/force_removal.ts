@@ -1,6 +1,7 @@
 /** Force-removes lost members, so that the remaining ones can elect a leader. */
 
 import type { ForceRemovalJson } from "../../api/operation_schemas.js";
+import { applyDelayOf } from "../../config/apply_delay.js";
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
 import type { Policy } from "../../core/ruleset/policy.js";
 import { inKubernetes } from "../../platform/deployment.js";
@@ -58,7 +59,7 @@ export async function forceRemove(
     nodes,
   );
   const configured = membersOf(config.nodes).map(({ id }) => id);
-  const observers = config.nodes.map(({ id }) => id).filter((id) => !configured.includes(id));
+  const observers = config.nodes.filter((node) => node.observer && applyDelayOf(node) === 0).map(({ id }) => id);
   const planned = planForceRemoval(responses, { nodes, policy, configured, observers });
   const head = { schema: "quorate.give_up/1" as const, nodes: [...nodes], dry_run: options.dryRun === true };
   const nothing = { ...EMPTY_OUTCOME, asked: null, took_ms: 0 };

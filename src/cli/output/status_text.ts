@@ -5,6 +5,7 @@ import { rejoinProgress } from "../../admin/analysis/rejoin_progress.js";
 import { adminRequestLines, describeDataCopies } from "../../admin/analysis/status_summary.js";
 import type { StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
+import { formatApplyDelay } from "../../config/apply_delay.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
@@ -120,6 +121,11 @@ export function nodeDetail(node: StatusJson["nodes"][number], answers: readonly 
     .join("; ");
 }
 
+function formatReplayLag({ replay_lag_bytes, apply_delay_ms }: StatusJson["nodes"][number]): string {
+  if (apply_delay_ms !== undefined) return `delayed ${formatApplyDelay(apply_delay_ms)}`;
+  return replay_lag_bytes == null ? "-" : formatBytes(replay_lag_bytes);
+}
+
 /** Formats the free disk space in whole GB or MB. */
 function formatFreeSpace({ free_bytes }: StatusJson["nodes"][number]): string {
   if (free_bytes == null) return "-";
@@ -167,7 +173,7 @@ export function renderStatus(status: StatusJson, answers: readonly StatusRespons
     n.timeline === null ? "-" : String(n.timeline),
     n.flush_lsn ?? "-",
     n.lag_bytes === null ? "-" : `${n.lag_bytes} B`,
-    n.replay_lag_bytes == null ? "-" : formatBytes(n.replay_lag_bytes),
+    formatReplayLag(n),
     formatFreeSpace(n),
     n.quorate_version ?? "unknown",
     nodeDetail(n, answers),

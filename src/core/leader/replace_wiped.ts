@@ -5,6 +5,7 @@ import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
+import { isDelayedPeer } from "../view/apply_delay.js";
 import { reportedIncarnation } from "../view/peers.js";
 import { startChange } from "./change/change.js";
 
@@ -53,6 +54,6 @@ function isWipedAndCaughtUp(ctx: StepContext, leading: Leading, { id, incarnatio
   const sender = lookUp(leading.senders, id);
   const live = lookUp(leading.liveIncarnations, id);
   if (sender === undefined || live === undefined || live === incarnation) return false;
-  if (reportedIncarnation(ctx, id) !== live) return false;
+  if (reportedIncarnation(ctx, id) !== live || isDelayedPeer(ctx, id)) return false;
   return sender.flushLsn + LAG_CAUGHT_UP_BYTES >= leading.quorumLsn;
 }

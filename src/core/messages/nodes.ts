@@ -367,6 +367,8 @@ export interface NodeFacts extends RuleDigests {
   readonly locale?: string;
   /** The version of Quorate that the sidecar runs. Sent since 0.2.0. */
   readonly quorateVersion?: string;
+  /** The `recovery_min_apply_delay` of a delayed observer. */
+  readonly applyDelayMs?: number;
 }
 
 /** The version of a sidecar that reports none: every release before 0.2.0 is 0.1.0. */

@@ -42,6 +42,8 @@ export type PostgresAction =
       readonly restartFirst?: true;
       /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
       readonly acceptsUnreplayed?: true;
+      /** Delayed observer only: first discard the WAL outside this history, unless some of it has been replayed. */
+      readonly discardOutside?: History;
     }
   /**
    * Stream from this leader in this term. Allowed only after `revoke`, and only if the position is contained in the
@@ -200,6 +202,8 @@ export type ServerReport =
       readonly receivedMore?: true;
       /** Set if replay has reached only this LSN. `rulesets` are then as of this LSN. */
       readonly replayLsn?: Lsn;
+      /** PostgreSQL runs with an apply delay. `replayLsn` is then always set, and no `replay_ended` follows. */
+      readonly delayed?: true;
       /**
        * PostgreSQL may have switched to one of these timelines without having a record of it. It then cannot follow a
        * leader that lacks that timeline.

@@ -11,6 +11,7 @@ import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId, NodeIdentity } from "../ruleset/ruleset.js";
 import type { ForceRemoval, NodeReply } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
+import { isDelayedPeer } from "../view/apply_delay.js";
 import { isForceRemovedIn, knownMembers } from "../view/membership.js";
 import { isFresh, reportedIncarnation } from "../view/peers.js";
 
@@ -79,7 +80,9 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
       [],
       `upgrade Quorate on ${outdated.join(" and ")}, then retry`,
     );
-  return { ok: true, forceRemoval: { members: removedMembers, policy, observers: ctx.config.observers } };
+  // A standby can send only the WAL that it has replayed, so an election would wait for the whole delay.
+  const observers = ctx.config.observers.filter((id) => !isDelayedPeer(ctx, id));
+  return { ok: true, forceRemoval: { members: removedMembers, policy, observers } };
 }
 
 /** A follower that still receives WAL proves that its leader is running, even if this node cannot reach that leader. */

@@ -61,9 +61,10 @@ export function cloneSource(ctx: StepContext, { leader, term }: Pick<Following, 
   let best: { readonly id: NodeId; readonly flushed: bigint } | null = null;
   for (const [id, peer] of Object.entries(volatile.peers)) {
     if (id === leader || corrupt.has(id) || !isFresh(ctx.state(), peer)) continue;
-    const { streaming, term: followed, flushLsn, witness } = peer.status;
+    const { streaming, term: followed, flushLsn, witness, facts } = peer.status;
     // A witness has no data to clone.
     if (witness !== undefined || !streaming || followed !== term || flushLsn === null) continue;
+    if (facts.applyDelayMs !== undefined) continue;
     if (best === null || flushLsn > best.flushed) best = { id, flushed: flushLsn };
   }
   return best?.id ?? leader;

@@ -160,6 +160,7 @@ function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: u
       restarted: ctx.postgres.restartFirst,
     },
     restartFirst: false,
+    delay: report.delayed !== true ? "none" : ctx.postgres.delay === "none" ? "active" : ctx.postgres.delay,
     receiver: null,
     streaming: false,
     position,

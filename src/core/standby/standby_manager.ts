@@ -26,9 +26,10 @@ import { hasLostData } from "../view/self.js";
 import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/wal_end.js";
 import { contains } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
-import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY } from "../wal/position.js";
+import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { cloneSource, failuresInLastHour, isCloneDue, withFailure } from "./clone_retry.js";
 import { mayReclone, swapDamaged } from "./damaged_wal.js";
+import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
 import { describeDivergence, tryRewind } from "./rewind.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
@@ -58,6 +59,10 @@ export function manageStandby(ctx: StepContext): void {
   if (postgres.data === "absent") {
     if (following?.ready != null && !hasLostData(ctx.state())) cloneOrSwap(ctx, following);
     return;
+  }
+  if (hasWrongDelay(ctx)) {
+    ctx.setPostgres({ finalPosition: null });
+    return stopReplication(ctx);
   }
   const streamsFromOtherTerm = postgres.receiver !== null && postgres.receiver.term !== following?.term;
   const replays = waitsForOwnReplay(ctx);
@@ -194,6 +199,14 @@ function rejoinLeader(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   if (finalPosition === null || following.ready === null) return;
   const unserved = ctx.postgres.slotLostInTerm === following.term;
+  if (ctx.postgres.delay !== "none") {
+    const { history } = following.ready;
+    if (!contains(history, finalPosition.position)) return discardDivergedWal(ctx, following, history);
+    if (!unserved) ctx.setPostgres({ delay: "active" });
+    // The cause may be temporary, so keep trying.
+    if (!unserved || !keepDelayedData(ctx, following, "unserved")) connectToLeader(ctx, following, null);
+    return;
+  }
   if (
     unserved ||
     isEmptyPosition(finalPosition.position) ||
@@ -267,7 +280,7 @@ function recoverFromUnavailableWal(ctx: StepContext, following: Following): bool
   if (!local.restarted) restartFromLastRecord(ctx, reason);
   else if (ready !== null) {
     ctx.setPostgres({ slotLostInTerm: term });
-    cloneOrSwap(ctx, following);
+    if (ctx.postgres.delay === "none") cloneOrSwap(ctx, following);
   }
   return true;
 }
@@ -352,6 +365,9 @@ function describeUnavailableWal(local: FinalPosition | null): string {
 function finishRejoin(ctx: StepContext): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;
+  // A stream also starts if the required WAL is gone, and then ends immediately.
+  const isSteady = hasPassed(ctx, postgres.receiver.streamsSinceMs ?? ctx.nowMs, ctx.config.timings.detectMs);
+  if (postgres.delay === "unserved" && isSteady) ctx.setPostgres({ delay: "active", slotLostInTerm: TERM_NONE });
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
     ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;

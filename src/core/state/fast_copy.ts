@@ -64,6 +64,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     receiver: p.receiver,
     slotLostInTerm: p.slotLostInTerm,
     rewindTerm: p.rewindTerm,
+    delay: p.delay,
     rejoinOptions: p.rejoinOptions,
     streaming: p.streaming,
     receiverBusy: p.receiverBusy,

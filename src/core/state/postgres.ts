@@ -60,6 +60,11 @@ export interface LocalPostgres {
   readonly slotLostInTerm: Term;
   /** The last term in which this node attempted a rewind. It makes one attempt per term. */
   readonly rewindTerm: Term;
+  /**
+   * `none` unless PostgreSQL runs with an apply delay (`standby/delayed.ts`). `discarding`: diverged WAL is being
+   * removed. `diverged`, `unserved`: the node cannot stream, and keeps its data.
+   */
+  readonly delay: "none" | "active" | "discarding" | "diverged" | "unserved";
   /** As reported with the last final position, or null. */
   readonly rejoinOptions: RejoinOptions | null;
   readonly streaming: boolean;
@@ -151,6 +156,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     receiver: null,
     slotLostInTerm: TERM_NONE,
     rewindTerm: TERM_NONE,
+    delay: "none",
     rejoinOptions: null,
     streaming: false,
     receiverBusy: false,

@@ -47,6 +47,8 @@ export interface NodeConfig {
   readonly admitObservers: boolean;
   /** The nodes configured as observers. */
   readonly observers: readonly NodeId[];
+  /** This node's configured `recovery_min_apply_delay`. See `applyDelayMsOf` for the one that applies. */
+  readonly applyDelayMs?: number;
   /** For display only: the leader's sidecar applies the configuration, so no hint advises a manual request. */
   readonly automatic?: { readonly membership: boolean; readonly zone: boolean } | undefined;
   /** A diverged node with less data than this is cloned, which is fast enough. Defaults to `REWIND_FROM_BYTES`. */

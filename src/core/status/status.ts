@@ -13,6 +13,7 @@ import type { Leading } from "../state/leading.js";
 import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
+import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
 import { knownQuorumLsn } from "../view/leadership.js";
@@ -131,7 +132,8 @@ function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T
   return before != null && now !== null && sameFields(before, now) ? before : now;
 }
 
-function factsOf({ config, volatile }: State): NodeFacts {
+function factsOf(state: State): NodeFacts {
+  const { config, volatile } = state;
   const { postgres, phases, rejoin } = volatile;
   const { hbaDigest, identDigest } = postgres.settings ?? {};
   const facts: { -readonly [K in keyof NodeFacts]: NodeFacts[K] } = {
@@ -147,6 +149,8 @@ function factsOf({ config, volatile }: State): NodeFacts {
   };
   if (hbaDigest !== undefined) facts.hbaDigest = hbaDigest;
   if (identDigest !== undefined) facts.identDigest = identDigest;
+  const applyDelayMs = applyDelayMsOf(state);
+  if (applyDelayMs > 0) facts.applyDelayMs = applyDelayMs;
   return facts;
 }
 
@@ -176,7 +180,7 @@ function configuredFacts(config: State["config"]): Configured {
 }
 
 function collectProblems(state: State): readonly Problem[] {
-  const own = [...healthProblems(state), ...configDriftProblems(state)];
+  const own = [...healthProblems(state), ...configDriftProblems(state), ...applyDelayProblems(state)];
   const { troubles: problems } = state.volatile.postgres;
   return own.length === 0 ? problems : [...own, ...problems];
 }

@@ -88,8 +88,8 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   cannotFlush: IMMEDIATE,
   replicationTls: IMMEDIATE,
   facts: {
-    shown: ({ postmasterPid, hbaDigest, identDigest, phases, rejoin }) => [
-      ...[postmasterPid, hbaDigest, identDigest, phases?.term, phases?.recruitMs, phases?.establishMs],
+    shown: ({ postmasterPid, hbaDigest, identDigest, applyDelayMs, phases, rejoin }) => [
+      ...[postmasterPid, hbaDigest, identDigest, applyDelayMs, phases?.term, phases?.recruitMs, phases?.establishMs],
       ...[rejoin?.term, rejoin?.percent, rejoin?.work?.phase, rejoin?.work?.bytes],
     ],
   },

@@ -3,6 +3,7 @@ import { hasNoLoadBalanceLabel, memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
+import { applyDelayMsOf } from "./apply_delay.js";
 import { refusesConnections } from "./health.js";
 import { isSwitchingOver } from "./leadership.js";
 import { newestTrustedRulesets } from "./membership.js";
@@ -94,6 +95,7 @@ export function routeDuringMigration(route: Route, migration: MigrationStatus | 
 
 function acceptsReaders(state: State): boolean {
   const { self, initial } = state.config;
+  if (applyDelayMsOf(state) > 0) return false;
   return !isInMaintenance(state) && !hasNoLoadBalanceLabel(initial.nodes.find(({ id }) => id === self)?.labels);
 }
 

@@ -25,6 +25,7 @@ import { scramOnly } from "../session/scram_client.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
 import type { Sources } from "../session/sources.js";
 import type { ClientAccessManager } from "./client_access.js";
+import { DelayedStandby } from "./delayed_standby.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 import type { ReplayBacklog } from "./replay_backlog.js";
 import type { SyncStandbyNames } from "./sync_standby_names.js";
@@ -43,6 +44,7 @@ interface StoppedReplica extends Omit<StoppedReplication, "names"> {
 /** Starts and stops streaming replication from a leader. */
 export class Following {
   readonly rejoinCheck: RejoinCheck;
+  readonly delayed: DelayedStandby;
   /** The leader that this node streams from, or null. */
   followed: Upstream | null = null;
   /** The leader address last written to `primary_conninfo`. Null if an earlier sidecar wrote it. */
@@ -59,6 +61,7 @@ export class Following {
     private readonly backlog: ReplayBacklog,
   ) {
     this.rejoinCheck = new RejoinCheck(options.start, options.rewindFromBytes ?? REWIND_FROM_BYTES);
+    this.delayed = new DelayedStandby(options, lifecycle, clientAccess);
     lifecycle.on("over", () => {
       this.followed = null;
     });
@@ -73,7 +76,8 @@ export class Following {
     await this.backlog.stop();
     const startWalreceiver = () => this.startWalreceiver({ leader, term, begins });
     if (from === undefined) return startWalreceiver();
-    await this.backlog.receive({ instance: this.lifecycle.requireInstance(), leader, term, from }, startWalreceiver);
+    const instance = this.lifecycle.requireInstance();
+    await this.backlog.receive({ instance, leader, term, from, isPermanent: this.delayed.isActive }, startWalreceiver);
     this.followed = { leader, term, begins: null };
     this.configuredAddress = null;
   }
@@ -83,7 +87,7 @@ export class Following {
     address = this.sources.address(leader),
   ): Promise<void> {
     // The interim receiver looks up the address and password for each connection.
-    if (this.backlog.isReceiving) return;
+    if (this.backlog.isReceiving || this.delayed.isActive) return;
     const { lifecycle, sources } = this;
     const credentials = sources.credentials();
     const control = createPostgresControl(lifecycle.requireInstance());
@@ -161,6 +165,10 @@ export class Following {
     const restartFirst = revocation.restartFirst === true;
     const stopped = await this.stopReplicationOnInstance(revocation);
     const { facts, hasMoreWal, isUnread } = await this.factsOf(stopped);
+    if (this.delayed.isActive) {
+      backlog.recordWalEnd(stopped.position.lsn);
+      return { ...facts, delayed: true };
+    }
     if (stopped.replayLsn !== undefined) {
       backlog.awaitReplay(stopped.instance, stopped.position.lsn);
       return facts;
@@ -197,11 +205,8 @@ export class Following {
   }
 
   /** The same reload applies the `synchronous_standby_names` that a promotion in the new term would need. */
-  private async stopReplicationOnInstance({
-    syncStandbyNames: requestedNames,
-    followers,
-    ...revocation
-  }: Revocation): Promise<StoppedReplica> {
+  private async stopReplicationOnInstance(revocation: Revocation): Promise<StoppedReplica> {
+    const { syncStandbyNames: requestedNames, followers } = revocation;
     const { lifecycle, syncNames, backlog } = this;
     // A restart syncs any WAL that the interim receiver could not.
     if (!(await backlog.stop())) this.failedInstance = lifecycle.instance;
@@ -209,17 +214,16 @@ export class Following {
     // which stopping replication failed would fail again, for example because its socket was removed.
     if (lifecycle.maybePrimary || lifecycle.instance === null || lifecycle.instance === this.failedInstance)
       await lifecycle.fence();
+    await this.delayed.stopIfNeeded(revocation);
     const instance = lifecycle.instance ?? (await lifecycle.start());
     syncNames.setVerified(null);
     this.followed = null;
     const extraSettings = requestedNames === null ? {} : { synchronous_standby_names: requestedNames };
     const acceptsUnreplayed = revocation.acceptsUnreplayed === true && !backlog.distrustsFiles;
-    const stopping = stopReplication({
-      instance,
-      extraSettings,
-      acceptsUnreplayed,
-      deadlineMs: REVOKE_DEADLINE_MS,
-    }).catch((error: unknown) => {
+    const stop = async () =>
+      (await this.delayed.position(instance)) ??
+      stopReplication({ instance, extraSettings, acceptsUnreplayed, deadlineMs: REVOKE_DEADLINE_MS });
+    const stopping = stop().catch((error: unknown) => {
       this.failedInstance = instance;
       throw error;
     });

@@ -30,6 +30,8 @@ export interface InterimStart {
   readonly leader: NodeId;
   readonly term: Term;
   readonly from: Position;
+  /** On a delayed observer, the walreceiver never takes over. */
+  readonly isPermanent?: boolean;
 }
 
 /** Either the walreceiver can take over, or PostgreSQL must be restarted. */
@@ -95,9 +97,10 @@ export class InterimStreaming {
       if (this.failure !== null) return { kind: "failed", reason: errorMessage(this.failure) };
       const { replayLsn = null, startupWait } = (await this.replayState()) ?? {};
       if (replayLsn === null) continue;
-      if (checks >= CHECKS_BEFORE_HANDOVER && replayLsn >= flushedBefore && this.isOnLeadersTimeline(replayLsn))
+      const mayHandOver = checks >= CHECKS_BEFORE_HANDOVER && this.started.isPermanent !== true;
+      if (mayHandOver && replayLsn >= flushedBefore && this.isOnLeadersTimeline(replayLsn))
         return { kind: "caught_up" };
-      if (await isStuck(replayLsn, startupWait === WAIT_END_OF_WAL))
+      if (await isStuck(replayLsn, startupWait === WAIT_END_OF_WAL && replayLsn < this.flushedTo))
         return { kind: "failed", reason: `WAL replay is stuck at ${formatLsn(replayLsn)}` };
       flushedBefore = this.flushedTo;
     }

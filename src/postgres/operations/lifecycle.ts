@@ -11,7 +11,6 @@ import type { Instance } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
 import { serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../validation/accepted_settings.js";
-import type { RunningInstance } from "./find_running.js";
 
 /**
  * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
@@ -75,7 +74,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   }
 
   /** Reattaches to a server that an earlier sidecar started, as decided by the core. */
-  adopt({ instance, facts }: RunningInstance): void {
+  adopt({ instance, facts }: { instance: Instance; facts: { as: { kind: "primary" | "standby" } } }): void {
     this.promoted = facts.as.kind === "primary";
     this.watch(instance);
     this.hbaUpdate = allowSidecarRole(instance).catch((error: unknown) =>

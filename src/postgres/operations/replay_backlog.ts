@@ -44,6 +44,11 @@ export class ReplayBacklog {
     return this.interim !== null;
   }
 
+  /** Records the end of the local WAL of a delayed observer, whose replay is left alone. */
+  recordWalEnd(lsn: Lsn): void {
+    this.flushedTo = lsn;
+  }
+
   /** Reports `replay_ended`. Until then, it resumes paused replay and cancels queries that block replay. */
   awaitReplay(instance: Instance, upTo: Lsn): void {
     this.flushedTo = upTo;

@@ -253,7 +253,7 @@ async function pauseAndResume(session: SqlRunner, deadline: Deadline): Promise<L
   return waitForEndOfWal(session, deadline);
 }
 
-async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn): Promise<Term> {
+export async function timelineOfRecord(dataDir: string, replayed: Term, lsn: Lsn): Promise<Term> {
   const file = await readHistory(dataDir, replayed);
   switch (file.kind) {
     case "history":

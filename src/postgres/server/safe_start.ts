@@ -120,7 +120,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await writeStandbySignal(dataDir, options.user);
   const settings = {
     ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
-    ...standbyTimeouts(options.userSettings),
+    ...standbyTimeouts(options.userSettings, (options.applyDelayMs?.() ?? 0) > 0),
   };
   await writeSettingsFile(options);
   // Quorate's configuration takes precedence, so remove ALTER SYSTEM values for the same parameters.

@@ -34,6 +34,8 @@ export interface CommandLineOptions {
   /** `postgres.settings`. Parameters that the configuration rejects are omitted. */
   readonly userSettings?: Readonly<Record<string, string>>;
   readonly slotWalKeepKb?: number;
+  /** The apply delay of a delayed observer. It is not taken from `userSettings`, which validation may roll back. */
+  readonly delayMs?: number;
   /** Uses smaller buffers, for a demo on one host. Does not reduce durability. */
   readonly fast?: boolean;
   /**
@@ -108,7 +110,7 @@ function overridable(options: CommandLineOptions): Record<string, string> {
     // Without this limit, a follower that is down would fill the leader's disk.
     max_slot_wal_keep_size: options.slotWalKeepKb === undefined ? "4GB" : `${options.slotWalKeepKb}kB`,
     // Slot synchronization needs standby feedback, so that the primary does not remove rows too early.
-    ...(synchronizesSlots(options.major, options.userSettings)
+    ...(synchronizesSlots(options.major, options.userSettings) && (options.delayMs ?? 0) === 0
       ? { sync_replication_slots: "on", hot_standby_feedback: "on" }
       : {}),
     ...(options.fast === true ? FAST : {}),
@@ -147,7 +149,7 @@ function managed(options: CommandLineOptions): Record<string, string> {
     recovery_target_action: "pause",
     ...(options.major < 16 ? { promote_trigger_file: "" } : {}),
     restore_command: "",
-    recovery_min_apply_delay: "0",
+    recovery_min_apply_delay: String(options.delayMs ?? 0),
     data_sync_retry: "off",
     wal_receiver_status_interval: "1s",
     // With `always` the followers would archive as well.

@@ -95,6 +95,8 @@ export async function startArguments(options: SafeStartOptions, configFile?: str
     ...serverPaths(stateDir),
     configFile: configFile ?? settingsFilePath(stateDir),
     major: binaries.major,
+    // A delayed server never runs a walreceiver.
+    delayMs: options.receive === undefined ? (options.applyDelayMs?.() ?? 0) : 0,
     floors: (await readControlData(resolve(options.dataDir))).primarySettings,
   });
 }

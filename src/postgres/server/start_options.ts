@@ -26,6 +26,8 @@ export interface SafeStartOptions {
   readonly nodeCertificate?: { readonly certificateFile: string; readonly hasChannelBinding: boolean } | undefined;
   /** Only for the first start after a rewind: parameters with which PostgreSQL streams until it is consistent. */
   readonly receive?: Readonly<Record<string, string>>;
+  /** Only on a node with a configured apply delay. Returns the delay for the next start, which is 0 on a member. */
+  readonly applyDelayMs?: (() => number) | undefined;
   /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
   /** Maximum WAL that a slot retains, in kB; 4 GB by default. */

@@ -39,6 +39,9 @@ const STANDBY: Settings = {
   wal_retrieve_retry_interval: "100ms",
 };
 
+/** Without a walreceiver, PostgreSQL logs each retry at the end of the WAL. Must stay below `STUCK_MS` in interim.ts. */
+const DELAYED_STANDBY: Settings = { ...STANDBY, wal_retrieve_retry_interval: "2s" };
+
 /** Returns the `options` of a follower's connection, which the walsender applies as session parameters. */
 export function walsenderOptions(userSettings?: Settings): string {
   return formatOptions({ ...withoutUserSettings(WALSENDER, userSettings), ...SLOT_SYNC });
@@ -49,8 +52,8 @@ export function backupOptions(): string {
 }
 
 /** Written to `postgresql.auto.conf` at every start. */
-export function standbyTimeouts(userSettings?: Settings): Record<string, string> {
-  return withoutUserSettings(STANDBY, userSettings);
+export function standbyTimeouts(userSettings?: Settings, isDelayed = false): Record<string, string> {
+  return withoutUserSettings(isDelayed ? DELAYED_STANDBY : STANDBY, userSettings);
 }
 
 /** Removes the standby timeouts from `postgresql.auto.conf` after a promotion. */

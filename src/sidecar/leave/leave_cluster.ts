@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { copyFile, type FileHandle, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { applyDelayOf } from "../../config/apply_delay.js";
 import { postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
 import { checkLastLeader } from "../../core/proposal/last_leader.js";
@@ -56,6 +57,12 @@ export async function leaveCluster(request: LeaveRequest): Promise<LeaveOutcome>
   const { data_dir } = request.node;
   // The PostgreSQL OS user may be unable to distinguish a missing directory from an inaccessible one.
   if (!existsSync(data_dir)) return refuseMissingState(join(data_dir, "state"));
+  if (applyDelayOf(request.node) > 0)
+    return refuse(
+      "apply_delay",
+      `${request.node.id} is a delayed observer, and the conversion would replay all of its WAL`,
+      "dump any rows you need, remove recovery_min_apply_delay from the configuration, then run the command again",
+    );
   const rootOwnedFiles = await openDebianFiles(postgresDirOf(request.node));
   try {
     await dropPrivilegesForNode(request.node);

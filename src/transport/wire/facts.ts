@@ -78,6 +78,7 @@ export const facts = message<NodeFacts, pb.NodeFacts>({
   quorateVersion: orAbsent(name),
   hbaDigest: orAbsent(name),
   identDigest: orAbsent(name),
+  applyDelayMs: orAbsent(count),
 });
 
 export const change = message<ChangeSummary, pb.ChangeShown>({

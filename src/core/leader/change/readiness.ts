@@ -13,6 +13,7 @@ import type { Leading } from "../../state/leading.js";
 import type { StepContext } from "../../state/step_context.js";
 import { holdsLease, leaseRulesets, missingGrantors } from "../../term/lease_held.js";
 import { describeConflictingChange } from "../../view/active_requests.js";
+import { isDelayedPeer } from "../../view/apply_delay.js";
 import { FORCE_REMOVED_HINT, wasForceRemoved } from "../../view/membership.js";
 import { isFresh, reportedIncarnation } from "../../view/peers.js";
 import { buildTargetRuleset } from "./target_ruleset.js";
@@ -97,6 +98,16 @@ function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset):
       isTransient: false,
       refusal: { code: "invalid_ruleset", reason, missing: [], nextStep: FORCE_REMOVED_HINT },
     };
+  }
+  const delayed = target.cohort
+    .filter(
+      ({ id, incarnation }) => memberOf(leading.ruleset, id)?.incarnation !== incarnation && isDelayedPeer(ctx, id),
+    )
+    .map(({ id }) => id);
+  if (delayed.length > 0) {
+    const reason = `cannot add ${delayed.join(" and ")}: a delayed observer cannot be a member`;
+    const nextStep = "remove recovery_min_apply_delay from the node's configuration and reload it, then retry";
+    return { isTransient: false, refusal: { code: "invalid_ruleset", reason, missing: [], nextStep } };
   }
   const versionRefusal = checkMemberVersions(ctx, leading.ruleset, target);
   if (versionRefusal !== null) return { isTransient: false, refusal: versionRefusal };

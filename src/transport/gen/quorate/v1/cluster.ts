@@ -249,6 +249,7 @@ export interface NodeFacts {
   quorateVersion?: string | undefined;
   hbaDigest?: string | undefined;
   identDigest?: string | undefined;
+  applyDelayMs?: number | undefined;
 }
 
 export interface LeaseAsk {
@@ -1897,6 +1898,7 @@ function createBaseNodeFacts(): NodeFacts {
     quorateVersion: undefined,
     hbaDigest: undefined,
     identDigest: undefined,
+    applyDelayMs: undefined,
   };
 }
 
@@ -1946,6 +1948,9 @@ export const NodeFacts: MessageFns<NodeFacts> = {
     }
     if (message.identDigest !== undefined) {
       writer.uint32(122).string(message.identDigest);
+    }
+    if (message.applyDelayMs !== undefined) {
+      writer.uint32(128).uint32(message.applyDelayMs);
     }
     return writer;
   },
@@ -2081,6 +2086,14 @@ export const NodeFacts: MessageFns<NodeFacts> = {
             }
 
             message.identDigest = reader.string();
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.applyDelayMs = reader.uint32();
             continue;
           }
         }
