@@ -35,7 +35,8 @@ export async function readSegmentFilter(paths: ClusterPaths): Promise<SegmentFil
   const uids = new Set<number>();
   for (const node of await subdirectories(paths.dir)) {
     for (const text of await postgresLogs(node))
-      for (const match of text.matchAll(/\[(\d+)\].*starting PostgreSQL/g)) creators.add(Number(match[1]));
+      for (const match of text.matchAll(/\[(\d+)\].*(?:starting PostgreSQL|(?:redirecting|ending) log output)/g))
+        creators.add(Number(match[1]));
     for (const dir of await subdirectories(node)) {
       if ((await stat(join(dir, "PG_VERSION")).catch(() => null)) === null) continue;
       const { ino, uid } = await stat(dir);

@@ -30,7 +30,7 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
   const isUnknownData = await containsUnknownData(environment);
   // Settings are validated before the first start, and may refer to a TLS key in the data directory.
   if (!isUnknownData) await repairDataDirMode(environment.dataDir, (text) => log.logger.warn(text));
-  const logForwarder = await forwardPostgresLog(environment.stateDir, log);
+  const logForwarder = await forwardPostgresLog(environment, log);
   const settings = createNodeSettings(parts, () => postgres.reconfiguration, cached);
   const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings });
   let watchdog: FencingWatchdog | null = null;

@@ -9,7 +9,7 @@ let previous: LogForwarder | null = null;
 
 /** Returns null unless QUORATE_FORWARD_POSTGRES_LOG is `on`. */
 export async function forwardPostgresLog(
-  stateDir: string,
+  { stateDir, dataDir }: { readonly stateDir: string; readonly dataDir: string },
   log: Log,
   { QUORATE_FORWARD_POSTGRES_LOG: setting = "" }: NodeJS.ProcessEnv = process.env,
 ): Promise<LogForwarder | null> {
@@ -20,6 +20,7 @@ export async function forwardPostgresLog(
   await previous?.close();
   previous = await LogForwarder.start({
     logFile: serverPaths(stateDir).logFile,
+    dataDir,
     write: (line, truncated) => logger.info({ mark: "postgres_log", ...(truncated ? { truncated } : {}) }, line),
     isBackedUp: log.isBackedUp,
     warn: (text, err) => log.logger.warn({ err }, text),

@@ -21,6 +21,9 @@ const REFUSED: readonly (readonly [name: string, value: string, reason: RegExp])
   ["Work_Mem", "8MB", /lower case; use work_mem/],
   ["work_mem; drop", "1", /not a valid PostgreSQL parameter name/],
   ["zero_damaged_pages", "on", /discards the rows/],
+  ["lc_messages", "de_DE.UTF-8", /in English/],
+  ["lc_messages", "", /in English/],
+  ["recovery_min_apply_delay", "1h", /only an observer's own postgres.settings/],
   ["wal_keep_size", "0", /retains enough WAL/],
   ["cluster_name", "our shop", /titles.*without spaces/],
   ["work_mem", "8\0MB", /a single line/],
@@ -53,6 +56,9 @@ describe("PostgreSQL settings", () => {
     ["auto_explain.log_min_duration", "1s"],
     ["cluster_name", "shop"],
     ["log_line_prefix", "%t [%p]: db=%d,user=%u "],
+    ["logging_collector", "on"],
+    ["log_destination", "csvlog"],
+    ["lc_messages", "en_US.UTF-8"],
     ["constructor", "x"],
   ])("%s = %s is accepted", (name, value) => {
     expect(checkSetting(name, value, 7)).toBeUndefined();

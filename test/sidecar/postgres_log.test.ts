@@ -13,7 +13,8 @@ async function setUp() {
   onTestFinished(() => handle.close());
   const onLine = vi.fn();
   const log = createLog({ level: "error", base: { node: "n1" }, fd: handle.fd, onLine });
-  const start = (setting?: string) => forwardPostgresLog(dir, log, { QUORATE_FORWARD_POSTGRES_LOG: setting });
+  const start = (setting?: string) =>
+    forwardPostgresLog({ stateDir: dir, dataDir: dir }, log, { QUORATE_FORWARD_POSTGRES_LOG: setting });
   return { dir, log, onLine, start };
 }
 

@@ -53,6 +53,8 @@ export function differences(
     if (before === undefined || before === after || statusOutput.includes(name)) return [];
     // PostgreSQL shows this for any archive_command while archiving is off.
     if (before === "(disabled)") return [];
+    // The sidecar cannot read syslog.
+    if (name === "log_destination" && after === `${before},stderr`) return [];
     if (checkSetting(name.toLowerCase(), before, 0) !== undefined || isRaised(name, before)) return [];
     return [`${name} is ${after ?? "unknown"}, but ${before} without Quorate`];
   });

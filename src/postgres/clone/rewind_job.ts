@@ -35,6 +35,7 @@ import type { Source } from "../session/sources.js";
 import { roleOptions } from "../session/startup_options.js";
 import { grantExecute } from "../sql/roles.js";
 import { guardKeptWal } from "./damaged_data.js";
+import { keepingOwnLogs } from "./own_logs.js";
 import { ProgressTracker, type ProgressUpdate } from "./progress_tracker.js";
 
 export interface RewindOptions {
@@ -84,7 +85,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
   const source = { ...options.source, address: sourceState.address };
   await guardKeptWal(start.dataDir, async () => {
     await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.address.host} under term ${term}`);
-    await runPgRewind({ ...options, source });
+    await keepingOwnLogs(start, () => runPgRewind({ ...options, source }));
   });
   options.onProgress({ percent: 99, progress: initialCopyProgress("replaying") });
   await recoverUntilConsistent({ ...options, source });

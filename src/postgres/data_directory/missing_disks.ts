@@ -3,7 +3,7 @@
  * docs/development/postgres.md#tablespaces-and-wal-directories
  */
 
-import { access, constants, type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
+import { access, constants, mkdir, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { privileged } from "../../platform/deployment.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
@@ -62,8 +62,6 @@ const MISSING_DIRECTORY =
   /FATAL: +directory "(\/[^"\n]+)" does not exist\n[^\n]*HINT: +Create this directory for the tablespace/;
 /** The corresponding error if the directory belongs to another user. */
 const FOREIGN_DIRECTORY = /FATAL: +could not set permissions on directory "(\/[^"\n]+)"/;
-const STARTUP_MESSAGE = "starting PostgreSQL";
-const TAIL_BYTES = 64 * 1024;
 
 /**
  * CREATE TABLESPACE on the leader terminates every follower that lacks the directory, shortly after each start. This
@@ -71,8 +69,7 @@ const TAIL_BYTES = 64 * 1024;
  *
  * @throws if the directory cannot be created, since PostgreSQL would exit again.
  */
-export async function createMissingTablespaceDir(logFile: string, user: OsUser): Promise<void> {
-  const lastRunLog = (await readTail(logFile)).split(STARTUP_MESSAGE).at(-1) ?? "";
+export async function createMissingTablespaceDir(lastRunLog: string, user: OsUser): Promise<void> {
   const foreign = FOREIGN_DIRECTORY.exec(lastRunLog)?.[1];
   if (foreign !== undefined && (await stat(foreign).catch(() => user)).uid !== user.uid)
     throw new Error(
@@ -91,22 +88,5 @@ export async function createMissingTablespaceDir(logFile: string, user: OsUser):
         `node. Hint: mount its disk, or run \`${privileged(`install -d -m 700 -o ${user.name} ${shellQuote(path)}`)}\``,
       { cause },
     );
-  }
-}
-
-async function readTail(path: string): Promise<string> {
-  let file: FileHandle;
-  try {
-    file = await open(path, "r");
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return "";
-    throw error;
-  }
-  try {
-    const from = Math.max(0, (await file.stat()).size - TAIL_BYTES);
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(TAIL_BYTES), 0, TAIL_BYTES, from);
-    return buffer.toString("utf8", 0, bytesRead);
-  } finally {
-    await file.close();
   }
 }

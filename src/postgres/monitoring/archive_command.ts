@@ -1,9 +1,9 @@
 import { spawn } from "node:child_process";
-import { open } from "node:fs/promises";
 import { basename, relative } from "node:path";
 import { lookUp } from "../../core/lookup.js";
 import { postgresEnvironment } from "../../platform/child_environment.js";
 import { type OsUser, spawnIdentity } from "../../platform/os_user.js";
+import { currentLogFile, findOutputFile, readLogTail } from "../server/collector_log.js";
 
 export interface ArchiveOptions {
   /** The configured `archive_command`. */
@@ -56,7 +56,8 @@ export async function runArchiveCommand({
   return excerpt === "" ? failure : `${failure}: ${excerpt}`;
 }
 
-const LOG_TAIL_BYTES = 64 * 1024;
+/** The archiver retries at least once a minute. */
+const RECENT_OUTPUT_MS = 120_000;
 const LINES_SHOWN = 2;
 const CHARS_SHOWN = 300;
 const FAILED = /archive command (failed|was terminated)/;
@@ -64,16 +65,13 @@ const FAILED = /archive command (failed|was terminated)/;
 const SERVER_LOG_LINE = /\b(?:DEBUG\d|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT): {2}/;
 
 /** Returns the output of the last failed `archive_command` from the end of the server log, or null. */
-export async function readLastArchiveError(logFile: string): Promise<string | null> {
-  const handle = await open(logFile, "r");
-  try {
-    const { size } = await handle.stat();
-    const length = Math.min(size, LOG_TAIL_BYTES);
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, size - length);
-    return extractArchiveError(buffer.subarray(0, bytesRead).toString("utf8"));
-  } finally {
-    await handle.close();
-  }
+export async function readLastArchiveError(dataDir: string, logFile: string): Promise<string | null> {
+  const file = await currentLogFile(dataDir);
+  if (file === null || file.format === "stderr") return extractArchiveError(await readLogTail(file?.path ?? logFile));
+  // This file lacks PostgreSQL's own messages, which would delimit the output of one attempt.
+  const output = await findOutputFile(file, Date.now() - RECENT_OUTPUT_MS);
+  const lines = output === null ? [] : (await readLogTail(output)).split("\n").filter((line) => line.trim() !== "");
+  return [...new Set(lines.slice(-LINES_SHOWN))].join(" | ").slice(0, CHARS_SHOWN) || null;
 }
 
 /** The command writes to the server log, but without the log line prefix. */

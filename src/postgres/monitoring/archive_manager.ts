@@ -2,11 +2,13 @@
  * Keeps the WAL archive complete across failovers, by archiving history files for unused timelines and a former
  * leader's remaining WAL. Also reports a backlog. docs/development/postgres.md#wal-archiving-and-restore
  */
+
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { History } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
+import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
@@ -114,7 +116,7 @@ export class ArchiveManager {
     const nowMs = performance.now();
     this.failingSinceMs = failing ? (this.failingSinceMs ?? nowMs) : null;
     if (this.failingSinceMs !== null && nowMs - this.failingSinceMs >= FAILING_MS)
-      return [failingProblem(files, await readLastArchiveError(logFile))];
+      return [failingProblem(files, await readLastArchiveError(this.options.start.dataDir, logFile).catch(unreadable))];
     const keepKb = this.options.start.slotWalKeepKb ?? KEEP_KB_DEFAULT;
     const isBehind = bytes > (BigInt(keepKb) * 1024n) / BigInt(BACKLOG_DIVISOR);
     this.behindSinceMs = isBehind ? (this.behindSinceMs ?? nowMs) : null;
@@ -198,4 +200,9 @@ function leftoverProblem(files: number, failure: string): Problem {
     text: `${files} files that this node wrote as leader have not been archived: ${failure}`,
     next: `${FIX_HINT} on this host`,
   };
+}
+
+/** The failure of the archive must be reported even if the log with its cause cannot be read. */
+function unreadable(error: unknown): string {
+  return `could not read the server log: ${errorMessage(error)}`;
 }

@@ -2,6 +2,7 @@ import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
 import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
 import { DAMAGED_SUBDIR, DamagedDataMonitor, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
+import { keepingOwnLogs } from "../clone/own_logs.js";
 import { checkOldDirNotOnlyCopy, discardOld, swap } from "../clone/rejoin.js";
 import { rewind } from "../clone/rewind_job.js";
 import { hasData } from "../data_directory/data_dir.js";
@@ -107,7 +108,8 @@ export class Rejoining {
     // The data that an earlier clone replaced is obsolete, since that swap installed newer data.
     if (hadData) await this.discardOld();
     const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.paths.dataDir), oldPart: DAMAGED_SUBDIR } : {};
-    await swap({ ...this.paths, ...kept, user: this.options.start.user });
+    const { start } = this.options;
+    await keepingOwnLogs(start, () => swap({ ...this.paths, ...kept, user: start.user }));
     this.job = null;
     await this.damagedData.check();
   }

@@ -5,9 +5,11 @@
  * them whenever no process reads it. The sidecar therefore copies the file and truncates it in place, which works
  * because PostgreSQL appends (docs/development/postgres.md#server-log).
  */
+
 import { constants } from "node:fs";
 import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
 import { errorMessage, hasCode } from "../../platform/errors.js";
+import { currentLogFile, readCollectorTail, readLogPart, readLogTail } from "./collector_log.js";
 
 /** The current log plus its rotated files, of which `.1` is the newest. */
 export const LOG_FILES = 4;
@@ -138,17 +140,32 @@ export async function logSize(logFile: string): Promise<number> {
 
 /** Returns the errors logged after offset `from`, or the last lines if there are none. */
 export async function readLogErrorsSince(logFile: string, from: number): Promise<string> {
-  const handle = await open(logFile, "r");
-  try {
-    const { size } = await handle.stat();
-    // If the log has shrunk, it was rotated and all of it is new.
-    const begin = Math.max(size < from ? 0 : from, size - TAIL_BYTES);
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(size - begin), 0, size - begin, begin);
-    const lines = buffer.subarray(0, bytesRead).toString("utf8").trim().split("\n");
-    // PostgreSQL names an invalid parameter at level LOG. The FATAL message only reports that the file has errors.
-    const errorLines = lines.filter((line) => /(FATAL|PANIC|ERROR|HINT|DETAIL):|LOG: .* parameter "/.test(line));
-    return `${(errorLines.length > 0 ? errorLines : lines).slice(-4).join(" | ")} (${logFile})`;
-  } finally {
-    await handle.close();
-  }
+  // If the log has shrunk, it was rotated and all of it is new.
+  const tail = await readLogPart(logFile, TAIL_BYTES, (size) => Math.max(size < from ? 0 : from, size - TAIL_BYTES));
+  return describeErrors(tail.toString("utf8"), logFile);
+}
+
+/** Like `readLogErrorsSince`, but uses the collector's file if this start got as far as the collector. */
+export async function readStartErrors(dataDir: string, logFile: string, from: number): Promise<string> {
+  const file = await currentLogFile(dataDir);
+  if (file === null) return readLogErrorsSince(logFile, from);
+  const text = await readCollectorTail(file).catch(errorMessage);
+  return describeErrors(sinceLastStart(text), file.path);
+}
+
+/** Returns the end of the log of the server's last run, as plain text. */
+export async function readLastRunLog(dataDir: string, logFile: string): Promise<string> {
+  const file = await currentLogFile(dataDir);
+  return sinceLastStart(await (file === null ? readLogTail(logFile) : readCollectorTail(file)));
+}
+
+function sinceLastStart(log: string): string {
+  return log.slice(Math.max(0, log.lastIndexOf("starting PostgreSQL")));
+}
+
+function describeErrors(log: string, path: string): string {
+  const lines = log.trim().split("\n");
+  // PostgreSQL names an invalid parameter at level LOG. The FATAL message only reports that the file has errors.
+  const errorLines = lines.filter((line) => /(FATAL|PANIC|ERROR|HINT|DETAIL):|LOG: .* parameter "/.test(line));
+  return `${(errorLines.length > 0 ? errorLines : lines).slice(-4).join(" | ")} (${path})`;
 }

@@ -2,8 +2,10 @@
  * Forwards new lines of the server log to the sidecar's output. PostgreSQL keeps writing to the file, so a slow reader
  * of that output never blocks it, and the file buffers the lines that are waiting.
  */
-import { open } from "node:fs/promises";
-import { errorMessage, hasCode } from "../../platform/errors.js";
+
+import { errorMessage } from "../../platform/errors.js";
+import { CollectorFollower } from "./collector_follower.js";
+import { readLogPart } from "./collector_log.js";
 import { logSize } from "./log_files.js";
 
 /** One step reads at most this much. With the interval, this limits the CPU time that a flood of lines can use. */
@@ -19,6 +21,8 @@ const NEWLINE = 0x0a;
 
 export interface LogForwarderOptions {
   readonly logFile: string;
+  /** Its `current_logfiles` names the file to forward if the logging collector runs. */
+  readonly dataDir: string;
   readonly write: (line: string, truncated: boolean) => void;
   /** Whether earlier output is still unwritten. Forwarding pauses meanwhile. */
   readonly isBackedUp: () => boolean;
@@ -31,20 +35,23 @@ export class LogForwarder {
   /** The start of an incomplete line. One byte more than the limit is kept, to detect a longer line. */
   private readonly line = Buffer.alloc(LINE_BYTES + 1);
   private lineLength = 0;
-  private readonly chunk = Buffer.alloc(STEP_BYTES);
   private queue: Promise<unknown> = Promise.resolve();
   private timer: NodeJS.Timeout | undefined;
   private closed = false;
   private failure = "";
+  private readonly collector: CollectorFollower;
 
   private constructor(
     private readonly options: LogForwarderOptions,
     private offset: number,
-  ) {}
+  ) {
+    this.collector = new CollectorFollower(options.dataDir);
+  }
 
   /** Starts at the end of the file, so that a restarted sidecar repeats no lines. */
   static async start(options: LogForwarderOptions): Promise<LogForwarder> {
     const forwarder = new LogForwarder(options, await logSize(options.logFile));
+    await forwarder.step(() => forwarder.collector.poll(true).then(() => false));
     forwarder.schedule(IDLE_INTERVAL_MS);
     return forwarder;
   }
@@ -79,7 +86,10 @@ export class LogForwarder {
   private schedule(ms: number): void {
     if (this.closed) return;
     const run = async () => {
-      const hasMore = this.options.isBackedUp() || (await this.step());
+      // A pause must not miss a rotation by the collector.
+      const hasMore = await (this.options.isBackedUp()
+        ? this.step(() => this.collector.poll().then(() => true))
+        : this.step());
       this.schedule(hasMore ? BACKLOG_INTERVAL_MS : IDLE_INTERVAL_MS);
     };
     this.timer = setTimeout(() => void run(), ms).unref();
@@ -93,9 +103,9 @@ export class LogForwarder {
   }
 
   /** Returns whether more lines may be waiting. Reports a persistent error once. */
-  private async step(): Promise<boolean> {
+  private async step(work = () => this.forwardChunk()): Promise<boolean> {
     try {
-      const hasMore = await this.serialized(() => this.forwardChunk());
+      const hasMore = await this.serialized(work);
       this.failure = "";
       return hasMore;
     } catch (error) {
@@ -110,26 +120,19 @@ export class LogForwarder {
     const path = this.inRotated ? `${this.options.logFile}.1` : this.options.logFile;
     const size = await logSize(path);
     if (size > this.offset) {
-      this.offset += this.forwardLines(await this.read(path));
-      return this.inRotated || this.offset < size;
+      this.offset += this.forwardLines(await readLogPart(path, STEP_BYTES, () => this.offset));
+      return true;
     }
-    if (size === this.offset && !this.inRotated) return false;
+    if (size === this.offset && !this.inRotated) {
+      // The collector's lines follow those that the server wrote before starting it.
+      await this.collector.poll();
+      return this.collector.read(STEP_BYTES, (bytes) => this.forwardLines(bytes));
+    }
     // The rotated file has ended, or another process has truncated or removed the log.
     if (size < this.offset && this.lineLength > 0) this.endLine();
     this.inRotated = false;
     this.offset = 0;
     return true;
-  }
-
-  private async read(path: string): Promise<Buffer> {
-    try {
-      const handle = await open(path, "r");
-      const { bytesRead } = await handle.read(this.chunk, 0, STEP_BYTES, this.offset).finally(() => handle.close());
-      return this.chunk.subarray(0, bytesRead);
-    } catch (error) {
-      if (hasCode(error, "ENOENT")) return Buffer.alloc(0);
-      throw error;
-    }
   }
 
   /** Returns the number of bytes consumed. */

@@ -1,11 +1,13 @@
 /** The only code that starts PostgreSQL: docs/development/postgres.md#safe-start */
-import { open, readFile } from "node:fs/promises";
+
+import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { syncDirectory } from "../../platform/durable_files.js";
-import { CodedError } from "../../platform/errors.js";
+import { CodedError, errorMessage } from "../../platform/errors.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
-import { identify, listChildren, type ProcessId, title } from "../../platform/proc_table.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { identify, listByDataDir, listChildren, type ProcessId, title } from "../../platform/proc_table.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
@@ -18,8 +20,9 @@ import { clearSockets, holdSocket, makeSocketDir, type SocketOwner } from "../se
 import { probe } from "../session/startup_probe.js";
 import { NOT_ARCHIVING } from "./archiving.js";
 import { writeHba } from "./client_access.js";
+import { CURRENT_LOGFILES } from "./collector_log.js";
 import { fence, sweepOrphans } from "./fence.js";
-import { logSize, readLogErrorsSince } from "./log_files.js";
+import { logSize, readLastRunLog, readStartErrors } from "./log_files.js";
 import { findPortConflict } from "./port_conflict.js";
 import { recordPostmaster } from "./postmaster_record.js";
 import { type PostgresChild, spawnPostgres } from "./process.js";
@@ -87,6 +90,7 @@ export interface Started extends Running {
 const DEADLINE_MS = 60_000;
 /** A standby that lacks its checkpoint record waits for WAL forever instead of exiting. */
 const NO_CHECKPOINT_DEADLINE_MS = 3_000;
+const COLLECTOR_EXIT_MS = 1_000;
 const POLL_MS = 5;
 const PROBE_TIMEOUT_MS = 1_000;
 
@@ -115,7 +119,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await repairDataDirMode(dataDir, options.warn);
   await sweepOrphans({ dataDir });
   const paths = await preparePaths(options);
-  await createMissingTablespaceDir(paths.logFile, options.user);
+  await inspectLastRun(options, paths.logFile);
   await writeHba(paths.hbaFile, { ...options.hba, clientAccess: "closed" }, options.user);
   await writeStandbySignal(dataDir, options.user);
   const settings = {
@@ -159,6 +163,17 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     normalized,
     startedMs: performance.now() - startedAt,
   };
+}
+
+/** An unreadable log must not prevent the start. */
+async function inspectLastRun({ dataDir, user, warn }: SafeStartOptions, logFile: string): Promise<void> {
+  const log = await readLastRunLog(dataDir, logFile).catch((error: unknown) => {
+    warn?.(`could not read the log of the last PostgreSQL run: ${errorMessage(error)}`);
+    return "";
+  });
+  await createMissingTablespaceDir(log, user);
+  // If this start fails before the collector runs, its errors must not be sought in the last run's file.
+  await rm(join(dataDir, CURRENT_LOGFILES), { force: true });
 }
 
 /** An unreadable file is not evidence of damage. PostgreSQL reports that error itself. */
@@ -237,11 +252,14 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
   let lastState = "starting";
   for (;;) {
     const exit = child.exitStatus();
-    if (exit !== null)
+    if (exit !== null) {
+      // The logging collector outlives the postmaster, and writes the last messages before it exits.
+      await pollUntil(deadlineAfter(COLLECTOR_EXIT_MS), POLL_MS, () => listByDataDir(options.dataDir).length === 0);
       throw new Error(
         `PostgreSQL exited during startup (${exit.signal ?? `exit code ${exit.code}`}): ` +
-          `${await readLogErrorsSince(paths.logFile, options.logFrom)}`,
+          `${await readStartErrors(options.dataDir, paths.logFile, options.logFrom)}`,
       );
+    }
     // Poll postmaster.pid rather than connecting, since each connection costs a fork during recovery.
     const file = await readPostmasterPid(options.dataDir);
     if (file?.pid === child.pid && file.status === "ready") {
@@ -258,7 +276,7 @@ async function waitUntilReady(options: WaitOptions): Promise<string> {
     if (deadline.hasPassed()) {
       throw new Error(
         `PostgreSQL was stopped because it was not ready after ${options.deadlineMs} ms (${lastState}): ` +
-          `${await readLogErrorsSince(paths.logFile, options.logFrom)}`,
+          `${await readStartErrors(options.dataDir, paths.logFile, options.logFrom)}`,
       );
     }
     await delay(POLL_MS);

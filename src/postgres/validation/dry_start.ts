@@ -5,6 +5,7 @@
  * For a runtime-computed parameter, `postgres -C` reads all settings, loads the libraries and opens the TLS files
  * before it exits. It refuses a data directory with a running server, so it gets a temporary one.
  */
+
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { access, chmod, copyFile, mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
@@ -12,8 +13,10 @@ import { join, resolve } from "node:path";
 import { postgresEnvironment } from "../../platform/child_environment.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
+import { usesCollector } from "../server/log_settings.js";
 import { settingsText, startArguments } from "../server/settings_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
+import { CHECK_DIRECTORY, logLocationOf } from "./log_location.js";
 import type { Part } from "./parts.js";
 
 /** A run normally takes 0.1 s. A timeout, such as from a blocked library, does not count as a rejection. */
@@ -43,11 +46,13 @@ export async function dryStart(options: SafeStartOptions, parts: readonly Part[]
     const args = await startArguments({ ...options, userSettings: settingsOf(parts) }, configFile);
     await prepare(options, parts, directory);
     const binary = join(binaries.binDir, "postgres");
-    // The last argument for a parameter wins.
-    const common = ["-D", directory, ...args, "-c", "log_line_prefix="];
+    // The last argument for a parameter wins. Nothing may reach the user's syslog.
+    const common = ["-D", directory, ...args, "-c", "log_line_prefix=", "-c", "log_destination=stderr"];
     const run = (first: readonly string[]) => runAs(user, binary, [...first, ...common], directory);
     const refused = await run(["-C", "shared_memory_size"]);
     if (refused !== null) return formatErrors(refused, directory, parts);
+    const unusable = await checkLogLocation(options, parts, directory);
+    if (unusable !== null) return unusable;
     // Tests shared memory allocation as initdb does. The run then fails for lack of a database, which is ignored.
     const memoryError = /could not .*(shared memory|semaphore).*(\n.*)?/.exec((await run(["--check"])) ?? "")?.[0];
     return memoryError === undefined || (await isMemoryHeldByRunningServer(options))
@@ -56,6 +61,21 @@ export async function dryStart(options: SafeStartOptions, parts: readonly Part[]
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
+}
+
+/** Creates nothing. It applies even if `parts` lacks `logging_collector`, so that the search blames the right one. */
+async function checkLogLocation(
+  options: SafeStartOptions,
+  parts: readonly Part[],
+  cwd: string,
+): Promise<string | null> {
+  const isSet = parts.some(({ name }) => name === "log_directory" || name === "log_filename");
+  if (!isSet || !usesCollector(options.userSettings)) return null;
+  const { directory, filename } = logLocationOf(options.dataDir, parts);
+  if (filename === "" || filename.includes("/"))
+    return `invalid value for parameter "log_filename": "${filename}" is not a file name`;
+  const reason = await runAs(options.user, "/bin/sh", ["-c", CHECK_DIRECTORY, "sh", directory], cwd);
+  return reason && `parameter "log_directory": for user ${options.user.name}, ${directory} ${reason.trim()}`;
 }
 
 /** Removes temporary directories left by a killed sidecar. */

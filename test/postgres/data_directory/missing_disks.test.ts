@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { checkDisksMounted, createMissingTablespaceDir } from "../../../src/postgres/data_directory/missing_disks.js";
+import { readLastRunLog } from "../../../src/postgres/server/log_files.js";
 import { tempDir } from "../../temp_dir.js";
 
 let rootDir: string;
@@ -48,7 +49,7 @@ describe("a tablespace created on the leader whose directory is missing locally"
   /** Runs the check of the next startup against this server log. */
   async function startAfter(log: string): Promise<void> {
     await writeFile(join(rootDir, "log"), log);
-    await createMissingTablespaceDir(join(rootDir, "log"), await chooseOsUser({}));
+    await createMissingTablespaceDir(await readLastRunLog(dataDir, join(rootDir, "log")), await chooseOsUser({}));
   }
 
   it("is created if its parent directory exists", async () => {
@@ -69,11 +70,16 @@ describe("a tablespace created on the leader whose directory is missing locally"
     const log = `${START}2026-12-20 10:33:44 UTC [2] FATAL:  could not set permissions on directory "/etc": denied\n`;
     await writeFile(join(rootDir, "log"), log);
     const user = { name: "postgres", uid: 5432, gid: 5432, drop: false };
-    await expect(createMissingTablespaceDir(join(rootDir, "log"), user)).rejects.toThrow("`sudo chown postgres /etc`");
+    await expect(createMissingTablespaceDir(await readLastRunLog(dataDir, join(rootDir, "log")), user)).rejects.toThrow(
+      "`sudo chown postgres /etc`",
+    );
   });
 
   it("is ignored after a later startup without that error", async () => {
     await startAfter(START + missingDirError(join(rootDir, "dropped/since")) + START);
-    await createMissingTablespaceDir(join(rootDir, "no log yet"), await chooseOsUser({}));
+    await createMissingTablespaceDir(
+      await readLastRunLog(dataDir, join(rootDir, "no log yet")),
+      await chooseOsUser({}),
+    );
   });
 });

@@ -1,5 +1,5 @@
 import { appendFile, rm, symlink, truncate, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { rotateIfNeeded } from "../../../src/postgres/server/log_files.js";
 import { LINE_BYTES, LogForwarder } from "../../../src/postgres/server/log_forwarder.js";
@@ -12,7 +12,7 @@ async function forwarding(before: string | null) {
   const warn = vi.fn();
   const isBackedUp = vi.fn(() => false);
   const write = (line: string, truncated: boolean) => lines.push(truncated ? `${line}...` : line);
-  const forwarder = await LogForwarder.start({ logFile, write, isBackedUp, warn });
+  const forwarder = await LogForwarder.start({ logFile, dataDir: dirname(logFile), write, isBackedUp, warn });
   onTestFinished(() => forwarder.close());
   return {
     logFile,
