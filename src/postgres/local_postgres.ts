@@ -158,6 +158,7 @@ export class LocalPostgres implements PostgresPort {
     const { dataDir, user } = this.options.start;
     await finishSwap(dataDir, user);
     const isKept = await this.following.delayed.reattach();
+    if (isKept) this.refreshHba();
     const runningInstance = isKept ? null : await findRunning(this.options);
     if (runningInstance === null && !isKept) await fence({ dataDir });
     const present = await hasDataOrIsEmpty(dataDir);

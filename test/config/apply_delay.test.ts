@@ -5,7 +5,7 @@ import { loadText } from "./config_text.js";
 const delay = (value: string) => `postgres: { settings: { recovery_min_apply_delay: ${value} } }`;
 const load = (n2: string, top = "") =>
   loadText(
-    `cluster: shop\ninsecure: true\n${top}\nnodes:\n  n1: { host: 10.0.0.1 }\n  n3: { host: 10.0.0.3 }\n  n4: { host: 10.0.0.4 }\n  n2: { host: 10.0.0.2, ${n2} }\n`,
+    `cluster: shop\ninsecure: true\npolicy: majority\n${top}\nnodes:\n  n1: { host: 10.0.0.1 }\n  n3: { host: 10.0.0.3 }\n  n4: { host: 10.0.0.4 }\n  n2: { host: 10.0.0.2, ${n2} }\n`,
   );
 
 test.each([

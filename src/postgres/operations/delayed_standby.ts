@@ -68,10 +68,6 @@ export class DelayedStandby {
     }
     this.clientAccess.adopt(found.kind);
     this.lifecycle.adopt({ instance: found.instance, facts: { as: { kind: "standby" } } });
-    await this.lifecycle.adopting;
-    await this.clientAccess
-      .refreshHba()
-      .catch((error: unknown) => warn("could not apply the changes to postgres.hba", error));
     return true;
   }
 
