@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { parseDocument } from "yaml";
@@ -29,10 +29,10 @@ describe("a delayed observer", { shuffle: false }, () => {
   beforeEach(({ onTestFailed }) => onTestFailed(() => void process.stderr.write(`${cluster.logTail()}\n`)));
   afterAll(() => cluster.destroy());
 
-  async function setDelay(delay: string): Promise<void> {
+  async function setDelay(delay: string, id = DELAYED): Promise<void> {
     const document = parseDocument(await readFile(cluster.home.config, "utf8"));
-    document.setIn(["nodes", DELAYED, "observer"], true);
-    document.setIn(["nodes", DELAYED, "postgres", "settings", "recovery_min_apply_delay"], delay);
+    document.setIn(["nodes", id, "observer"], true);
+    document.setIn(["nodes", id, "postgres", "settings", "recovery_min_apply_delay"], delay);
     await writeFile(cluster.home.config, document.toString());
   }
 
@@ -51,8 +51,11 @@ describe("a delayed observer", { shuffle: false }, () => {
     const id = leader ?? (await cluster.untilLeader());
     await cluster.queryValue(id, "insert into filler select generate_series(1, 40000)");
     await untilFlushed(id);
-    await waitFor("client access", HEAL_MS, () => cluster.queryValue(DELAYED, "select 1").then(Boolean, () => false));
+    await untilReadable();
   }
+
+  const untilReadable = () =>
+    waitFor("client access", HEAL_MS, () => cluster.queryValue(DELAYED, "select 1").then(Boolean, () => false));
 
   async function untilFlushed(leader: string): Promise<void> {
     const end = await cluster.queryValue(leader, "select pg_current_wal_flush_lsn()");
@@ -90,13 +93,16 @@ describe("a delayed observer", { shuffle: false }, () => {
 
   test("keeps deleted rows and receives WAL across a failover", { tags: ["gate"] }, async () => {
     await untilReceived();
-    const { code, stdout } = await command("status");
-    expect([code, (JSON.parse(stdout) as StatusJson).nodes.find(({ id }) => id === DELAYED)]).toMatchObject([
-      0,
-      { role: "observer", streaming: true, apply_delay_ms: 3_600_000, replay_lag_bytes: null },
-    ]);
-    const paths = ["/replica", "/read-only", "/async", "/replica?delayed", "/readiness"];
-    expect(await Promise.all(paths.map(check))).toEqual([503, 503, 503, 200, 200]);
+    await waitFor("a healthy status", HEAL_MS, async () => {
+      const { code, stdout } = await command("status");
+      const node = code === 0 ? (JSON.parse(stdout) as StatusJson).nodes.find(({ id }) => id === DELAYED) : undefined;
+      if (node?.streaming !== true) return false;
+      expect(node).toMatchObject({ role: "observer", apply_delay_ms: 3_600_000, replay_lag_bytes: null });
+      return true;
+    });
+    await waitFor("readiness", HEAL_MS, async () => (await check("/readiness")) === 200);
+    const paths = ["/replica", "/read-only", "/async", "/replica?delayed"];
+    expect(await Promise.all(paths.map(check))).toEqual([503, 503, 503, 200]);
     const postmaster = cluster.postgresOf(DELAYED)[0]?.pid;
     await untilReceived(await cluster.crashLeader(await untilStreaming(MEMBERS)));
     await expectDataKept();
@@ -113,6 +119,26 @@ describe("a delayed observer", { shuffle: false }, () => {
     cluster.start(DELAYED);
     await untilReceived();
     await expectDataKept();
+  });
+
+  test("keeps its data while the leader lacks the WAL that it needs, and resumes if that WAL returns", async () => {
+    const leader = await untilStreaming(MEMBERS);
+    await untilReceived(leader);
+    await cluster.killNode(DELAYED);
+    const segment = await cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_insert_lsn())");
+    await cluster.queryValue(leader, "insert into filler select generate_series(1, 80000)");
+    await cluster.queryValue(leader, "checkpoint");
+    const path = join(cluster.node(leader).dataDir, "pgdata", "pg_wal", segment ?? "");
+    await untilStreaming(MEMBERS);
+    await rename(path, `${path}.hidden`);
+    cluster.start(DELAYED);
+    const isReported = async () => (await command("status")).stdout.includes("delayed_data_kept");
+    await waitFor("the problem", HEAL_MS, isReported);
+    await untilReadable();
+    await expectDataKept();
+    await rename(`${path}.hidden`, path);
+    await untilReceived(leader);
+    await waitFor("the problem to clear", HEAL_MS, async () => !(await isReported()));
   });
 
   test("cannot join", async () => {
@@ -152,5 +178,18 @@ describe("a delayed observer", { shuffle: false }, () => {
     await waitFor("client access", HEAL_MS, () => hasReplayed().catch(() => false));
     expect(cluster.logEvents(DELAYED, "cloning")).toHaveLength(1);
     expect(cluster.logEvents(DELAYED, "rewinding")).toEqual([]);
+  });
+
+  test("a member gets its configured delay only once it is removed", async () => {
+    const leader = await untilStreaming(MEMBERS);
+    const [id = ""] = MEMBERS.filter((each) => each !== leader);
+    await setDelay("2h", id);
+    await cluster.stopSidecar(id);
+    cluster.start(id);
+    await waitFor("the problem", HEAL_MS, async () => (await command("status")).stdout.includes("apply_delay_ignored"));
+    const shown = () => cluster.queryValue(id, "show recovery_min_apply_delay").catch(() => null);
+    await waitFor("no delay", HEAL_MS, async () => (await shown()) === "0");
+    expect(await command("remove", id, "--yes")).toMatchObject({ code: 0 });
+    await waitFor("the delay", HEAL_MS, async () => (await shown()) === "2h");
   });
 });
