@@ -26,7 +26,7 @@ test.each([
   [["report", "--o"], ["--output"]],
   [
     ["config", ""],
-    ["check", "diff", "--help"],
+    ["check", "diff", "import", "show", "set", "edit", "apply", "history", "rollback", "confirm", "--help"],
   ],
   [["list", "--o"], ["--output"]],
   [
