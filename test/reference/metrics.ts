@@ -61,7 +61,8 @@ function sampleView() {
     leftMs: 1,
   } as const;
   const rejoin = { term: 3n, ms: 1, method: "clone", percent: 50, work } as const;
-  const status = { ...STATUS, replayLsn: 1n, facts: { ...STATUS.facts, rejoin } };
+  const clusterSettings = { decided: null, applied: 0 };
+  const status = { ...STATUS, clusterSettings, replayLsn: 1n, facts: { ...STATUS.facts, rejoin } };
   const own = row("n1", { replay_lag_bytes: 1, replay_lag_ms: 1, replay_bytes_per_s: 1 });
   return leader({ status, leaseLeftMs: 1 }, { nodes: [own, row("n2"), row("n3")] });
 }
