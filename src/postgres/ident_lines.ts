@@ -29,3 +29,13 @@ export function checkIdentLine(line: string): string | undefined {
 export function withMapName(line: string, map: string): string {
   return line.replace(MAP_NAME, map);
 }
+
+export function isComment(line: string): boolean {
+  return /^\s*(#|$)/.test(line);
+}
+
+/** Joins continuation lines, and omits comments. */
+export function linesOfIdentFile(text: string): readonly string[] {
+  const lines = text.replaceAll(/\\\r?\n/g, "").split("\n");
+  return lines.map((line) => line.trim()).filter((line) => !isComment(line));
+}

@@ -38,8 +38,6 @@ const MANAGED: Readonly<Record<string, string>> = {
     "on a member it would delay every failover, so only an observer's own postgres.settings may contain it",
   data_sync_retry: "a commit could be acknowledged after a failed fsync",
   recovery_init_sync_method: "the sidecar selects the method at each start",
-  unix_socket_permissions: "the only Unix socket is private to the sidecar",
-  unix_socket_group: "the only Unix socket is private to the sidecar",
   zero_damaged_pages: "it discards the rows on damaged pages",
   ignore_invalid_pages: "it discards the rows on damaged pages",
   ignore_checksum_failure: "it would serve data from damaged pages",
@@ -85,6 +83,10 @@ const RESTRICTED: Readonly<Record<string, (value: string, needed: number) => Set
     /^(c|posix|en(_[a-z]+)?)([.@].*)?$/.test(value)
       ? undefined
       : correct("the sidecar needs PostgreSQL's messages in English; use C or an English locale such as en_US.UTF-8"),
+  unix_socket_permissions: (value) =>
+    /^0[67][0-7]{2}$/.test(value)
+      ? undefined
+      : correct("the sidecar connects as the owner of the sockets; use an octal mode from 0600 to 0777"),
   max_wal_senders: atLeast,
   max_replication_slots: atLeast,
 };

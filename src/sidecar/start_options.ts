@@ -39,6 +39,10 @@ export function buildStartOptions(
     get fromFile() {
       return effective() === null ? undefined : changeableOptions(node.postgres);
     },
+    get ident() {
+      return (effective() ?? node.postgres).ident;
+    },
+    socketDirs: node.postgres.socket_dirs,
     nodeCertificate,
     applyDelayMs,
     slotWalKeepKb: node.rejoin.keep_wal_kb,

@@ -7,6 +7,7 @@ import { errorMessage, hasCode } from "../../platform/errors.js";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import type { Instance } from "../server/instance.js";
+import type { PublicSockets } from "../server/public_sockets.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { holdSocket, makeSocketDir, socketFile } from "../session/socket_dir.js";
 
@@ -27,6 +28,7 @@ export class HostMonitor {
     const { self, start, reportProblems, selectBinaries } = this.options;
     const command = role === "leader" ? "quorate failover" : `quorate restart ${self}`;
     reportProblems("socket", await socketProblems(start, running.socketDir, command));
+    reportProblems("public_sockets", await publicSocketProblems(start, running.publicSockets, self));
     // The package may be removed or moved while the server runs. This call reports its own problems.
     await selectBinaries?.(readDataMajorVersion(start.dataDir));
   }
@@ -42,6 +44,26 @@ async function socketProblems(start: SafeStartOptions, socketDir: string, comman
     () => [],
     (error: unknown) => [socketUnreachableProblem(error)],
   );
+}
+
+/** PostgreSQL creates its sockets only at startup, and merely logs a warning for one that it cannot bind. */
+async function publicSocketProblems(
+  { socketDirs = [], port, user }: SafeStartOptions,
+  { dirs, skipped }: PublicSockets,
+  self: string,
+): Promise<Problem[]> {
+  const missing = [...skipped];
+  for (const dir of dirs)
+    if (await isGone(socketFile(dir, port))) missing.push({ dir, reason: "the socket file does not exist" });
+  return missing
+    .filter(({ dir }) => socketDirs.includes(dir))
+    .map(({ dir, reason }) => ({
+      code: "socket_dir_unusable",
+      text: `local clients cannot connect through ${dir}: ${reason}`,
+      next:
+        `fix the reported error, so that user ${user.name} can create a socket in ${dir}, then run quorate restart ` +
+        `${self}; or remove the directory from postgres.socket_dirs`,
+    }));
 }
 
 async function isGone(path: string): Promise<boolean> {

@@ -18,6 +18,7 @@ import {
   SETTINGS_LOAD,
   type SettingsLoadRow,
 } from "../sql/configuration.js";
+import { AcceptedIdent } from "../validation/accepted_ident.js";
 import { AcceptedSettings } from "../validation/accepted_settings.js";
 import { identProblem } from "../validation/problems.js";
 
@@ -44,6 +45,7 @@ interface Running {
  */
 export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
+  readonly ident: AcceptedIdent;
   private checking = false;
   /** Settles when no check is running. An overlapping one could write outdated settings. */
   private idle: Promise<unknown> = Promise.resolve();
@@ -65,6 +67,10 @@ export class SettingsMonitor {
         const instance = running.instance();
         if (instance !== null) signal(instance.running.process, "SIGHUP");
       },
+    });
+    this.ident = new AcceptedIdent(options.start.stateDir, {
+      reportProblems: (all) => options.reportProblems("maps", all),
+      warn: options.warn,
     });
     const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
     timer.unref();
@@ -128,14 +134,11 @@ export class SettingsMonitor {
       return;
     // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
     await this.running.serialized(async () => {
-      if (this.running.instance() === instance) await applySettings(instance, start);
+      if (this.running.instance() !== instance) return;
+      await applySettings(instance, start);
+      await this.ident.apply(instance, start);
     });
-    const refused = await instance.observer.query<IdentErrorRow>(IDENT_ERRORS).catch((error: unknown) => {
-      // An adopted Debian cluster has no pg_ident.conf in its data directory, and needs none.
-      if (hasCode(error, UNDEFINED_FILE)) return [];
-      throw error;
-    });
-    reportProblems("ident", refused.slice(0, 1).map(identProblem));
+    reportProblems("ident", (await identFileErrors(instance)).slice(0, 1).map(identProblem));
     const settings = { ...(await observeSettings(instance, start)), ...digests };
     if (this.running.instance() !== instance) return;
     this.last = { instance, loadedAt, userSettings };
@@ -162,10 +165,23 @@ export class SettingsMonitor {
   }
 }
 
+/** Covers a file that PostgreSQL reads directly. The generated one contains only validated lines. */
+async function identFileErrors({ running, observer }: Instance): Promise<readonly IdentErrorRow[]> {
+  if (running.identFile !== null) return [];
+  return observer.query<IdentErrorRow>(IDENT_ERRORS).catch((error: unknown) => {
+    // An adopted Debian cluster has no pg_ident.conf in its data directory, and needs none.
+    if (hasCode(error, UNDEFINED_FILE)) return [];
+    throw error;
+  });
+}
+
 async function observeSettings(instance: Instance, start: SafeStartOptions): Promise<ObservedSettings> {
+  // A restart might skip these directories again, so they are reported as a problem, and never as pending.
+  const { skipped } = instance.running.publicSockets;
+  const socketDirs = [...new Set(start.socketDirs)].filter((dir) => !skipped.some((each) => each.dir === dir));
   const settings = {
     running: await readStartParameters(start.dataDir),
-    wanted: await nextStartParameters(start),
+    wanted: await nextStartParameters({ ...start, socketDirs }),
     filed: fileSettings(start.userSettings),
     userSettings: start.userSettings ?? {},
   };

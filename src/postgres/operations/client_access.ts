@@ -47,8 +47,9 @@ export class ClientAccessManager {
     this.currentState = currentState;
   }
 
-  /** Returns the lines of `postgres.hba` that PostgreSQL accepts. */
-  userLines(instance: Instance): Promise<readonly string[]> {
+  /** Returns the lines of `postgres.hba` that PostgreSQL accepts, after applying the maps that they may refer to. */
+  async userLines(instance: Instance): Promise<readonly string[]> {
+    await this.lifecycle.applyUserMaps(instance);
     return this.hba.validate(instance, this.options.start.hba.userLines ?? []);
   }
 

@@ -114,6 +114,11 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     else gone(instance.lost);
   }
 
+  /** Applies `postgres.ident`, or the file that `ident_file` names, to the running server. Never rejects. */
+  applyUserMaps(instance: Instance): Promise<void> {
+    return this.settings.ident.apply(instance, this.options.start);
+  }
+
   /** The binaries may have been removed while the server was running. */
   async couldStart(): Promise<boolean> {
     const { start, selectBinaries } = this.options;

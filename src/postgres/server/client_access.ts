@@ -11,6 +11,7 @@ import type { OsUser } from "../../platform/os_user.js";
 import { type Deadline, deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { ProcessId } from "../../platform/proc_table.js";
 import { identify, isRunning, signal } from "../../platform/proc_table.js";
+import { SIDECAR_MAP, SUPERUSER_MAP } from "../ident_lines.js";
 import { SIDECAR_ROLE } from "../session/local_connector.js";
 import type { Session } from "../session/session.js";
 import type { ProbeResponse, ProbeTarget } from "../session/startup_probe.js";
@@ -24,6 +25,8 @@ export interface HbaOptions {
   readonly replicationUser: string;
   /** The lines of `postgres.hba`. If there are none, all clients authenticate with SCRAM. */
   readonly userLines?: readonly string[];
+  /** Whether the running postmaster has a socket that other OS users can reach. Never taken from the configuration. */
+  readonly hasPublicSocket?: boolean;
   /**
    * Rejects unencrypted connections of the replication role while client access is open. An older sidecar that
    * reattaches to the server rewrites the file only in that state.
@@ -64,16 +67,35 @@ const SIDECAR_LINES = [
 ];
 
 /**
+ * pg_hba.conf cannot distinguish sockets, so with a public one these lines replace all that use `trust`. While access is
+ * closed, the superuser is rejected like any client, except while the sidecar falls back to it (`IdentFile.withRole`).
+ */
+function peerLines(superuser: string, clientAccess: HbaOptions["clientAccess"]): readonly string[] {
+  const map = clientAccess === "open" ? SUPERUSER_MAP : SIDECAR_MAP;
+  return [
+    `local all ${superuser} peer map=${map}`,
+    `local replication ${superuser} peer map=${map}`,
+    ...SIDECAR_LINES.map((line) => line.replace(/ trust$/, ` peer map=${SIDECAR_MAP}`)),
+  ];
+}
+
+/** The rules that apply if `postgres.hba` is empty. A local client needs the same password as over TCP. */
+export function defaultHbaLines(hasPublicSocket: boolean): readonly string[] {
+  return [...(hasPublicSocket ? ["local all all scram-sha-256"] : []), "host all all all scram-sha-256"];
+}
+
+/**
  * Builds pg_hba.conf. The sidecar's role and the configured superuser are trusted on the local socket. Its directory
  * has mode 0700 and belongs to PostgreSQL's OS user, which protects it as `peer` would, but also works for a sidecar
  * running as root.
  */
 export function hbaContent(options: HbaOptions): string {
   const superuser = quoteRole(options.superuser);
+  const { hasPublicSocket = false } = options;
   const managedLines = [
-    ...SIDECAR_LINES,
-    `local all ${superuser} trust`,
-    `local replication ${superuser} trust`,
+    ...(hasPublicSocket
+      ? peerLines(superuser, options.clientAccess)
+      : [...SIDECAR_LINES, `local all ${superuser} trust`, `local replication ${superuser} trust`]),
     ...(options.requiresTls === true && options.clientAccess === "open"
       ? [`hostnossl replication,postgres ${quoteRole(options.replicationUser)} all reject`]
       : []),
@@ -88,7 +110,7 @@ export function hbaContent(options: HbaOptions): string {
           `host postgres ${quoteRole(options.replicationUser)} all scram-sha-256`,
           `local all ${PROBE_ROLE} scram-sha-256`,
           `host all ${PROBE_ROLE} samehost scram-sha-256`,
-          ...(userLines.length > 0 ? userLines : ["host all all all scram-sha-256"]),
+          ...(userLines.length > 0 ? userLines : defaultHbaLines(hasPublicSocket)),
         ];
   return [
     "# Written by Quorate, which overwrites every change; set postgres.hba instead.",

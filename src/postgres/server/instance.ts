@@ -3,13 +3,16 @@ import { setTimeout as delay } from "node:timers/promises";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { deadlineAfter } from "../../platform/polling.js";
-import { isDying, isRunning, type ProcessId } from "../../platform/proc_table.js";
+import { isDying, isRunning, type ProcessId, signal } from "../../platform/proc_table.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { LocalConnector, MAIN_DATABASE } from "../session/local_connector.js";
 import type { Session } from "../session/session.js";
 import { checkSocketDir, holdSocket } from "../session/socket_dir.js";
 import { fence, stopFast } from "./fence.js";
+import { IdentFile } from "./ident_file.js";
+import { readStartedAccess } from "./postmaster_record.js";
+import { socketsToSkip } from "./public_sockets.js";
 import type { Running } from "./safe_start.js";
 import { safeStart } from "./safe_start.js";
 import type { SafeStartOptions } from "./start_options.js";
@@ -66,11 +69,26 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
     this.watch("observer");
   }
 
-  /** Starts PostgreSQL with `safeStart` and opens the sessions. On failure the server is not left running. */
+  /**
+   * Starts PostgreSQL with `safeStart` and opens the sessions, if necessary without public sockets. On failure the
+   * server is not left running.
+   */
   static async start(options: InstanceOptions): Promise<Instance> {
+    try {
+      return await Instance.startOnce(options);
+    } catch (error) {
+      const { start } = options;
+      const skipped = socketsToSkip(start, error);
+      if (skipped.length === 0) throw error;
+      const skippedSockets = [...(start.skippedSockets ?? []), ...skipped];
+      return Instance.start({ ...options, start: { ...start, skippedSockets } });
+    }
+  }
+
+  private static async startOnce(options: InstanceOptions): Promise<Instance> {
     const running = await safeStart(options.start);
     try {
-      return new Instance(options, running, await openSessions(options, running.socketDir));
+      return new Instance(options, running, await openSessions(options, running));
     } catch (error) {
       await fence({ dataDir: options.start.dataDir });
       throw error;
@@ -81,8 +99,10 @@ export class Instance extends EventEmitter<{ gone: [string]; reachable: [boolean
   static async attach(options: InstanceOptions, process: ProcessId): Promise<Instance> {
     const { start } = options;
     const socketDir = (await holdSocket(start)) ?? (await legacySocketDir(start));
-    const running = { child: null, process, pid: process.pid, ...serverPaths(start.stateDir), socketDir };
-    return new Instance(options, running, await openSessions(options, socketDir));
+    const { publicSockets, hasIdentFile } = await readStartedAccess(start.stateDir);
+    const access = { socketDir, publicSockets, identFile: hasIdentFile ? await IdentFile.attach(start) : null };
+    const running = { child: null, process, pid: process.pid, ...serverPaths(start.stateDir), ...access };
+    return new Instance(options, running, await openSessions(options, running));
   }
 
   /** Closes the sessions and leaves PostgreSQL running for the next sidecar. */
@@ -224,8 +244,18 @@ async function legacySocketDir({ dataDir, stateDir, user }: SafeStartOptions): P
 
 type OpenedSessions = Record<Purpose, Session> & { readonly connector: LocalConnector };
 
-async function openSessions({ start, superuser, warn }: InstanceOptions, socketDir: string): Promise<OpenedSessions> {
-  const connector = new LocalConnector({ socketDir, port: start.port, major: start.binaries.major, superuser, warn });
+async function openSessions({ start, superuser, warn }: InstanceOptions, running: Running): Promise<OpenedSessions> {
+  const { socketDir, identFile, process } = running;
+  const reload = () => void signal(process, "SIGHUP");
+  const withRole = <T>(role: string, login: () => Promise<T>) => identFile?.withRole(role, reload, login) ?? login();
+  const connector = new LocalConnector({
+    socketDir,
+    port: start.port,
+    major: start.binaries.major,
+    superuser,
+    warn,
+    withRole,
+  });
   const operations = await openFor("operations", connector);
   try {
     return { connector, operations, observer: await openFor("observer", connector) };

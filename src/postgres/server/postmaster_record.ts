@@ -10,6 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import { listByDataDir, type ProcessId } from "../../platform/proc_table.js";
 import { findPostmaster, readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { archiveCommandOf } from "./archiving.js";
+import { NO_PUBLIC_SOCKETS, type PublicSockets } from "./public_sockets.js";
 import type { SafeStartOptions } from "./start_options.js";
 
 interface PostmasterRecord {
@@ -19,13 +20,26 @@ interface PostmasterRecord {
   readonly boot_id: string;
   /** Digest of the configuration that only a restart can change. */
   readonly started_with: string;
+  /** Older sidecars record neither of these. */
+  readonly public_sockets?: PublicSockets;
+  readonly has_ident_file?: boolean;
+}
+
+/** What a server was started with, as far as its authentication files depend on it. */
+interface StartedAccess {
+  readonly publicSockets: PublicSockets;
+  readonly hasIdentFile: boolean;
 }
 
 function recordPath(stateDir: string): string {
   return join(stateDir, "postgres", "postmaster.json");
 }
 
-export async function recordPostmaster(options: SafeStartOptions, { pid, startTicks }: ProcessId): Promise<void> {
+export async function recordPostmaster(
+  options: SafeStartOptions,
+  { pid, startTicks }: ProcessId,
+  { publicSockets, hasIdentFile }: StartedAccess,
+): Promise<void> {
   // Without /proc, PID reuse cannot be detected, so no server is ever adopted.
   if (startTicks === null) return;
   rememberPostmaster(options.dataDir, { pid, startTicks });
@@ -33,7 +47,9 @@ export async function recordPostmaster(options: SafeStartOptions, { pid, startTi
     pid,
     start_ticks: startTicks,
     boot_id: await bootId(),
-    started_with: digest({ ...options, ...options.fromFile }),
+    started_with: digest({ ...options, ...options.fromFile }, publicSockets),
+    public_sockets: publicSockets,
+    has_ident_file: hasIdentFile,
   };
   const content = `${JSON.stringify(record)}\n`;
   await writeFileDurably({ path: recordPath(options.stateDir), content, user: options.user, sync: "none" });
@@ -57,10 +73,17 @@ export async function findAdoptablePostmaster(options: SafeStartOptions): Promis
     return "the server was not started by this node's sidecar";
   rememberPostmaster(options.dataDir, postmaster);
   const configured = { ...options, ...options.fromFile };
-  if (record.started_with !== digest(configured) && record.started_with !== legacyDigest(configured))
+  if (record.started_with !== digest(configured, record.public_sockets) && record.started_with !== legacyDigest(configured))
     return "the configuration or the PostgreSQL version has changed since the server started";
   const file = await readPostmasterPid(options.dataDir);
   return file?.status === "ready" ? postmaster : "the server is not ready";
+}
+
+/** For a server that `findAdoptablePostmaster` has returned. */
+export async function readStartedAccess(stateDir: string): Promise<StartedAccess> {
+  const record = await readRecord(stateDir);
+  if (record === null) throw new Error(`could not read ${recordPath(stateDir)}`);
+  return { publicSockets: record.public_sockets ?? NO_PUBLIC_SOCKETS, hasIdentFile: record.has_ident_file === true };
 }
 
 /** Whether a sidecar of this node started this process. */
@@ -93,11 +116,18 @@ export async function bootId(): Promise<string> {
  * Includes the minor version, because an operator who restarts the sidecar after an update expects the new version to
  * run. Includes archiving, which only a restart can enable. Most parameters and `postgres.hba` are excluded: a reload
  * applies them, or `quorate status` shows a pending restart.
+ *
+ * A public socket changes the digest, so that an older sidecar restarts the server instead of reattaching: its
+ * pg_hba.conf would trust every local user as a superuser.
  */
-function digest({ binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions): string {
+function digest(
+  { binaries, port, listenAddresses, hba, userSettings }: SafeStartOptions,
+  { dirs }: PublicSockets = NO_PUBLIC_SOCKETS,
+): string {
   const { superuser, replicationUser } = hba;
   const archives = archiveCommandOf(userSettings);
-  return hash({ version: binaries.version, port, listenAddresses, hba: { superuser, replicationUser }, archives });
+  const common = { version: binaries.version, port, listenAddresses, hba: { superuser, replicationUser }, archives };
+  return hash(dirs.length === 0 ? common : { ...common, publicSockets: dirs });
 }
 
 /** The digest of older sidecars. Without it, upgrading Quorate would restart PostgreSQL. */

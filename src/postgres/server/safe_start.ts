@@ -22,13 +22,21 @@ import { NOT_ARCHIVING } from "./archiving.js";
 import { writeHba } from "./client_access.js";
 import { CURRENT_LOGFILES } from "./collector_log.js";
 import { fence, sweepOrphans } from "./fence.js";
+import { IdentFile } from "./ident_file.js";
 import { logSize, readLastRunLog, readStartErrors } from "./log_files.js";
 import { findPortConflict } from "./port_conflict.js";
 import { recordPostmaster } from "./postmaster_record.js";
 import { type PostgresChild, spawnPostgres } from "./process.js";
+import { choosePublicSockets, type PublicSockets } from "./public_sockets.js";
 import { fileSettings, NO_SYNC_STANDBY } from "./settings.js";
 import { startArguments, writeSettingsFile } from "./settings_file.js";
-import { makeServerDir, type SafeStartOptions, type ServerPaths, serverPaths } from "./start_options.js";
+import {
+  makeServerDir,
+  needsIdentFile,
+  type SafeStartOptions,
+  type ServerPaths,
+  serverPaths,
+} from "./start_options.js";
 import { standbyTimeouts } from "./timeouts.js";
 
 const CHECK_MS = 1_000;
@@ -77,7 +85,10 @@ export interface Running {
   readonly pid: number;
   /** The directory through which this process connects. Clients use another path to the same socket. */
   readonly socketDir: string;
+  readonly publicSockets: PublicSockets;
   readonly hbaFile: string;
+  /** Null if the server reads the file that `ident_file` names. */
+  readonly identFile: IdentFile | null;
   readonly logFile: string;
 }
 
@@ -120,7 +131,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   await sweepOrphans({ dataDir });
   const paths = await preparePaths(options);
   await inspectLastRun(options, paths.logFile);
-  await writeHba(paths.hbaFile, { ...options.hba, clientAccess: "closed" }, options.user);
+  const access = await prepareAccess(options, paths);
   await writeStandbySignal(dataDir, options.user);
   const settings = {
     ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
@@ -135,7 +146,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   if (portConflict !== null) throw new Error(portConflict);
   const noCheckpoint = await checkpointDamage(dataDir).catch(undiagnosed);
   const logFrom = await logSize(paths.logFile);
-  const args = await startArguments(options);
+  const args = await startArguments({ ...options, socketDirs: access.publicSockets.dirs });
   const child = await spawnPostgres({
     binaries: options.binaries,
     user: options.user,
@@ -144,7 +155,8 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     logFile: paths.logFile,
   });
   const identity = identify(child.pid);
-  if (identity !== null) await recordPostmaster(options, identity);
+  if (identity !== null)
+    await recordPostmaster(options, identity, { ...access, hasIdentFile: access.identFile !== null });
   let socketDir: string;
   try {
     const deadlineMs = noCheckpoint === null ? (options.deadlineMs ?? DEADLINE_MS) : NO_CHECKPOINT_DEADLINE_MS;
@@ -159,6 +171,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
     process: identity ?? { pid: child.pid, startTicks: null },
     pid: child.pid,
     ...paths,
+    ...access,
     socketDir,
     normalized,
     startedMs: performance.now() - startedAt,
@@ -205,6 +218,18 @@ async function preparePaths({ stateDir, user, port }: SafeStartOptions): Promise
   await makeSocketDir(stateDir, user);
   await clearSockets(stateDir, port);
   return serverPaths(stateDir);
+}
+
+/** Chooses the public sockets, and writes the authentication files that match them, with client access closed. */
+async function prepareAccess(
+  options: SafeStartOptions,
+  { hbaFile }: ServerPaths,
+): Promise<Pick<Running, "publicSockets" | "identFile">> {
+  const publicSockets = await choosePublicSockets(options);
+  const { dirs } = publicSockets;
+  await writeHba(hbaFile, { ...options.hba, hasPublicSocket: dirs.length > 0, clientAccess: "closed" }, options.user);
+  const identFile = needsIdentFile({ ...options, socketDirs: dirs }) ? await IdentFile.create(options) : null;
+  return { publicSockets, identFile };
 }
 
 /**

@@ -28,7 +28,10 @@ export interface CommandLineOptions {
   readonly port: number;
   readonly listenAddresses: readonly string[];
   readonly socketDir: string;
+  /** The directories of the public sockets. */
+  readonly socketDirs?: readonly string[];
   readonly hbaFile: string;
+  readonly identFile?: string | undefined;
   /** The file that `settings_file.ts` writes. */
   readonly configFile: string;
   /** `postgres.settings`. Parameters that the configuration rejects are omitted. */
@@ -48,10 +51,13 @@ export interface CommandLineOptions {
   readonly kernel?: string;
 }
 
+/** They apply to the private socket too, and are therefore omitted from a start without public sockets. */
+const SOCKET_PARAMETERS = ["unix_socket_group", "unix_socket_permissions"];
+
 /** Parameters that affect durability or that a standby needs to start. In a file, ALTER SYSTEM could override them. */
 const ON_COMMAND_LINE: ReadonlySet<string> = new Set([
   ...["fsync", "full_page_writes", "synchronous_commit", "wal_level", "max_replication_slots"],
-  ...["superuser_reserved_connections", ...HOT_STANDBY_SETTINGS],
+  ...["superuser_reserved_connections", ...HOT_STANDBY_SETTINGS, ...SOCKET_PARAMETERS],
 ]);
 
 /**
@@ -80,12 +86,14 @@ export function commandLine(options: CommandLineOptions): string[] {
   );
   for (const [name, value] of Object.entries(options.userSettings ?? {})) {
     const key = name.toLowerCase();
+    if (SOCKET_PARAMETERS.includes(key) && (options.socketDirs ?? []).length === 0) continue;
     // The next loop raises values that are below the minimum.
     if (ON_COMMAND_LINE.has(key) && checkSetting(key, value, 0) === undefined) chosen[key] = value;
   }
   for (const [name, floor] of [...Object.entries(MINIMUMS), ...Object.entries(options.floors ?? {})]) {
     chosen[name] = atLeast(lookUp(chosen, name), floor);
   }
+  if (options.identFile !== undefined) chosen.ident_file = options.identFile;
   // Managed parameters come last, so that they take precedence.
   const all = { ...chosen, ...managed(options) };
   return Object.entries(all).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
@@ -132,7 +140,8 @@ function managed(options: CommandLineOptions): Record<string, string> {
   return {
     listen_addresses: options.listenAddresses.join(","),
     port: String(options.port),
-    unix_socket_directories: options.socketDir,
+    // postmaster.pid lists only the first.
+    unix_socket_directories: [options.socketDir, ...(options.socketDirs ?? [])].join(","),
     hba_file: options.hbaFile,
     config_file: options.configFile,
     hot_standby: "on",

@@ -10,7 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { commandLine, fileSettings } from "./settings.js";
-import { type SafeStartOptions, serverPaths } from "./start_options.js";
+import { identFilePath, needsIdentFile, type SafeStartOptions, serverPaths } from "./start_options.js";
 
 export interface SettingsFileOptions {
   readonly dataDir: string;
@@ -93,6 +93,7 @@ export async function startArguments(options: SafeStartOptions, configFile?: str
   return commandLine({
     ...options,
     ...serverPaths(stateDir),
+    identFile: needsIdentFile(options) ? identFilePath(stateDir) : undefined,
     configFile: configFile ?? settingsFilePath(stateDir),
     major: binaries.major,
     // A delayed server never runs a walreceiver.

@@ -14,6 +14,12 @@ export interface SafeStartOptions {
   readonly port: number;
   readonly listenAddresses: readonly string[];
   readonly hba: Omit<HbaOptions, "clientAccess">;
+  /** `postgres.ident`. */
+  readonly ident?: readonly string[];
+  /** `postgres.socket_dirs`. */
+  readonly socketDirs?: readonly string[];
+  /** Those of `socketDirs` with which the previous attempt failed. */
+  readonly skippedSockets?: readonly SkippedSocket[];
   readonly userSettings?: Readonly<Record<string, string>>;
   /**
    * Set while cluster-wide settings are in effect: what the configuration file alone would give. It decides whether a
@@ -39,6 +45,11 @@ export interface SafeStartOptions {
   readonly deadlineMs?: number;
 }
 
+export interface SkippedSocket {
+  readonly dir: string;
+  readonly reason: string;
+}
+
 export interface ServerPaths {
   readonly socketDir: string;
   readonly hbaFile: string;
@@ -49,6 +60,15 @@ export interface ServerPaths {
 export function serverPaths(stateDir: string): ServerPaths {
   const dir = join(resolve(stateDir), "postgres");
   return { socketDir: socketDirFor(stateDir), hbaFile: join(dir, "pg_hba.conf"), logFile: join(dir, "postgres.log") };
+}
+
+export function identFilePath(stateDir: string): string {
+  return join(resolve(stateDir), "postgres", "pg_ident.conf");
+}
+
+/** Otherwise PostgreSQL reads the file that `ident_file` names, and the command line does not mention one. */
+export function needsIdentFile({ ident = [], socketDirs = [] }: SafeStartOptions): boolean {
+  return ident.length > 0 || socketDirs.length > 0;
 }
 
 /** Creates the directory for the server's files under the state directory, owned by PostgreSQL's OS user. */

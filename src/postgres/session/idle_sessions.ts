@@ -23,7 +23,8 @@ function terminateIdleSql(sessions: number): string {
     select pid, usename::text, application_name
       from pg_stat_activity
      where backend_type = 'client backend' and (state like 'idle%' or state = 'disabled')
-       and usename <> 'quorate_sidecar' and not (application_name = 'quorate' and client_addr is null)
+       and usename <> 'quorate_sidecar'
+       and not (application_name = 'quorate' and client_addr is null and usesysid in (select oid from pg_roles where rolsuper))
      order by state = 'disabled', state, state_change, backend_start
      limit ${Math.trunc(sessions)}
   )

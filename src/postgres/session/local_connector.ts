@@ -28,7 +28,14 @@ export interface LoginTarget {
 export interface LocalConnectorOptions extends Pick<SessionOptions, "socketDir" | "port" | "major"> {
   readonly superuser: string;
   readonly warn: (text: string, cause: unknown) => void;
+  /** Runs `login` while the sidecar's user name map includes the role. */
+  readonly withRole?: <T>(role: string, login: () => Promise<T>) => Promise<T>;
 }
+
+/** Only a server with a public socket uses this method for the sidecar. `lc_messages` is always C. */
+const NOT_IN_MAP = /Peer authentication failed/;
+/** The postmaster normally reloads before it accepts the next connection. */
+const RELOAD_WAIT_MS = 100;
 
 const PROBE_TIMEOUT_MS = 1_000;
 const FREE_SLOT_ATTEMPTS_MAX = 10;
@@ -68,7 +75,9 @@ export class LocalConnector {
   /** Logs in as a non-superuser. SET ROLE would not be enough, since code running in the session can undo it. */
   openUnprivileged(role: string, overrides: Pick<SessionOptions, "synchronousCommit" | "database">): Promise<Session> {
     const { socketDir, port, major } = this.options;
-    return Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...overrides });
+    return this.admitting(role, () =>
+      Session.open({ socketDir, port, major, superuser: role, unprivileged: true, ...overrides }),
+    );
   }
 
   /**
@@ -97,7 +106,21 @@ export class LocalConnector {
   }
 
   /** Tries each role and database until a login succeeds, and tries that combination first next time. */
-  async tryLogins<T>(attempt: (target: LoginTarget) => Promise<T>): Promise<T> {
+  tryLogins<T>(attempt: (target: LoginTarget) => Promise<T>): Promise<T> {
+    return this.admitting(this.options.superuser, () => this.tryTargets(attempt));
+  }
+
+  /** Applications can use the same OS user, so a role other than the sidecar's is admitted only for one login. */
+  private admitting<T>(role: string, login: () => Promise<T>): Promise<T> {
+    const { withRole } = this.options;
+    const ifNotInMap = (retry: () => Promise<T>) => (error: unknown) =>
+      NOT_IN_MAP.test(errorMessage(error)) ? retry() : Promise.reject(error);
+    if (withRole === undefined) return login();
+    const afterReload = () => login().catch(ifNotInMap(() => delay(RELOAD_WAIT_MS).then(login)));
+    return login().catch(ifNotInMap(() => withRole(role, afterReload)));
+  }
+
+  private async tryTargets<T>(attempt: (target: LoginTarget) => Promise<T>): Promise<T> {
     const refusals: string[] = [];
     let targets = this.targets;
     for (let target = targets[0]; target !== undefined; target = targets[0]) {

@@ -11,6 +11,9 @@ export interface AcceptedHbaOptions {
   readonly path: string;
   readonly reportProblems: (problems: readonly Problem[]) => void;
   readonly warn: (text: string, cause: unknown) => void;
+  /** These two replace the functions for pg_hba.conf, so that pg_ident.conf gets the same fallback. */
+  readonly attempt?: typeof validateLines;
+  readonly problem?: typeof hbaProblem;
 }
 
 interface Outcome {
@@ -49,6 +52,7 @@ export class AcceptedHba {
     const { version } = instance.start.binaries;
     this.known ??= await this.read();
     const before = this.known;
+    const { attempt = validateLines } = this.options;
     const same = before !== null && before.version === version && sameLines(before.wanted, desired);
     // Referenced files may have changed.
     const outcome =
@@ -57,7 +61,7 @@ export class AcceptedHba {
         : {
             version,
             wanted: desired,
-            ...(await chooseHbaLines(desired, before?.lines ?? null, (lines) => validateLines(instance, lines))),
+            ...(await chooseHbaLines(desired, before?.lines ?? null, (lines) => attempt(instance, lines))),
           };
     // Clients are waiting, so skip the write on a first start without lines.
     if (before === null && desired.length === 0) this.known = outcome;
@@ -67,7 +71,7 @@ export class AcceptedHba {
   }
 
   private reportProblems({ wanted: desired, lines, refused }: Outcome): void {
-    const problems = refused.slice(0, 1).map((first) => hbaProblem(first, desired, lines));
+    const problems = refused.slice(0, 1).map((first) => (this.options.problem ?? hbaProblem)(first, desired, lines));
     const text = JSON.stringify(problems);
     if (text === this.lastReported) return;
     this.lastReported = text;
@@ -150,18 +154,19 @@ function sameLines(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((line, index) => line === b[index]);
 }
 
+/** @param lines those in effect. @param none the consequence if no line is. */
+export function describeFallback(index: number, lines: readonly string[] | undefined, none: string): string {
+  if (lines === undefined) return "";
+  if (lines.at(-1)?.startsWith(REFUSED) !== true) return "; the last working lines remain in effect";
+  return `; ${index === 0 ? none : "only the preceding lines are in effect"}`;
+}
+
 export function hbaProblem(
   { index, error }: RefusedLine,
   desired: readonly string[],
   lines?: readonly string[],
 ): Problem {
-  const above = lines?.at(-1)?.startsWith(REFUSED) === true;
-  const fallback =
-    lines === undefined
-      ? ""
-      : above
-        ? `; ${index === 0 ? "no client can connect" : "only the preceding lines are in effect"}`
-        : "; the last working lines remain in effect";
+  const fallback = describeFallback(index, lines, "no client can connect");
   return {
     code: "hba_refused",
     text:

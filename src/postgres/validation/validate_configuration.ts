@@ -10,9 +10,10 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import { childEnvironment } from "../../platform/child_environment.js";
 import { chownToUser, spawnIdentity } from "../../platform/os_user.js";
 import { initdb } from "../server/initdb.js";
-import type { SafeStartOptions } from "../server/start_options.js";
-import { hbaErrorsQuery } from "../sql/configuration.js";
+import { needsIdentFile, type SafeStartOptions } from "../server/start_options.js";
+import { hbaErrorsQuery, IDENT_ERRORS } from "../sql/configuration.js";
 import { hbaProblem, type RefusedLine } from "./accepted_hba.js";
+import { findRefusedMaps, identLineProblem, readUserMaps } from "./accepted_ident.js";
 import { dryStart } from "./dry_start.js";
 import { BaselineStartFailed, findRefused } from "./find_rejected.js";
 import { type Part, readConfigParts } from "./parts.js";
@@ -40,7 +41,11 @@ export async function validateConfiguration(start: SafeStartOptions): Promise<re
       () => false,
     );
     const settings = await validateSettings(present ? start : empty, dir);
-    return [...settings, ...(await validateHba(empty, hba.userLines ?? [], dir))];
+    return [
+      ...settings,
+      ...(await validateHba(empty, hba.userLines ?? [], dir)),
+      ...(await validateIdent(start, empty, dir)),
+    ];
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
@@ -87,13 +92,31 @@ async function validateHba(
   const path = join(dir, "pg_hba.conf");
   await writeFile(path, `${lines.join("\n")}\n`);
   await chownToUser(start.user, path);
-  const queryOutput = await querySingleUser(start, path, hbaErrorsQuery(start.binaries.major));
+  const queryOutput = await querySingleUser(start, `hba_file=${path}`, hbaErrorsQuery(start.binaries.major));
   const first = parseHbaErrors(queryOutput)[0];
   return first === undefined ? [] : [hbaRefusal(first, lines)];
 }
 
 export function hbaRefusal(line: RefusedLine, lines: readonly string[]): Refusal {
   return { ...hbaProblem(line, lines), key: ["hba", line.index], detail: line.error };
+}
+
+/** @param empty the temporary cluster. */
+async function validateIdent(
+  start: SafeStartOptions,
+  empty: SafeStartOptions,
+  dir: string,
+): Promise<readonly Refusal[]> {
+  if (!needsIdentFile(start)) return [];
+  const maps = await readUserMaps(start);
+  const [first] = await findRefusedMaps(maps.lines, async (lines) => {
+    const path = join(dir, "pg_ident.conf");
+    await writeFile(path, `${lines.join("\n")}\n`);
+    await chownToUser(start.user, path);
+    return parseHbaErrors(await querySingleUser(empty, `ident_file=${path}`, IDENT_ERRORS));
+  });
+  if (first === undefined) return [];
+  return [{ ...identLineProblem(first, maps), key: maps.lines === start.ident ? ["ident", first.index] : [] }];
 }
 
 /** Parses rows as single-user mode prints them: `1: line = "2"`, and so on. */
@@ -105,11 +128,11 @@ export function parseHbaErrors(queryOutput: string): readonly RefusedLine[] {
 
 function querySingleUser(
   { binaries, user, dataDir }: SafeStartOptions,
-  hbaFile: string,
+  setting: string,
   query: string,
 ): Promise<string> {
   return new Promise((done, fail) => {
-    const args = ["--single", "-D", dataDir, "-c", `hba_file=${hbaFile}`, "postgres"];
+    const args = ["--single", "-D", dataDir, "-c", setting, "postgres"];
     const child = spawn(join(binaries.binDir, "postgres"), args, {
       ...spawnIdentity(user),
       cwd: dataDir,
@@ -129,7 +152,7 @@ function querySingleUser(
     child.once("error", fail);
     child.once("close", (code) => {
       if (code === 0) done(output);
-      else fail(new Error(`could not validate the hba lines: ${stderr.trim()}`));
+      else fail(new Error(`could not validate the authentication rules: ${stderr.trim()}`));
     });
     child.stdin.end(`${query.replaceAll(/\s+/g, " ")};\n`);
   });

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { HostMonitor } from "../../../src/postgres/monitoring/host_monitor.js";
+import { NO_PUBLIC_SOCKETS } from "../../../src/postgres/server/public_sockets.js";
 import type { SafeStartOptions } from "../../../src/postgres/server/start_options.js";
 import { socketFile } from "../../../src/postgres/session/socket_dir.js";
 import { tempDir } from "../../temp_dir.js";
@@ -13,7 +14,9 @@ test("restores a removed socket, and reports a problem if both of its links are 
   await mkdir(join(stateDir, "socket"), { mode: 0o700 });
   const names = ["socket", "postgres"].map((dir) => socketFile(join(stateDir, dir), 5432));
   const start = { port: 5432, dataDir: stateDir, stateDir, user: await chooseOsUser({}) } as SafeStartOptions;
-  const running = { running: { socketDir: join(stateDir, "postgres") } } as Parameters<HostMonitor["check"]>[0];
+  const running = {
+    running: { socketDir: join(stateDir, "postgres"), publicSockets: NO_PUBLIC_SOCKETS },
+  } as Parameters<HostMonitor["check"]>[0];
   const problemsAs = async (as: "leader" | "follower") => {
     let codes: readonly string[] = [];
     const reportProblems = (_: string, list: readonly { code: string; next: string }[]) => {
