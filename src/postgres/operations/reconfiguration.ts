@@ -12,10 +12,11 @@ import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
 import { SETTINGS_LOAD, type SettingsLoadRow } from "../sql/configuration.js";
 import { validateLines } from "../validation/accepted_hba.js";
+import { readUserMaps, validateMaps } from "../validation/accepted_ident.js";
 import { type ParsedRules, parseRules, readLockedOut } from "../validation/candidate_rules.js";
 import { type ParameterEffects, partsToTry, predictEffects, tryParts } from "../validation/candidate_settings.js";
 import { isSslOn } from "../validation/tls_copies.js";
-import { hbaRefusal, type Refusal, validateConfiguration } from "../validation/validate_configuration.js";
+import { hbaRefusal, identRefusal, type Refusal, validateConfiguration } from "../validation/validate_configuration.js";
 import type { ClientAccessManager } from "./client_access.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 
@@ -46,11 +47,13 @@ export class Reconfiguration {
     const ignored = rejected.filter(({ from, name }) => from !== "settings" || !isCandidate(name));
     const parts = partsToTry(candidate, all, ignored);
     const refused = await tryParts(candidate, parts);
-    const { rules, refusals } = await this.untilClosed(this.tryRules(instance, current, candidate));
+    const { rules, refusals: refusedRules } = await this.untilClosed(this.tryRules(instance, current, candidate));
+    const maps = await tryMaps(instance, current, candidate);
+    const refusals = [...refusedRules, ...maps.refusals];
     if (refused.length + refusals.length > 0) return { ...NO_EFFECTS, refusals: [...refused, ...refusals] };
     return instance.withSession(async (session) => {
       await session.query(`SET statement_timeout = ${QUERY_TIMEOUT_MS}`);
-      const change = { ...rules, ssl: isSslOn(parts), mapsShrink: false };
+      const change = { ...rules, ssl: isSslOn(parts), mapsShrink: maps.shrink };
       const lockedOut = await readLockedOut(session, candidate.binaries.major, change);
       return { ...(await predictEffects(session, current, candidate)), refusals: [], lockedOut };
     });
@@ -120,4 +123,15 @@ export class Reconfiguration {
       work.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
     });
   }
+}
+
+async function tryMaps(instance: Instance, current: SafeStartOptions, candidate: SafeStartOptions) {
+  if (sameItems(current.ident ?? [], candidate.ident ?? [])) return { refusals: [], shrink: false };
+  const [before, after] = [await readUserMaps(current), await readUserMaps(candidate)];
+  // A running server can parse only the file that it was started with.
+  const refusals =
+    instance.running.identFile === null
+      ? (await validateConfiguration(candidate)).filter(({ key }) => key[0] === "ident")
+      : (await validateMaps(instance, after.lines)).map((line) => identRefusal(line, after));
+  return { refusals, shrink: before.lines.some((line) => !after.lines.includes(line)) };
 }

@@ -10,7 +10,7 @@ import { IDENT_ERRORS, type IdentErrorRow } from "../sql/configuration.js";
 import { AcceptedHba, type AcceptedHbaOptions, describeFallback, type RefusedLine } from "./accepted_hba.js";
 import { readConfigParts, settingValue } from "./parts.js";
 
-const KEY = "postgres.ident";
+export const IDENT_KEY = "postgres.ident";
 
 export interface UserMaps {
   /** `postgres.ident`, or the path of a file. */
@@ -20,7 +20,7 @@ export interface UserMaps {
 
 /** Returns `postgres.ident`, or else the lines of the file that PostgreSQL would read without Quorate's own. */
 export async function readUserMaps({ ident = [], dataDir, userSettings }: SafeStartOptions): Promise<UserMaps> {
-  if (ident.length > 0) return { source: KEY, lines: ident };
+  if (ident.length > 0) return { source: IDENT_KEY, lines: ident };
   const part = (await readConfigParts(dataDir, userSettings)).findLast(({ name }) => name === "ident_file");
   // PostgreSQL resolves a relative path from its initial working directory.
   const source = part === undefined ? join(dataDir, "pg_ident.conf") : resolve("/", settingValue(part));
@@ -30,7 +30,7 @@ export async function readUserMaps({ ident = [], dataDir, userSettings }: SafeSt
 export class AcceptedIdent {
   private readonly accepted: AcceptedHba;
   private readonly warn: AcceptedHbaOptions["warn"];
-  private source = KEY;
+  private source = IDENT_KEY;
   private last: Promise<void> = Promise.resolve();
 
   constructor(stateDir: string, { reportProblems, warn }: Pick<AcceptedHbaOptions, "reportProblems" | "warn">) {
@@ -39,7 +39,7 @@ export class AcceptedIdent {
       path: join(resolve(stateDir), "postgres", "accepted_ident.json"),
       reportProblems,
       warn,
-      attempt: (instance, lines) => findRefusedMaps(lines, (checked) => parseOnServer(instance, checked)),
+      attempt: validateMaps,
       problem: (refused, desired, lines) => identLineProblem(refused, { source: this.source, lines: desired }, lines),
     });
   }
@@ -77,13 +77,15 @@ export async function findRefusedMaps(
   return index === -1 ? refused : [...refused, { index, error: errors[index] ?? "" }];
 }
 
-async function parseOnServer({ running, session }: Instance, lines: readonly string[]): Promise<RefusedLine[]> {
-  if (running.identFile === null) throw new Error("PostgreSQL was started without the generated pg_ident.conf");
-  return running.identFile.withTrial(lines, async (firstLine) =>
+/** Has the running server parse the lines without applying them. */
+export async function validateMaps({ running, session }: Instance, lines: readonly string[]) {
+  const { identFile } = running;
+  if (identFile === null) throw new Error("PostgreSQL was started without the generated pg_ident.conf");
+  const parse = async (firstLine: number) =>
     (await session.query<IdentErrorRow>(IDENT_ERRORS))
       .filter(({ line }) => line >= firstLine)
-      .map(({ line, error }) => ({ index: line - firstLine, error })),
-  );
+      .map(({ line, error }) => ({ index: line - firstLine, error }));
+  return findRefusedMaps(lines, (checked) => identFile.withTrial(checked, parse));
 }
 
 /** @param inEffect omitted if nothing has been applied yet. */
@@ -98,7 +100,7 @@ export function identLineProblem(
       `could not use line ${JSON.stringify(lines[index] ?? "")} of ${source}: ${error}` +
       describeFallback(index, inEffect, "no user name map is in effect"),
     next:
-      source === KEY
+      source === IDENT_KEY
         ? "correct the line in the configuration, then run quorate reload"
         : "correct the line, then reload PostgreSQL",
   };

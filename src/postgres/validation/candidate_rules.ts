@@ -20,7 +20,8 @@ export type ParsedRules = Pick<RuleChange, "before" | "after">;
 
 /** Has PostgreSQL parse the rules in effect and the candidate's. No operation may write pg_hba.conf meanwhile. */
 export async function parseRules(instance: Instance, candidate: SafeStartOptions): Promise<ParsedRules> {
-  const lines = hbaContent({ ...candidate.hba, clientAccess: "open" }).split("\n");
+  const hasPublicSocket = instance.running.publicSockets.dirs.length > 0;
+  const lines = hbaContent({ ...candidate.hba, hasPublicSocket, clientAccess: "open" }).split("\n");
   const { rows, present, offset } = await queryWithTrialLines<HbaRuleRow>(instance, lines, HBA_RULES);
   const within = (texts: readonly string[], first: number) =>
     rows.flatMap(({ line, ...rule }) => {

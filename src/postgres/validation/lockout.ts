@@ -4,6 +4,7 @@
  */
 import { BlockList, isIPv4 } from "node:net";
 import type { LockedOutClients } from "../../core/messages/cluster_settings.js";
+import { SIDECAR_MAP, SUPERUSER_MAP } from "../ident_lines.js";
 import type { ClientRow, HbaRuleRow } from "../sql/connected_clients.js";
 
 export interface Rule extends Omit<HbaRuleRow, "line"> {
@@ -39,11 +40,15 @@ function isLockedOut(client: ClientRow, change: RuleChange): boolean {
   if (client.ssl && !change.ssl) return true;
   const before = possibleRules(client, change.before, change);
   const after = possibleRules(client, change.after, change);
-  if (change.mapsShrink && after.some((rule) => rule?.options.some((option) => option.startsWith("map=")))) return true;
+  if (change.mapsShrink && after.some((rule) => rule?.options.some(isUserMap))) return true;
   if (before.length === after.length && before.every((rule, index) => isSameRule(rule, after[index] ?? null)))
     return false;
   const passed = before.filter((rule): rule is Rule => rule !== null && rule.method !== "reject");
   return !after.every((rule) => rule !== null && admits(rule, client, passed));
+}
+
+function isUserMap(option: string): boolean {
+  return option.startsWith("map=") && ![SIDECAR_MAP, SUPERUSER_MAP].includes(option.slice("map=".length));
 }
 
 /** The rules that may be the first to match. A final null means that none may match. */

@@ -13,7 +13,7 @@ import { initdb } from "../server/initdb.js";
 import { needsIdentFile, type SafeStartOptions } from "../server/start_options.js";
 import { hbaErrorsQuery, IDENT_ERRORS } from "../sql/configuration.js";
 import { hbaProblem, type RefusedLine } from "./accepted_hba.js";
-import { findRefusedMaps, identLineProblem, readUserMaps } from "./accepted_ident.js";
+import { findRefusedMaps, IDENT_KEY, identLineProblem, readUserMaps, type UserMaps } from "./accepted_ident.js";
 import { dryStart } from "./dry_start.js";
 import { BaselineStartFailed, findRefused } from "./find_rejected.js";
 import { type Part, readConfigParts } from "./parts.js";
@@ -115,8 +115,12 @@ async function validateIdent(
     await chownToUser(start.user, path);
     return parseHbaErrors(await querySingleUser(empty, `ident_file=${path}`, IDENT_ERRORS));
   });
-  if (first === undefined) return [];
-  return [{ ...identLineProblem(first, maps), key: maps.lines === start.ident ? ["ident", first.index] : [] }];
+  return first === undefined ? [] : [identRefusal(first, maps)];
+}
+
+export function identRefusal(line: RefusedLine, maps: UserMaps): Refusal {
+  const key = maps.source === IDENT_KEY ? ["ident", line.index] : [];
+  return { ...identLineProblem(line, maps), key, detail: line.error };
 }
 
 /** Parses rows as single-user mode prints them: `1: line = "2"`, and so on. */
