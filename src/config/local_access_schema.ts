@@ -1,6 +1,7 @@
 /** The types of `postgres.socket_dirs` and `postgres.ident`. */
 import * as z from "zod";
 import { checkIdentLine } from "../postgres/ident_lines.js";
+import { isSocketDir, SOCKET_DIR_BYTES_MAX } from "../postgres/managed_settings.js";
 import { invalidValue, withForm } from "./value_types.js";
 
 /** Accepts lines pasted from a pg_hba.conf or pg_ident.conf as one string, including comments and blank lines. */
@@ -23,9 +24,6 @@ export const identLines = withForm(
   ),
 );
 
-/** A socket address has at most 103 bytes on every platform, and ends with `/.s.PGSQL.65535`. */
-const SOCKET_DIR_BYTES_MAX = 88;
-
 /** Accepts the value of `unix_socket_directories`. */
 function commaSeparated(value: unknown): unknown {
   return typeof value === "string" ? value.split(",").flatMap((dir) => dir.trim() || []) : value;
@@ -36,14 +34,12 @@ export const socketDirs = withForm(
   z.preprocess(
     commaSeparated,
     z.array(
-      z
-        .string({ error: invalidValue("a directory", "use a string") })
-        .refine((dir) => /^\/[^,"\p{Cc}]*(?<! )$/u.test(dir) && Buffer.byteLength(dir) <= SOCKET_DIR_BYTES_MAX, {
-          error: invalidValue(
-            "a valid socket directory",
-            `use an absolute path of at most ${SOCKET_DIR_BYTES_MAX} bytes, without commas or quotes`,
-          ),
-        }),
+      z.string({ error: invalidValue("a directory", "use a string") }).refine(isSocketDir, {
+        error: invalidValue(
+          "a valid socket directory",
+          `use an absolute path of at most ${SOCKET_DIR_BYTES_MAX} bytes, without commas or quotes`,
+        ),
+      }),
       { error: invalidValue("a list of directories", "use the form [/var/run/postgresql]") },
     ),
   ),

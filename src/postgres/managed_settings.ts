@@ -130,3 +130,11 @@ export function rejectionReason({ kind, reason }: SettingRejection): string {
 export function rejectionMessage(rejection: SettingRejection): string {
   return rejection.kind === "correct" ? rejection.reason : `${rejectionReason(rejection)}; remove it`;
 }
+
+/** A socket address has at most 103 bytes on every platform, and ends with `/.s.PGSQL.65535`. */
+export const SOCKET_DIR_BYTES_MAX = 88;
+
+/** Whether the path can be appended to `unix_socket_directories`. */
+export function isSocketDir(dir: string): boolean {
+  return /^\/[^,"\p{Cc}]*(?<! )$/u.test(dir) && Buffer.byteLength(dir) <= SOCKET_DIR_BYTES_MAX;
+}

@@ -43,7 +43,7 @@ export function formatAdoptionConfig(
   thisHost: string,
   patroni: ImportedCluster | null = null,
 ): string {
-  const { version, dataDir, port, settings, left, hba, standbys, notes } = plan;
+  const { version, dataDir, port, settings, left, hba, ident, socketDirs, standbys, notes } = plan;
   // Debian's cluster names, such as `15/main`, are not valid here.
   const cluster = CLUSTER_NAME.test(plan.cluster) ? plan.cluster : null;
   const hosts = [hostOf(plan, thisHost), ...standbys];
@@ -54,7 +54,14 @@ export function formatAdoptionConfig(
     policy: "majority",
     // Without this key, every command rejects the file, including `quorate tls init`.
     tls: { ca: "tls/ca.crt", cert: "tls/tls.crt", key: "tls/tls.key" },
-    postgres: { port, data_dir: dataDir, settings, hba },
+    postgres: {
+      port,
+      data_dir: dataDir,
+      settings,
+      hba,
+      ident: unlessEmpty(ident),
+      socket_dirs: unlessEmpty(socketDirs),
+    },
   };
   const document = patroni === null ? new Document(plain) : configDocument(withServerValues(patroni, plain.postgres));
   document.commentBefore = [
@@ -79,4 +86,9 @@ export function formatAdoptionConfig(
 
 function commentList(heading: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [` ${heading}:`, ...lines.map((line) => `   ${line}`)];
+}
+
+/** YAML omits a key whose value is undefined. */
+function unlessEmpty(list: readonly string[]): readonly string[] | undefined {
+  return list.length === 0 ? undefined : list;
 }

@@ -1,5 +1,5 @@
 /** @module-tag gate */
-import { appendFile, cp, mkdir } from "node:fs/promises";
+import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { SetupHost } from "../../src/admin/installation/host.js";
@@ -47,7 +47,11 @@ test("three nodes bootstrap from the bundles of `quorate init`, and then set `fo
   const init = await quorate(["init", "--dir", paths.dir, "--data-dir", paths.dir, "--cluster", "shop", ...hosts]);
   expect(init).toMatchObject({ code: 0 });
   const [port, postgres, http] = await freePorts(3);
-  await appendFile(paths.config, `port: ${port}\npostgres: { port: ${postgres} }\nhttp: { port: ${http} }\n`);
+  // The nodes share a port and a socket directory, so only one of them can have a socket there.
+  const text = (await readFile(paths.config, "utf8"))
+    .replace("/var/run/postgresql", paths.dir)
+    .replace("# port: 5432", `port: ${postgres}`);
+  await writeFile(paths.config, `${text}port: ${port}\nhttp: { port: ${http} }\n`);
   const nodes = new Map(["n1", "n2", "n3"].map((id) => [id, registerSetup(loopbackHost(paths, id))]));
   const setup = async (id: string, wait: string) => {
     const copy = join(paths.dir, `bundle-${id}`);

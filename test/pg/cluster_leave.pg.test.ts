@@ -179,7 +179,11 @@ async function leaveDebian(context: TestContext, rootOwned: boolean): Promise<vo
   expect(code, stderr).toBe(0);
   expect(stdout.replaceAll(/[\s#]+/g, " ")).toContain(NOT_RUNNING_NOTE);
   const { postgres } = parse(stdout) as { postgres: { settings: Record<string, string>; port: number; hba: string[] } };
-  expect(postgres).toMatchObject({ port: cluster.node("n1").pgPort, hba: [`host all all ${HOST}/32 trust`] });
+  expect(postgres).toMatchObject({
+    port: cluster.node("n1").pgPort,
+    socket_dirs: [cluster.node("n1").dataDir],
+    hba: ["local all all trust", `host all all ${HOST}/32 trust`],
+  });
   expect(postgres.settings).toMatchObject({ work_mem: "6MB", datestyle: "ISO, DMY" });
   expect(postgres.settings).not.toHaveProperty("archive_command");
   const { ident_file: _, ...settings } = postgres.settings;

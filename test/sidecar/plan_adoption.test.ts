@@ -1,6 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { loadConfig } from "../../src/config/load.js";
 import { buildAdoptionPlan } from "../../src/postgres/adoption/plan.js";
 import { formatAdoptionConfig } from "../../src/sidecar/plan_adoption.js";
@@ -69,16 +70,34 @@ test("the configuration generated for a Debian cluster keeps supported settings 
   });
 });
 
-test("keeps a cluster name set by a manager, and notes that pg_ident.conf must be copied", () => {
+test("keeps a cluster name set by a manager, and notes that a pg_ident.conf with includes must be copied", () => {
   const IDENT = "/etc/postgresql/15/main/pg_ident.conf";
   const rows = [
     { name: "cluster_name", value: "shop" },
     { name: "ident_file", value: IDENT },
   ];
-  const plan = buildAdoptionPlan({ ...FACTS, ident: "admins ada postgres\n" }, rows);
+  const plan = buildAdoptionPlan({ ...FACTS, ident: "include more.conf\n", socket_dirs: "/tmp" }, rows);
   expect([plan.cluster, plan.settings.ident_file]).toEqual(["shop", IDENT]);
+  expect(plan).toMatchObject({ ident: [], socketDirs: [] });
   expect(formatAdoptionConfig(plan, "10.0.0.1")).toMatch(/^cluster: shop$/m);
   expect(plan.notes).toContainEqual(expect.stringContaining(IDENT));
+});
+
+test("carries over absolute socket directories, local lines and user name maps", () => {
+  const facts = { ...FACTS, ident: "admins ada app\n", socket_dirs: '/run/postgresql, "/tmp", .' };
+  const plan = buildAdoptionPlan(facts, [
+    { name: "ident_file", value: "/etc/postgresql/15/main/pg_ident.conf" },
+    { name: "unix_socket_directories", value: facts.socket_dirs },
+    { name: "unix_socket_permissions", value: "0770" },
+  ]);
+  expect(plan.left).toEqual([]);
+  expect(parse(formatAdoptionConfig(plan, "10.0.0.1")).postgres).toMatchObject({
+    socket_dirs: ["/run/postgresql", "/tmp"],
+    hba: ["local all postgres peer", "host all all 10.0.0.0/8 md5"],
+    ident: ["admins ada app"],
+    settings: { unix_socket_permissions: "0770" },
+  });
+  expect(plan.settings).not.toHaveProperty("ident_file");
 });
 
 test("keeps Debian's name for a Patroni cluster, although it begins with a digit", () => {

@@ -33,12 +33,13 @@ tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
 
 # port: 7432                  # sidecar
 # http: { port: 8008 }        # health checks and metrics
-# postgres:
-#   port: 5432
-#   settings:                 # as in postgresql.conf
-#     shared_buffers: 1GB
-#   hba:                      # replaces the default, host all all all scram-sha-256
-#     - host all all 10.0.0.0/8 scram-sha-256
+postgres:
+  socket_dirs: [/var/run/postgresql]  # for local clients, such as sudo -u postgres psql
+  # port: 5432
+  # settings:                 # as in postgresql.conf
+  #   shared_buffers: 1GB
+  # hba:                      # replaces the default, which requires a password from every client
+  #   - host all all 10.0.0.0/8 scram-sha-256
 `;
 }
 

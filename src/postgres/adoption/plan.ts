@@ -9,6 +9,7 @@ import { setDatabaseFromUri } from "../session/database_of_uri.js";
 import { DATABASE_REFUSED, FALLBACK_DATABASE } from "../session/local_connector.js";
 import { foreignOptions } from "../session/startup_options.js";
 import { PLAN_FACTS, PLAN_SETTINGS, type PlanFactsRow, type PlanSettingRow } from "../sql/adoption.js";
+import { planLocalAccess } from "./plan_local_access.js";
 import { readStoppedServerConfig } from "./plan_stopped.js";
 
 export interface AdoptionPlan {
@@ -25,6 +26,8 @@ export interface AdoptionPlan {
   /** Parameters that cannot be preserved, each with the reason and a hint. */
   readonly left: readonly { readonly name: string; readonly value: string; readonly why: string }[];
   readonly hba: readonly string[];
+  readonly ident: readonly string[];
+  readonly socketDirs: readonly string[];
   /** The addresses of the server's standbys. */
   readonly standbys: readonly string[];
   readonly notes: readonly string[];
@@ -93,9 +96,10 @@ function clientFor(config: pg.ClientConfig): pg.Client {
 export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettingRow[]): AdoptionPlan {
   const left: AdoptionPlan["left"][number][] = [];
   const settings: Record<string, string> = {};
-  const hasMaps = /^\s*[^\s#]/m.test(facts.ident);
+  const { keepsIdentFile, notes: accessNotes, ...access } = planLocalAccess(facts);
   for (const { name, value } of rows) {
-    if (OMITTED_PARAMETERS.has(name) || (name === "ident_file" && !hasMaps)) continue;
+    if (OMITTED_PARAMETERS.has(name) || (name === "ident_file" && !keepsIdentFile)) continue;
+    if (name === "unix_socket_directories" && access.socketDirs.length > 0) continue;
     const refusal = checkSetting(name.toLowerCase(), value, 0);
     const why =
       name === "log_line_prefix"
@@ -116,24 +120,17 @@ export function buildAdoptionPlan(facts: PlanFactsRow, rows: readonly PlanSettin
     ...(facts.in_recovery
       ? ["This server is a standby. Run the command against its primary, whose settings apply."]
       : []),
-    ...facts.local_users.map(
-      (user) =>
-        `${user} is connected through the Unix socket, which only the sidecar can use after the adoption. Use TCP ` +
-        "instead.",
-    ),
+    ...accessNotes,
     ...slotsNote(facts.standby_slots),
     ...facts.idle_slots.map(
       (slot) =>
         `Replication slot ${slot} is inactive and will continue to retain WAL. Drop it if it is no longer needed.`,
     ),
   ];
-  // Local lines are dropped, because the only Unix socket is private to the sidecar.
-  const hba = facts.hba.split("\n").filter((line) => /^\s*host/.test(line));
   const { version, data_directory: dataDir, port, standbys } = facts;
   const cluster = rows.find(({ name }) => name === "cluster_name")?.value ?? "";
-  const lines = hba.map((line) => line.trim());
   const patroni = { dynamic: facts.patroni_dynamic, standbys: facts.named_standbys };
-  return { version, cluster, patroni, host: null, dataDir, port, settings, left, standbys, notes, hba: lines };
+  return { version, cluster, patroni, host: null, dataDir, port, settings, left, standbys, notes, ...access };
 }
 
 /**

@@ -70,6 +70,7 @@ export async function readStoppedServerConfig(target: string): Promise<StoppedSe
         throw error;
       },
     ),
+    socket_dirs: commandLine.has("unix_socket_directories") ? null : await shown("unix_socket_directories"),
     standby_slots: [],
     idle_slots: [],
     logical_slots: (await hasLogicalSlot(dataDir)) ? ["a logical slot"] : [],
@@ -103,7 +104,7 @@ function asDisabled(row: PlanSettingRow): PlanSettingRow {
   return row.name === "archive_command" ? { ...row, value: "(disabled)" } : row;
 }
 
-/** Prefers the value with a unit: PostgreSQL shows `16384` where the file has `128MB`. */
+/** Prefers a value with a unit, or an octal mode: PostgreSQL shows `16384` where the file has `128MB`. */
 function readable(shown: string, written: string): string {
-  return /^-?\d+$/.test(shown) && /^\d+\s*[a-zA-Z]+$/.test(written) ? written : shown;
+  return /^-?\d+$/.test(shown) && /^(\d+\s*[a-zA-Z]+|0[0-7]+)$/.test(written) ? written : shown;
 }

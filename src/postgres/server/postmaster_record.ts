@@ -73,7 +73,10 @@ export async function findAdoptablePostmaster(options: SafeStartOptions): Promis
     return "the server was not started by this node's sidecar";
   rememberPostmaster(options.dataDir, postmaster);
   const configured = { ...options, ...options.fromFile };
-  if (record.started_with !== digest(configured, record.public_sockets) && record.started_with !== legacyDigest(configured))
+  if (
+    record.started_with !== digest(configured, record.public_sockets) &&
+    record.started_with !== legacyDigest(configured)
+  )
     return "the configuration or the PostgreSQL version has changed since the server started";
   const file = await readPostmasterPid(options.dataDir);
   return file?.status === "ready" ? postmaster : "the server is not ready";

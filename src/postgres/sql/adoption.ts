@@ -44,6 +44,8 @@ export const PLAN_FACTS = `
            where r.client_addr is not null and r.replay_lsn is not null and a.datid is null) as named_standbys,
          pg_read_file(current_setting('hba_file')) as hba,
          coalesce(pg_read_file(current_setting('ident_file'), 0, 1000000, true), '') as ident,
+         (select setting from pg_settings
+           where name = 'unix_socket_directories' and source <> 'command line') as socket_dirs,
          array(select distinct host(client_addr) from pg_stat_replication
                 where client_addr is not null and application_name !~ 'backup|receivewal') as standbys,
          array(select slot_name::text from pg_replication_slots join pg_stat_replication on pid = active_pid
@@ -62,6 +64,8 @@ export type PlanFactsRow = {
   named_standbys: { name: string; host: string }[];
   hba: string;
   ident: string;
+  /** Null if set on the command line, as for a temporary start after a restore. */
+  socket_dirs?: string | null;
   standbys: string[];
   standby_slots: string[];
   logical_slots: string[];

@@ -18,9 +18,11 @@ function quoted(value: string): string {
 
 /**
  * Admits exactly the clients that Quorate admitted: a line that was removed from `postgres.hba` must not return with
- * the old file. Only that file's `local` lines are kept, which Quorate did not use.
+ * the old file. Only that file's `local` lines are kept, which Quorate did not use, unless `localLines`
+ * replaces them.
  */
-export function hbaText(before: string, lines: readonly string[]): string {
+export function hbaText(before: string, lines: readonly string[], localLines: readonly string[] | null = null): string {
+  if (localLines !== null) return linesInEffect([...localLines, ...lines]);
   const local = before.split("\n").filter((line) => /^\s*local\s/.test(line));
   return [
     "# Written by quorate leave: this file's previous local lines, followed by the lines in effect under Quorate.",
@@ -28,6 +30,10 @@ export function hbaText(before: string, lines: readonly string[]): string {
     ...lines,
     "",
   ].join("\n");
+}
+
+export function linesInEffect(lines: readonly string[]): string {
+  return ["# Written by quorate leave: the lines in effect under Quorate.", ...lines, ""].join("\n");
 }
 
 /** Whether any of these lines allows replication connections. */

@@ -25,7 +25,8 @@ import type { Binaries } from "../binaries/binaries.js";
 import { readSetting } from "../binaries/read_setting.js";
 import { MANAGED_AUTO_CONF_PARAMETERS, readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import { readConfigParts } from "../validation/parts.js";
-import { hbaText, neutralizeStaleSettings, withSettings } from "./standalone_config.js";
+import type { StandaloneLocalAccess } from "./local_access.js";
+import { hbaText, linesInEffect, neutralizeStaleSettings, withSettings } from "./standalone_config.js";
 
 export interface StandaloneFilesOptions {
   readonly dataDir: string;
@@ -33,8 +34,9 @@ export interface StandaloneFilesOptions {
   readonly user: OsUser;
   /** The parameters to write to `postgresql.conf`. */
   readonly settings: Readonly<Record<string, string>>;
-  /** The `pg_hba.conf` lines for TCP connections. */
+  /** The `pg_hba.conf` lines for clients and standbys. */
   readonly hba: readonly string[];
+  readonly localAccess: StandaloneLocalAccess;
   /** The `primary_conninfo` for a standby. Null for a primary, or if the administrator will set it. */
   readonly conninfo: string | null;
   /** Files in Debian's layout that only root can write, opened before this process dropped its privileges. */
@@ -54,7 +56,7 @@ export interface StandaloneFiles {
 const NEW_FILE_MODE = 0o600;
 
 export async function writeStandaloneFiles(options: StandaloneFilesOptions): Promise<StandaloneFiles> {
-  const { dataDir, binaries, user, hba, conninfo } = options;
+  const { dataDir, binaries, user, hba, localAccess, conninfo } = options;
   const config = await findConfigLocation(dataDir);
   const configSource = { binaries, user, dir: config.dir };
   const kept: string[] = [];
@@ -67,11 +69,18 @@ export async function writeStandaloneFiles(options: StandaloneFilesOptions): Pro
   };
   const before = await readConfigParts(config.dir);
   const names = before.flatMap(({ from, name }) => (from === "own" ? [name] : []));
-  const settings = { ...neutralizeStaleSettings(names), ...options.settings };
+  const settings = { ...neutralizeStaleSettings(names), ...options.settings, ...localAccess.settings };
+  const { ident, localLines } = localAccess;
+  if (ident !== null) {
+    // The file that `ident_file` named may be read-only, or shared with another server.
+    const identFile = join(config.dir, "pg_ident.conf");
+    if (names.includes("ident_file") || Object.hasOwn(settings, "ident_file")) settings.ident_file = identFile;
+    await write(identFile, () => linesInEffect(ident));
+  }
   // The old configuration may set hba_file. If it is invalid, the final check reports that.
   const hbaFile = await readSetting(configSource, "hba_file").catch(() => join(config.dir, "pg_hba.conf"));
   await write(join(config.dir, "postgresql.conf"), (text) => withSettings(text, settings));
-  await write(hbaFile, (text) => hbaText(text, hba));
+  await write(hbaFile, (text) => hbaText(text, hba, localLines));
   const startConf = join(config.dir, "start.conf");
   // If this file does not exist, Debian starts the server anyway.
   if (config.debian !== null && existsSync(startConf))

@@ -32,6 +32,7 @@ import {
   finalizeAsStandby,
   startForUninstall,
 } from "../../postgres/uninstall/finalize_data.js";
+import { standaloneLocalAccess } from "../../postgres/uninstall/local_access.js";
 import { type StandaloneFiles, writeStandaloneFiles } from "../../postgres/uninstall/standalone_files.js";
 import { durableCodec } from "../../store/durable_codec.js";
 import { lockDirectory } from "../../store/lock.js";
@@ -133,7 +134,8 @@ async function convertToStandalone(
     const isVerified = as.kind === "standby" || durable === null;
     if (request.dryRun && isVerified)
       return { left: null, refusal: null, would: await describeDryRun(request, dataDir) };
-    const standby = await startForUninstall(start, (text) => request.warn(text));
+    // The conversion logs in as the superuser while client access is closed, which a public socket would prevent.
+    const standby = await startForUninstall({ ...start, socketDirs: [], ident: [] }, (text) => request.warn(text));
     const refusal = isVerified
       ? null
       : checkLastLeader({ ...standby, ...as, ...durable, self: node.id, promise: durable.promise.term });
@@ -193,6 +195,7 @@ async function finish(
     user,
     settings: standby.settings,
     hba: hbaLines(config, node),
+    localAccess: await standaloneLocalAccess(start, request.warn),
     conninfo: as.kind === "standby" ? as.conninfo : null,
     rootOwnedFiles,
   });

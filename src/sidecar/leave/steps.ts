@@ -5,6 +5,7 @@ import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { LeaveRefusal, ReachableNode } from "../../core/proposal/last_leader.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { findConfigLocation } from "../../postgres/adoption/config_location.js";
+import { defaultHbaLines } from "../../postgres/server/client_access.js";
 import type { SafeStartOptions } from "../../postgres/server/start_options.js";
 import type { FinalizeResult } from "../../postgres/uninstall/finalize_data.js";
 import { allowsReplication } from "../../postgres/uninstall/standalone_config.js";
@@ -34,12 +35,9 @@ export type LeaveOutcome =
   /** The result of a dry run: the steps that would be performed, in order. */
   | { readonly left: null; readonly refusal: null; readonly would: readonly string[] };
 
-/** Without configured pg_hba.conf lines, Quorate accepts any client that authenticates with a password. */
-const DEFAULT_HBA = "host all all all scram-sha-256";
-
 /** Returns the client lines that were in effect, plus a replication line for each standby if there is none. */
 export function hbaLines({ nodes }: ClusterConfig, { id, postgres }: NodeConfig): readonly string[] {
-  const lines = postgres.hba.length > 0 ? postgres.hba : [DEFAULT_HBA];
+  const lines = postgres.hba.length > 0 ? postgres.hba : defaultHbaLines(postgres.socket_dirs.length > 0);
   if (allowsReplication(lines)) return lines;
   const others = new Set(otherDataNodes(nodes, id).map(({ host }) => hbaAddress(host)));
   return [...lines, ...[...others].map((address) => `host replication all ${address} scram-sha-256`)];

@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { findUnsafeComponent } from "../../platform/path_safety.js";
 import { dataDirectoryIn, debianRoot } from "../../postgres/adoption/config_location.js";
 
-const FILES = ["postgresql.conf", "pg_hba.conf", "start.conf"];
+const FILES = ["postgresql.conf", "pg_hba.conf", "pg_ident.conf", "start.conf"];
 
 /**
  * Opens the files that only root can write or replace, keyed by path. Empty unless the process is root. The cluster is

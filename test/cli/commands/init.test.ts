@@ -56,9 +56,14 @@ describe("quorate init", () => {
   test("the commented keys are valid", async () => {
     const { init, file } = await start();
     await init(...SHOP);
-    const text = (await readFile(file, "utf8")).replaceAll(/^# (?=\w+:| )/gm, "");
+    const text = (await readFile(file, "utf8")).replaceAll(/^( *)# (?=\w+:| )/gm, "$1");
     expect(await loadConfig({ file, text, env: {}, secrets: "skip" })).toMatchObject({
-      config: { founded: true, nodes: Array(3).fill({ postgres: { settings: { shared_buffers: "1GB" } } }) },
+      config: {
+        founded: true,
+        nodes: Array(3).fill({
+          postgres: { settings: { shared_buffers: "1GB" }, socket_dirs: ["/var/run/postgresql"] },
+        }),
+      },
     });
   });
 

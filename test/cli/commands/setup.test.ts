@@ -1,5 +1,5 @@
 /** test/pg/cluster_init.pg.test.ts starts real sidecars, and test/hosts/manual_install.container.test.ts uses systemd. */
-import { appendFile, chmod, chown, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { chmod, chown, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,10 +38,9 @@ async function start(id = "n1") {
   const [port = 0, postgres = 0, http = 0] = await freePorts(3);
   const [bundle, etc] = [join(root, id), join(root, "etc")];
   await cp(join(work, "bundles", id), bundle, { recursive: true, dereference: true });
-  await appendFile(
-    join(bundle, "quorate.yaml"),
-    `port: ${port}\npostgres: { port: ${postgres} }\nhttp: { port: ${http} }\n`,
-  );
+  const file = join(bundle, "quorate.yaml");
+  const text = (await readFile(file, "utf8")).replace("# port: 5432", `port: ${postgres}`);
+  await writeFile(file, `${text}port: ${port}\nhttp: { port: ${http} }\n`);
   await mkdir(join(etc, "default"), { recursive: true });
   const replies = new Map<string, () => Promise<string> | string>([["LoadState", () => "loaded"]]);
   const changes: string[] = [];
