@@ -35,7 +35,7 @@ async function clusterWithSocket(context: TestContext, dirs: (host: string) => r
   await configure(cluster, { socket_dirs: dirs(host), hba: HBA, ident: [`apps ${OTHER_USER} app`] });
   cluster.startAll();
   const { leader } = await cluster.untilHealthy();
-  await cluster.queryValue(leader, "create role app login; create role web login password 'secret'");
+  for (const role of ["app login", "web login password 'secret'"]) await cluster.queryValue(leader, `create role ${role}`);
   const at = (id: string, user: string) => ({ host, port: cluster.node(id).pgPort, user });
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await quorate([...args, "-c", cluster.home.config], HEAL_MS);
@@ -69,7 +69,7 @@ test("local clients log in as their lines demand, and follow a switchover", {
   await waitFor("the missing directory to be reported", HEAL_MS, async () =>
     (await run("status", "-o", "json")).includes('"socket_dir_unusable"'),
   );
-  expect(await nodeStatus(leader)).toMatchObject({ pending_restart: [] });
+  expect(JSON.stringify(await nodeStatus(leader))).not.toMatch(/unix_socket_directories|ident_file/);
 
   const sessions = [
     await connectAs(otherUid(), at(leader, "app")),

@@ -70,11 +70,15 @@ function isListening(path: string): Promise<boolean> {
 /** Errors of `unix_socket_group`, and of a server that cannot look up the sidecar's OS user. */
 const AFFECTS_ALL = /could not create any Unix-domain sockets|Peer authentication failed/;
 
+/** Depending on the logging parameters, the log may not show why the server exited. */
+const UNEXPLAINED = /^PostgreSQL exited during startup \(exit code 1\)(?!.*(FATAL|PANIC):)/s;
+
 /** Returns the directories to leave out after a failed start. Empty if the sockets are not the cause. */
 export function socketsToSkip(options: SafeStartOptions, error: unknown): readonly SkippedSocket[] {
   const reason = errorMessage(error);
+  const affectsAll = AFFECTS_ALL.test(reason) || UNEXPLAINED.test(reason);
   return (options.socketDirs ?? [])
     .filter((dir) => !options.skippedSockets?.some((each) => each.dir === dir))
-    .filter((dir) => AFFECTS_ALL.test(reason) || reason.includes(`"${socketFile(dir, options.port)}`))
+    .filter((dir) => affectsAll || reason.includes(`"${socketFile(dir, options.port)}`))
     .map((dir) => ({ dir, reason }));
 }

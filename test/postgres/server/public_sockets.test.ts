@@ -44,7 +44,9 @@ test.each([
   ['FATAL:  lock file "/tmp/.s.PGSQL.5432.lock" already exists', ["/tmp"]],
   ['Peer authentication failed for user "postgres"', ["/tmp", "/var/tmp"]],
   ['FATAL:  could not create lock file "/skipped/.s.PGSQL.5432.lock"', []],
-  ["FATAL:  could not map anonymous shared memory", []],
+  ["PostgreSQL exited during startup (exit code 1): FATAL:  could not map anonymous shared memory", []],
+  ["PostgreSQL exited during startup (exit code 1): LOG:  ending log output to stderr", ["/tmp", "/var/tmp"]],
+  ["PostgreSQL exited during startup (SIGKILL): ", []],
 ])("after the error %s, a start omits %j", (message, dirs) => {
   const skippedSockets = [{ dir: "/skipped", reason: "" }];
   const start = {
