@@ -184,8 +184,12 @@ describe("a delayed observer", { shuffle: false }, () => {
     const leader = await untilStreaming(MEMBERS);
     const [id = ""] = MEMBERS.filter((each) => each !== leader);
     await setDelay("2h", id);
-    await cluster.stopSidecar(id);
-    cluster.start(id);
+    // The leader serves only the observers in its own file.
+    for (const each of [leader, id]) {
+      await cluster.stopSidecar(each);
+      cluster.start(each);
+      await untilStreaming(MEMBERS);
+    }
     await waitFor("the problem", HEAL_MS, async () => (await command("status")).stdout.includes("apply_delay_ignored"));
     const shown = () => cluster.queryValue(id, "show recovery_min_apply_delay").catch(() => null);
     await waitFor("no delay", HEAL_MS, async () => (await shown()) === "0");
