@@ -76,6 +76,18 @@ export const reconfigured: Scenario = {
   },
 };
 
+export const changedByHand: Scenario = {
+  name: "the playbook overwrites a change of quorate config only when told to",
+  async run(cluster) {
+    const { controller } = cluster;
+    await cluster.command("config set log_lock_waits=on --yes");
+    await controller.expectRefusal("settings_changed_by_hand");
+    assert.equal(await cluster.sql("n1", "show log_lock_waits"), "on");
+    await controller.playbook("-e quorate_discard_config_keys=true");
+    for (const id of cluster.nodes.keys()) assert.equal(await cluster.sql(id, "show log_lock_waits"), "off");
+  },
+};
+
 export const restarted: Scenario = {
   name: "the playbook applies parameters that need a rolling restart, without a client error",
   async run(cluster) {

@@ -39,7 +39,7 @@ const PLANS: readonly Plan[] = [
     install: installWithRole,
     parts: {
       install: [playbook.secondRun, leaderLosesPower],
-      settings: [playbook.refusals, playbook.reconfigured, playbook.restarted],
+      settings: [playbook.refusals, playbook.reconfigured, playbook.changedByHand, playbook.restarted],
       upgrade: [playbook.upgraded],
       faults: FAULTS,
       members: [playbook.hostReplaced, playbook.grown],

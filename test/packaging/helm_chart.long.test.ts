@@ -64,6 +64,13 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     );
   });
 
+  test("gives the settings Job the same file as the sidecars, also in a rollback", () => {
+    const objects = render({ postgres: { settings: { work_mem: "8MB" }, ident: ["people alice app"] } });
+    const { metadata, spec } = objects["Job/pg-settings"];
+    expect(spec.template.metadata.annotations["quorate/config"]).toBe(objects["ConfigMap/pg"].data["quorate.yaml"]);
+    expect(metadata.annotations["helm.sh/hook"].split(",")).toContain("post-rollback");
+  });
+
   test("replaces no pod when replicas or settings change", () => {
     const pods = (values: object) => {
       const objects = render(values);

@@ -15,10 +15,13 @@ replicas: 3
 # policy: majority
 
 postgres:
-  # PostgreSQL parameters. The sidecars reload them, and restart PostgreSQL node by node where required.
+  # PostgreSQL parameters. Each upgrade validates and stores them as the cluster-wide settings, which replaces changes
+  # made with quorate config. The sidecars restart PostgreSQL node by node where required.
   settings: {}
   hba:
     - hostssl all all all scram-sha-256
+  # Lines of pg_ident.conf.
+  ident: []
 
 # Further keys of quorate.yaml, such as { timings: { detect: 3s } }. See docs/reference/configuration.md.
 config: {}

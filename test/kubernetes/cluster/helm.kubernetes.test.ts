@@ -45,6 +45,17 @@ describe("helm install", NEEDS_KUBERNETES, () => {
     });
   });
 
+  test("setting-rejected: the upgrade fails, and the settings version stays", async () => {
+    const { release } = testbed();
+    const shown = async () => JSON.parse(await run(release.exec("pg-0", "quorate", "config", "show", "--json")));
+    const before = await shown();
+    expect(before.version).toBeGreaterThan(0);
+    await expect(release.upgrade({ postgres: { settings: { work_mem: "plenty" } } })).rejects.toThrow("pg-settings");
+    expect(await release.kubectl("logs", "job/pg-settings")).toContain("settings_invalid");
+    await release.rollBack();
+    expect(await shown()).toEqual(before);
+  });
+
   test("budget: allows one eviction and refuses a second", async () => {
     const { release, faults } = testbed();
     const { status, pods } = await release.untilHealthy();

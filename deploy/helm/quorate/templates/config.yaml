@@ -1,30 +1,10 @@
 {{- $name := .Release.Name }}
-{{- $nodes := dict }}
-{{- range until (int .Values.replicas) }}
-  {{- $_ := set $nodes (print $name "-" .) (dict "host" (print $name "-" . "." $.Release.Namespace ".svc")) }}
-{{- end }}
-{{- if .Values.witness.enabled }}
-  {{- $_ := set $nodes (print $name "-witness-0") (dict "host" (print $name "-witness-0." .Release.Namespace ".svc") "witness" true) }}
-{{- end }}
-{{- $tls := dict "ca" "/run/quorate/tls/ca.crt" "cert" "/run/quorate/tls/tls.crt" "key" "/run/quorate/tls/tls.key" }}
-{{- $config := dict
-  "cluster" $name
-  "nodes" $nodes
-  "policy" (.Values.policy | default "majority")
-  "data_dir" "/var/lib/quorate/node"
-  "tls" $tls
-  "postgres" (dict
-    "settings" (dict "ssl" "on" "ssl_cert_file" $tls.cert "ssl_key_file" $tls.key)
-    "superuser" (dict "password_file" "/run/quorate/superuser/password"))
-  "automatic" (dict "reload" true "membership" true "zone" .Values.zones.report)
-  "kubernetes" (dict "service" (print $name "-rw") "config_map" $name "bootstrap_config_map" (print $name "-bootstrap"))
-}}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "quorate.metadata" (list . $name "database") | nindent 2 }}
 data:
   quorate.yaml: |
-    {{- mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) | toYaml | nindent 4 }}
+    {{- include "quorate.config" . | nindent 4 }}
 ---
 # The sidecars record the bootstrap here. The manifest has no data, so that no upgrade or sync removes the record.
 apiVersion: v1

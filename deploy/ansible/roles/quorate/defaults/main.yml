@@ -6,6 +6,7 @@ quorate_package_checksum: ""
 quorate_postgresql_extra_packages: []
 quorate_config: {}
 quorate_node_config: {}
+quorate_cluster_settings: true
 quorate_config_diff: true
 quorate_discard_config_keys: false
 quorate_tls_dir: "{{ inventory_dir }}/quorate-tls"

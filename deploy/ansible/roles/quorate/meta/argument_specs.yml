@@ -40,12 +40,18 @@ argument_specs:
           - C(host) defaults to C(ansible_host), or else to the inventory name.
         type: dict
         default: {}
+      quorate_cluster_settings:
+        description:
+          - Store C(postgres.settings), C(hba) and C(ident) of I(quorate_config) as the cluster-wide settings.
+          - Disable it to manage them with C(quorate config). Once a version is stored, the file's values have no effect.
+        type: bool
+        default: true
       quorate_config_diff:
         description: Whether C(--diff) prints quorate.yaml. Disable it if the file, which pooler hosts also get, has secrets.
         type: bool
         default: true
       quorate_discard_config_keys:
-        description: Replace a hand-written quorate.yaml even if it has keys that the inventory lacks.
+        description: Replace a hand-written quorate.yaml, and changes made with C(quorate config), even if the inventory lacks their values.
         type: bool
         default: false
       quorate_node_name:

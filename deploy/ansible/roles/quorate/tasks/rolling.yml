@@ -39,6 +39,16 @@
       {{ quorate_play_nodes | zip(quorate_play_nodes | map('extract', hostvars, 'quorate_plan'))
          | selectattr('1') | map('first') | list }}
 
+# After the update, which installs the sidecars and extensions that the settings may need. With --limit, this would
+# change and restart the excluded nodes.
+- name: Apply the cluster-wide settings
+  quorate_settings:
+    discard_changes: "{{ quorate_discard_config_keys }}"
+    timeout: "{{ quorate_health_timeout }}"
+  delegate_to: "{{ quorate_host_of[quorate_status.leader] | default(quorate_contact) }}"
+  run_once: true # noqa: run-once[task]
+  when: quorate_cluster_settings and quorate_play_nodes == quorate_node_hosts and not ansible_check_mode
+
 - name: Enable the services
   ansible.builtin.systemd:
     name: "{{ item }}"

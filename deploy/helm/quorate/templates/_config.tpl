@@ -1,0 +1,25 @@
+{{/* The text of quorate.yaml. */}}
+{{- define "quorate.config" -}}
+{{- $name := .Release.Name }}
+{{- $nodes := dict }}
+{{- range until (int .Values.replicas) }}
+  {{- $_ := set $nodes (print $name "-" .) (dict "host" (print $name "-" . "." $.Release.Namespace ".svc")) }}
+{{- end }}
+{{- if .Values.witness.enabled }}
+  {{- $_ := set $nodes (print $name "-witness-0") (dict "host" (print $name "-witness-0." .Release.Namespace ".svc") "witness" true) }}
+{{- end }}
+{{- $tls := dict "ca" "/run/quorate/tls/ca.crt" "cert" "/run/quorate/tls/tls.crt" "key" "/run/quorate/tls/tls.key" }}
+{{- $config := dict
+  "cluster" $name
+  "nodes" $nodes
+  "policy" (.Values.policy | default "majority")
+  "data_dir" "/var/lib/quorate/node"
+  "tls" $tls
+  "postgres" (dict
+    "settings" (dict "ssl" "on" "ssl_cert_file" $tls.cert "ssl_key_file" $tls.key)
+    "superuser" (dict "password_file" "/run/quorate/superuser/password"))
+  "automatic" (dict "reload" true "membership" true "zone" .Values.zones.report)
+  "kubernetes" (dict "service" (print $name "-rw") "config_map" $name "bootstrap_config_map" (print $name "-bootstrap"))
+}}
+{{- mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) | toYaml }}
+{{- end }}

@@ -1,0 +1,44 @@
+# Stores postgres.settings, hba and ident as the cluster-wide settings. If PostgreSQL rejects one, the upgrade fails.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "quorate.metadata" (list . (print .Release.Name "-settings") "settings") | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    # After the setup Job, which waits for a leader.
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  # Without Helm, this lets the manifest be applied again.
+  ttlSecondsAfterFinished: 300
+  activeDeadlineSeconds: 1800
+  # Invalid settings are not retried.
+  podFailurePolicy:
+    rules:
+      - { action: FailJob, onExitCodes: { operator: In, values: [64, 78] } }
+  template:
+    metadata:
+      labels: {{- include "quorate.selector" (list . "settings") | nindent 8 }}
+      # A volume of the ConfigMap could still have the previous content.
+      annotations:
+        quorate/config: |
+          {{- include "quorate.config" . | nindent 10 }}
+    spec:
+      {{- include "quorate.pod" . | nindent 6 }}
+      {{- include "quorate.scheduling" (pick .Values "tolerations") | indent 6 }}
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      containers:
+        - name: settings
+          {{- include "quorate.container" . | nindent 10 }}
+          {{- include "quorate.jobResources" . | nindent 10 }}
+          args: [config, apply, /etc/quorate/quorate.yaml, --yes, --reason=Helm, --deadline=2m]
+          env:
+            - { name: QUORATE_NODE, value: {{ .Release.Name }}-0 }
+          volumeMounts:
+            - { name: config, mountPath: /etc/quorate }
+            - { name: tls, mountPath: /run/quorate/tls }
+      volumes:
+        - name: config
+          downwardAPI: { items: [{ path: quorate.yaml, fieldRef: { fieldPath: "metadata.annotations['quorate/config']" } }] }
+        - { name: tls, secret: { secretName: {{ (include "quorate.secrets" . | fromYaml).tls }}, defaultMode: 288 } } # 0440
