@@ -24,6 +24,7 @@ interface ReloadRequest {
   readonly node: NodeConfig;
   readonly tls: TlsMaterial | null;
   readonly unit: SidecarUnit;
+  readonly warn: (line: string) => void;
 }
 
 /** Has PostgreSQL validate its parameters. If run as root, the process switches to the PostgreSQL user. */
@@ -71,6 +72,8 @@ export async function reload(
     (row) => row.sidecar_pid !== before.sidecar_pid,
   );
   const { row } = after;
+  const ignored = ignoredEditsWarning(row);
+  if (ignored !== null) request.warn(ignored);
   return {
     ...head,
     ok: row !== null,
@@ -84,6 +87,12 @@ export async function reload(
         ? `${node.id} did not become ready within ${SIDECAR_RESTART_TIMEOUT_MS / 1000} s. Hint: run quorate status.`
         : null,
   };
+}
+
+/** A reload succeeds even if cluster-wide settings take precedence over what was edited. */
+export function ignoredEditsWarning(node: NodeJson | null): string | null {
+  const problem = node?.troubles?.find(({ code }) => code === "settings_ignored");
+  return problem === undefined ? null : `warning: ${node?.id}: ${problem.text}. Hint: ${problem.next}`;
 }
 
 function nodeEntry(responses: readonly StatusResponse[], id: string): NodeJson | undefined {

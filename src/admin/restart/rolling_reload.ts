@@ -10,9 +10,10 @@ import { pendingSettings, unavailableMembers } from "../analysis/pending_setting
 import { diffConfigs } from "../configuration/differences.js";
 import { fetchRunningConfig } from "../configuration/running_config.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { diffDocuments } from "../settings/changes.js";
 import { refusalJson, requestTarget } from "../sidecars/requests.js";
 import { fetchAllStatuses, fetchNodeStatus, mostCurrentStatus } from "../sidecars/status_query.js";
-import { SIDECAR_RESTART_TIMEOUT_MS, waitForSidecarRestart } from "./reload.js";
+import { ignoredEditsWarning, SIDECAR_RESTART_TIMEOUT_MS, waitForSidecarRestart } from "./reload.js";
 
 /** The sidecar responds only after PostgreSQL has validated all parameters. */
 const RESPONSE_TIMEOUT_MS = 60_000;
@@ -100,11 +101,15 @@ async function reloadNode(
       reason: `${id} did not become ready within ${SIDECAR_RESTART_TIMEOUT_MS / 1000} s. Hint: run quorate status.`,
     };
   const pending = [...pendingSettings(row)];
-  const pendingPaths = new Set(pending.map(({ name }) => `postgres.settings.${name}`));
+  const warning = ignoredEditsWarning(row);
+  if (warning !== null) report(warning);
+  const [was, is] = [before.running, after].map(({ cluster_settings }) => cluster_settings?.document);
+  const ignored = warning !== null && was !== undefined && is !== undefined ? diffDocuments(was, is).settings : [];
+  const notApplied = new Set([...pending, ...ignored].map(({ name }) => `postgres.settings.${name}`));
   const differences = diffConfigs(after.values, values);
   const changed = differences
     .map(({ path, in_force, file }) => ({ path: path.replace(`nodes.${id}.`, ""), from: in_force, to: file }))
-    .filter(({ path }) => !pendingPaths.has(path));
+    .filter(({ path }) => !notApplied.has(path));
   const failed = after.read_at === read_at ? (after.reload_failed?.reason ?? null) : null;
   const result = { ...emptyResult(node), changed, pending, postgres_restarted: row.postmaster_pid !== pidBefore };
   if (failed !== null)

@@ -77,7 +77,8 @@ export function registerReload(restartReason: (node: NodeConfig) => Promise<stri
       const tls = await requireClientTls(context, config, id);
       const unit = new SidecarUnit(options.unit);
       await requireValidConfig(context, config, node);
-      report(context, options, await reload({ options, config, node, tls, unit }, restartReason));
+      const warn = (line: string) => writeLines(context.stderr, line);
+      report(context, options, await reload({ options, config, node, tls, unit, warn }, restartReason));
     });
   };
 }
