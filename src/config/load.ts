@@ -229,7 +229,7 @@ const PASTE_ARTIFACTS: readonly PasteArtifact[] = [
 const TYPOGRAPHIC_QUOTES = /[\u201c\u201d\u201e\u2018\u2019]/;
 
 /** An artifact on a line with an error is reported instead of all errors, since it also causes those on other lines. */
-function explainPasteArtifacts(source: ConfigSource, problems: readonly Problem[]): readonly Problem[] {
+export function explainPasteArtifacts(source: ConfigSource, problems: readonly Problem[]): readonly Problem[] {
   const causes = problems.flatMap((problem) => {
     // If a line is indented with such spaces, the parser reports the error on the next line.
     const above = problem.path === "" && SPACE[0].test(source.line(problem.line - 1)) ? problem.line - 1 : problem.line;

@@ -45,6 +45,7 @@ export class FakeSettingsCluster {
   validations = IDS.map((id) => validation(id));
   /** Each handles one request that is not a dry run. `store` does what a leader would. */
   readonly faults: ((store: () => ChangeSettingsResult) => ChangeSettingsResult)[] = [];
+  readonly beforeDryRun: (() => void)[] = [];
 
   private constructor(readonly file: string) {}
 
@@ -113,7 +114,9 @@ export class FakeSettingsCluster {
       validate: async () => validation(id),
       change: async (request) => {
         if (id !== this.leader) return refused("not_leader");
-        const fault = request.kind === "change" && request.dryRun ? undefined : this.faults.shift();
+        const isDryRun = request.kind === "change" && request.dryRun;
+        if (isDryRun) this.beforeDryRun.shift()?.();
+        const fault = isDryRun ? undefined : this.faults.shift();
         return fault === undefined ? this.handle(request) : fault(() => this.handle(request));
       },
     };

@@ -14,6 +14,7 @@ import {
 } from "./cluster/config_command.js";
 import { needsReleasedSidecars, releasedEntryPoints } from "./cluster/released.js";
 import { dedicatedCluster, loadOn, sharedCluster } from "./cluster/scenarios.js";
+import { enableTls } from "./cluster/tls.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const everywhere = (value: string) => [value, value, value];
@@ -56,6 +57,20 @@ describe("cluster-wide settings", () => {
     });
     expect(first).toBe("9MB");
     await cluster.untilHealthy();
+  });
+
+  test("take precedence over an edited file, which a reload does not report as applied", async () => {
+    const cluster = shared();
+    await expectChange(cluster, "set", "work_mem=9MB");
+    const [id = ""] = cluster.others(await cluster.leader());
+    await cluster.configure({ work_mem: "11MB" });
+    const { code, stdout, stderr } = await quorate(["reload", "--all", "-c", cluster.home.config, "--json"]);
+    expect([code, JSON.parse(stdout).nodes], stderr).toMatchObject([0, cluster.ids.map(() => ({ changed: [] }))]);
+    expect(stderr).toMatch(new RegExp(`warning: ${id}.*work_mem`));
+    await cluster.untilHealthy();
+    expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("9MB"));
+    await expectChange(cluster, "apply", cluster.home.config);
+    expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("11MB"));
   });
 
   test("that lock out clients are rolled back by the next leader, unless confirmed", async () => {
@@ -106,6 +121,24 @@ describe("cluster-wide settings", () => {
     await cluster.untilHealthy();
     expect(await valuesOf(cluster, "shared_buffers")).toEqual(everywhere("40MB"));
   });
+});
+
+test("apply can be retried from the start of a new cluster with TLS until it succeeds", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "4s" }));
+  await enableTls(cluster);
+  const file = await settingsFile(cluster, {
+    settings: { dynamic_shared_memory_type: "mmap", work_mem: "8MB" },
+    hba: null,
+    ident: null,
+  });
+  cluster.startAll();
+  await waitFor("config apply to succeed", HEAL_MS, async () => {
+    const { code, stderr } = await quorate(["config", "apply", file, "--yes", "-c", cluster.home.config]);
+    expect([0, 1, 3, 4], stderr).toContain(code);
+    return code === 0;
+  });
+  await cluster.untilHealthy();
+  expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("8MB"));
 });
 
 const NEEDS_RELEASED = await needsReleasedSidecars();

@@ -67,8 +67,9 @@ export async function changeSettings(
   for (let attempt = 1; ; attempt++) {
     const change = { session, options, outcome, base, document, reason };
     outcome.changes = diffDocuments(base.document, document);
-    if (proposal === null || (base.stored !== null && isSameDocument(base.document, document))) return keep(change);
-    if ((await validateAndStore(change)) === "done") return;
+    const isUnchanged = base.stored !== null && isSameDocument(base.document, document);
+    const step = proposal === null ? keep : isUnchanged ? keepIfCurrent : validateAndStore;
+    if ((await step(change)) === "done") return;
     const current = await readBase(session, options, outcome);
     if (attempt === ATTEMPTS_MAX) throw conflict(current, []);
     document = rebase(change, current, proposer);
@@ -122,16 +123,29 @@ function rebase({ session, base, document }: Change, current: Base, { merges, st
   return merged.document;
 }
 
-/** An unconfirmed version is about to be rolled back, so it must not pass for the requested state. */
-async function keep({ session, options, outcome, base }: Change): Promise<void> {
+async function keep({ session, options, outcome, base }: Change): Promise<"done"> {
+  outcome.validations = [];
+  if (!options.dryRun) await requireApplied(session, outcome, base.version);
+  return "done";
+}
+
+/** A new leader can report an outdated version for a moment, but it compares the base of a request reliably. */
+async function keepIfCurrent(change: Change): Promise<"done" | "outdated"> {
+  const { session, options, base } = change;
+  const result = await send(change, base.version, true);
+  if (result.kind === "refused") {
+    if (result.code === "settings_conflict") return "outdated";
+    if (result.code !== "settings_invalid") throw leaderRefusal(result);
+    session.warn(`${result.nodes.join(", ")} would now reject the current settings. Hint: run quorate status.`);
+  }
+  // A version that is about to be rolled back must not pass for the requested state.
   if (base.stored?.confirmBy != null && options.confirmWithinMs === null)
     throw new SettingsRefused(
       "settings_unconfirmed",
       `version ${base.version} has these settings, but is rolled back at ${base.stored.confirmBy} unless confirmed`,
       `run quorate config confirm ${base.version}`,
     );
-  outcome.validations = [];
-  if (!options.dryRun) await requireApplied(session, outcome, base.version);
+  return keep(change);
 }
 
 async function validateAndStore(change: Change): Promise<"done" | "outdated"> {

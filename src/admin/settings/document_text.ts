@@ -1,6 +1,7 @@
 /** The YAML form of cluster-wide settings, as `config show` prints it and `config apply` reads it. */
 
 import { stringify } from "yaml";
+import { explainPasteArtifacts } from "../../config/load.js";
 import { formatProblem, type Problem, sortProblems } from "../../config/problems.js";
 import { settingText } from "../../config/resolve.js";
 import { ConfigSource, type Path } from "../../config/source.js";
@@ -48,7 +49,7 @@ export type ParsedText =
 export function parseDocumentText(file: string, text: string): ParsedText {
   const source = new ConfigSource(file, text);
   const syntax = source.syntaxProblems();
-  if (syntax.length > 0) throw invalidFile(syntax);
+  if (syntax.length > 0) throw invalidFile(explainPasteArtifacts(source, syntax));
   const root = rootOf(source);
   if (root === null) return { kind: "empty" };
   if (!isMap(root)) throw invalidFile([source.problem([], "the file is not a map; begin it with `settings:`")]);
@@ -67,7 +68,7 @@ export function parseDocumentText(file: string, text: string): ParsedText {
     hba: readLines("hba", root.hba, refuse),
     ident: readLines("ident", root.ident, refuse),
   };
-  if (problems.length > 0) throw invalidFile(problems);
+  if (problems.length > 0) throw invalidFile(explainPasteArtifacts(source, problems));
   return { kind: "document", document };
 }
 

@@ -40,8 +40,8 @@ export async function untilApplied(session: Session, version: number): Promise<P
   return state;
 }
 
-/** A node detects a pending restart by polling PostgreSQL, shortly after it has applied the version. */
-const PENDING_RESTART_TIMEOUT_MS = 10_000;
+/** A node may report a pending restart slightly later than the version. */
+const PENDING_RESTART_TIMEOUT_MS = 3000;
 
 /**
  * Returns the nodes with a pending restart.
@@ -59,5 +59,5 @@ export async function pendingRestarts(session: Session, expected: readonly strin
   };
   const deadline = deadlineAfter(Math.min(session.deadlineMs, PENDING_RESTART_TIMEOUT_MS));
   await pollUntil(deadline, POLL_INTERVAL_MS, isComplete, session.signal);
-  return nodes.filter((node) => pendingSettings(node).length > 0 || !isSettled(node)).map(({ id }) => id);
+  return nodes.filter((node) => pendingSettings(node).length > 0).map(({ id }) => id);
 }

@@ -176,14 +176,22 @@ async function run(
   let code = await runToOutcome(session, outcome, command).finally(() => interrupts.off("SIGINT", interrupt));
   const results = options.output === "json" ? context.stderr : context.stdout;
   if (outcome.ok) {
-    const restarts = options.restart === true && outcome.pending_restart.length > 0;
-    writeLines(results, text.formatSuccess(outcome, verb, restarts));
+    const restarts = await shouldRestart(outcome, options);
+    writeLines(results, text.formatSuccess(outcome, verb, restarts || session.config.automatic?.reload === true));
     if (restarts) code = await restartPending(invocation, options);
     if (outcome.restart?.ok === true) writeLines(results, formatAllResults(outcome.restart));
   }
   if (!outcome.ok) writeLines(context.stderr, text.formatFailure(outcome));
   if (options.output === "json") writeJson(context.stdout, outcome);
   context.exitWith(code);
+}
+
+/** Without a change there was no prompt, and the operator may have left the editor in order to cancel. */
+async function shouldRestart(outcome: SettingsChangeJson, { restart, yes }: ChangeFlags): Promise<boolean> {
+  const { changed, confirm_by, pending_restart } = outcome;
+  if (restart !== true || pending_restart.length === 0 || confirm_by !== null) return false;
+  if (changed === true || yes === true || !prompter.isTty) return true;
+  return prompter.confirm(`the settings are unchanged; restart ${pending_restart.join(", ")} for earlier changes?`);
 }
 
 /** A refused restart is a failure rather than a refusal, because the settings have changed. */

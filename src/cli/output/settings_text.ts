@@ -108,7 +108,10 @@ function confirmationLines({ confirm_by, version }: SettingsChangeJson): string[
   ];
 }
 
-/** @param verb what happened to the version if the command changed anything. */
+/**
+ * @param verb what happened to the version if the command changed anything.
+ * @param restarts whether this command or `automatic.reload` performs the pending restarts.
+ */
 export function formatSuccess(outcome: SettingsChangeJson, verb: "stored" | "confirmed", restarts: boolean): string {
   const { changed, dry_run, version, applied, unreachable, pending_restart, confirm_by } = outcome;
   if (dry_run) return changed ? "dry run: nothing was changed" : "no changes";

@@ -65,6 +65,13 @@ test("apply accepts what show prints, and repeating it changes nothing", async (
   expect(cluster.settings).toEqual([FIRST]);
 });
 
+test("apply does not trust the outdated version that a new leader reports at first", async () => {
+  const cluster = await optedIn();
+  cluster.beforeDryRun.push(() => cluster.add({ work_mem: "9MB" }));
+  const { code, json } = await cluster.change(["apply", await fileWith("settings: { work_mem: 4MB }")]);
+  expect([code, json.refusal?.code]).toEqual([4, "settings_conflict"]);
+});
+
 test("a change shows its diff, restarts, overrides and locked-out clients", async () => {
   const cluster = await optedIn();
   const lockedOut = [{ user: "app", database: "shop", address: "10.1.2.3", sessions: 2 }];
