@@ -29,7 +29,7 @@ describe("cluster-wide settings", () => {
     expect(invalid.json.validations.map(({ node, refusals }) => [node, refusals[0]?.setting])).toEqual(
       cluster.ids.map((id) => [id, "work_mem"]),
     );
-    expect(invalid.stderr).toContain('invalid value for parameter "work_mem"');
+    expect(invalid.stderr).toMatch(/n1.*work_mem.*8 apples/);
 
     await Promise.all([expectChange(cluster, "set", "work_mem=8MB"), expectChange(cluster, "set", "lock_timeout=1h")]);
     expect(await valuesOf(cluster, "work_mem")).toEqual(everywhere("8MB"));
