@@ -7,7 +7,7 @@ import { connect, disconnect } from "../../src/local_cluster/client.js";
 import { HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { identifySystem } from "../../src/postgres/replication/connection.js";
 import { firstSkip, skipUnless } from "../setup/skip.js";
-import { authority, material, node } from "../transport/certificates.js";
+import { authority, DAY_MS, material, node } from "../transport/certificates.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { capture, needsTcpdump } from "./cluster/capture.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
@@ -223,4 +223,53 @@ test("nodes follow a renewal, the user's certificate and `ssl = off`, and refuse
   const { warnings, nodes } = statusShape.parse(JSON.parse(stdout));
   expect(warnings).toEqual([expect.stringContaining(leader)]);
   expect(nodes.map((each) => each.replication_encrypted)).toEqual([false, false, false]);
+});
+
+test("a cluster whose certificates have expired still fails over, encrypted", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  await enableTls(cluster);
+  cluster.startAll();
+  await cluster.untilHealthy();
+  const dir = join(cluster.home.dir, "quorate-tls");
+  const by = { cert: await readFile(join(dir, "ca.crt"), "utf8"), key: await readFile(join(dir, "ca.key"), "utf8") };
+  // A sidecar polls its files every ten seconds, and does not load an expired certificate.
+  const expiresMs = Date.now() + 25_000;
+  for (const id of cluster.ids) {
+    const validity = { nowMs: expiresMs - DAY_MS, days: 1 };
+    const { cert, key } = await material({ by, cluster: cluster.plan.cluster, identity: node(id), ...validity });
+    await writeFile(join(dir, "nodes", id, "tls.crt"), cert);
+    await writeFile(join(dir, "nodes", id, "tls.key"), key);
+  }
+  const { leader } = await untilOffers(cluster, Object.fromEntries(cluster.ids.map((id) => [id, "channel_binding"])));
+  await waitFor("the certificates to expire", HEAL_MS, () => Date.now() > expiresMs + 1_000);
+
+  // `quorate status` can no longer connect.
+  const established = () =>
+    cluster
+      .logs()
+      .filter(({ mark }) => mark === "established")
+      .toSorted((a, b) => a.time.localeCompare(b.time));
+  const before = established().length;
+  await cluster.killPostmaster(leader ?? "");
+  await waitFor("a new leader", HEAL_MS, () => established().length > before);
+  await untilValue(cluster, established().at(-1)?.node ?? "", ENCRYPTED_SENDERS, "2");
+});
+
+test("a server that rejects the default TLS settings runs without them", async (context) => {
+  const cluster = await dedicatedCluster(context);
+  await enableTls(cluster);
+  cluster.startAll();
+  const [id = ""] = cluster.others(await cluster.leader());
+  // PostgreSQL rejects `ssl = on` if it cannot read its certificate, as it does in a build without SSL.
+  const serverDir = join(cluster.node(id).dataDir, "state", "postgres");
+  await writeFile(join(serverDir, "node.pem"), "damaged");
+  await rm(join(serverDir, "tls"), { recursive: true });
+  await cluster.killPostmaster(id);
+  await untilOffers(cluster, { [id]: "off" });
+  await cluster.untilHealthy();
+
+  // The next sidecar restores the file.
+  await cluster.stopSidecar(id);
+  cluster.start(id);
+  await untilOffers(cluster, { [id]: "ca_and_channel_binding" });
 });
