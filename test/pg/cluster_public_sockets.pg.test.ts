@@ -10,7 +10,7 @@ import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { buildReleased, needsReleasedSidecars } from "./cluster/released.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
-import { stopUnmanaged, unmanagedDataDir } from "./cluster/unmanaged.js";
+import { adoptUnmanaged, startUnmanagedWithStandbys, stopUnmanaged, unmanagedDataDir } from "./cluster/unmanaged.js";
 import { waitFor } from "./cluster/waiting.js";
 import { binaries, testUser } from "./harness/instance.js";
 import { connectAs, loginAs, OTHER_USER, otherUid, publicSocketDir, UNKNOWN_UID } from "./harness/local_clients.js";
@@ -35,7 +35,8 @@ async function clusterWithSocket(context: TestContext, dirs: (host: string) => r
   await configure(cluster, { socket_dirs: dirs(host), hba: HBA, ident: [`apps ${OTHER_USER} app`] });
   cluster.startAll();
   const { leader } = await cluster.untilHealthy();
-  for (const role of ["app login", "web login password 'secret'"]) await cluster.queryValue(leader, `create role ${role}`);
+  for (const role of ["app login", "web login password 'secret'"])
+    await cluster.queryValue(leader, `create role ${role}`);
   const at = (id: string, user: string) => ({ host, port: cluster.node(id).pgPort, user });
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await quorate([...args, "-c", cluster.home.config], HEAL_MS);
@@ -62,6 +63,8 @@ test("local clients log in as their lines demand, and follow a switchover", {
     host,
   ]);
   expect(await loginAs(testUser.uid, at(leader, "postgres"))).toBe("admitted");
+  const privateDir = join(cluster.node(leader).dataDir, "state", "socket");
+  expect(await loginAs(0, { ...at(leader, "postgres"), host: privateDir })).toBe("admitted");
   expect(await superuserLogins(leader)).toEqual([REJECTED]);
   expect(await loginAs(testUser.uid, at(leader, "app"))).toBe(REJECTED);
   expect(await loginAs(UNKNOWN_UID, at(leader, "web"))).toBe(WRONG_PASSWORD);
@@ -95,7 +98,9 @@ test(
     const before = [postmaster(reloaded), postmaster(downgraded)];
     await configure(cluster, { socket_dirs: undefined, ident: undefined });
 
-    await run("reload", "--node", reloaded);
+    await cluster.stopSidecar(reloaded);
+    cluster.start(reloaded);
+    await cluster.untilHealthy();
     await waitFor("the pending restart", HEAL_MS, async () =>
       JSON.stringify(await nodeStatus(reloaded)).includes("unix_socket_directories"),
     );
@@ -157,3 +162,24 @@ test(
     await stopUnmanaged(cluster, leader);
   },
 );
+
+test("an adopted server gets its socket, and keeps the maps of its ident_file", NEEDS_USERS, async (context) => {
+  const host = await publicSocketDir();
+  const cluster = await dedicatedCluster(context);
+  const identFile = join(host, "maps.conf");
+  await writeFile(identFile, `apps ${OTHER_USER} app\n`);
+  await cluster.configure({ ident_file: identFile });
+  await configure(cluster, { socket_dirs: [host], hba: HBA });
+  await startUnmanagedWithStandbys(cluster, ["n2", "n3"]);
+  cluster.startAll();
+  await adoptUnmanaged(cluster);
+  const { leader } = await cluster.untilHealthy();
+  await cluster.queryValue(leader, "create role app login");
+  const login = () => loginAs(otherUid(), { host, port: cluster.node(leader).pgPort, user: "app" });
+  expect(await login()).toBe("admitted");
+
+  await writeFile(identFile, "apps somebody app\n");
+  await cluster.queryValue(leader, "select pg_reload_conf()");
+  await waitFor("the edited file to apply", HEAL_MS, async () => (await login()) === REJECTED);
+  expect(JSON.stringify(await cluster.untilHealthy())).not.toContain("ident_file");
+});

@@ -147,18 +147,18 @@ describe("public sockets", NEEDS_ROOT, () => {
       expect(await loginAs(otherUid(), { host, port: instance.port, user: SUPERUSER })).toBe(REJECTED);
   });
 
-  test.each([
-    { logging_collector: "on", log_destination: "csvlog" },
-    { log_min_messages: "panic" },
-  ])("a lock file does not prevent the start with %j", async (userSettings) => {
-    const [instance, dir] = [await createInstance(), await publicSocketDir()];
-    const other = await startServer(await createInstance(), {});
-    const lock = `${socketFile(dir, instance.port)}.lock`;
-    await writeFile(lock, `${other.running.pid}\n${other.start.dataDir}\n`);
-    await chownToUser(testUser, lock);
-    const { running } = await startServer(instance, { socketDirs: [dir], userSettings });
-    expect(running.publicSockets).toMatchObject({ dirs: [], skipped: [{ dir }] });
-  });
+  test.each([{ logging_collector: "on", log_destination: "csvlog" }, { log_min_messages: "panic" }])(
+    "a lock file does not prevent the start with %j",
+    async (userSettings) => {
+      const [instance, dir] = [await createInstance(), await publicSocketDir()];
+      const other = await startServer(await createInstance(), {});
+      const lock = `${socketFile(dir, instance.port)}.lock`;
+      await writeFile(lock, `${other.running.pid}\n${other.start.dataDir}\n`);
+      await chownToUser(testUser, lock);
+      const { running } = await startServer(instance, { socketDirs: [dir], userSettings });
+      expect(running.publicSockets).toMatchObject({ dirs: [], skipped: [{ dir }] });
+    },
+  );
 
   test("the mode of the sockets applies, and an unknown group does not prevent the start", async () => {
     const [instance, host] = [await createInstance(), await publicSocketDir()];

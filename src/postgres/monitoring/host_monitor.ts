@@ -27,8 +27,10 @@ export class HostMonitor {
     this.checkedMs = nowMs;
     const { self, start, reportProblems, selectBinaries } = this.options;
     const command = role === "leader" ? "quorate failover" : `quorate restart ${self}`;
-    reportProblems("socket", await socketProblems(start, running.socketDir, command));
-    reportProblems("public_sockets", await publicSocketProblems(start, running.publicSockets, self));
+    reportProblems("socket", [
+      ...(await socketProblems(start, running.socketDir, command)),
+      ...(await publicSocketProblems(start, running.publicSockets, self)),
+    ]);
     // The package may be removed or moved while the server runs. This call reports its own problems.
     await selectBinaries?.(readDataMajorVersion(start.dataDir));
   }
