@@ -55,6 +55,7 @@ import type { ProbeReport } from "./messages/probes.js";
 import { onAdopt } from "./operations/adopt.js";
 import { concludeLeaderTransfer, onFailover } from "./operations/failover.js";
 import { onSetPause, receivePause } from "./operations/pause.js";
+import { onPrimaryRestarted } from "./operations/primary_restart.js";
 import { advanceRestart, onRestart, onRestartCheckpointed } from "./operations/restart.js";
 import { advanceSwitchover, onSwitchover, onSwitchoverPoll, switchOverIfDiskFull } from "./operations/switchover.js";
 import { updatePolling } from "./polling.js";
@@ -250,6 +251,9 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     case "checkpointed":
       onRestartCheckpointed(ctx, report.op);
       return onCheckpointed(ctx, report.op);
+    case "primary_restarted":
+      onPrimaryRestarted(ctx, report);
+      return onReport(ctx, report);
     case "records_observed":
       return onRecordsObserved(ctx, report.records);
     case "unanswered":

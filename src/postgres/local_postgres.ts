@@ -301,6 +301,8 @@ export class LocalPostgres implements PostgresPort {
         return enqueueOperation(() =>
           clientAccess.drain(action.deadlineMs).then(() => ({ kind: "client_access_set", op, open: false })),
         );
+      case "restart_primary":
+        return enqueueOperation(() => leading.restartPrimary(op, action));
       case "write_wal_heartbeat":
         return this.background("WAL heartbeat", () => leading.writeWalHeartbeat());
 
@@ -329,6 +331,7 @@ export class LocalPostgres implements PostgresPort {
    */
   emergencyFence(after?: Promise<void>): void {
     const postmaster = this.lifecycle.instance?.running.process;
+    this.lifecycle.emergencyFences++;
     const now = () => fence({ dataDir: this.options.start.dataDir, graceMs: 0, postmaster });
     const fenced = after?.then(now) ?? now();
     this.fencing = fenced.then(noop, noop);

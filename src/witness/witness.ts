@@ -102,6 +102,7 @@ export class Witness implements PostgresPort {
       case "set_followers":
       case "set_client_access":
       case "drain":
+      case "restart_primary":
       case "rewind":
         return operate(() => Promise.reject(new Error(NO_DATABASE)));
       case "cancel_catch_up":

@@ -272,6 +272,18 @@ export class PostgresModel {
       case "drain":
         this.clientAccess = "closed";
         return { kind: "client_access_set", op, open: false };
+      case "restart_primary": {
+        if (this.primary === null) return { kind: "failed", op, reason: "not a primary", data: "present" };
+        this.clientAccess = "closed";
+        this.starts++;
+        return {
+          kind: "primary_restarted",
+          op,
+          flushLsn: this.append(this.primary, {}),
+          clientAccess: "closed",
+          declined: null,
+        };
+      }
       case "set_names":
         this.names = action.syncStandbyNames;
         this.foreignNames = null;

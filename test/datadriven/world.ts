@@ -263,6 +263,7 @@ export class World {
             takesAnyRules: false,
             knowsGivenUp: false,
             knowsWitnesses: false,
+            lowersParameters: false,
           }
         : statusOf(loop.state);
       const text = JSON.stringify(status, (_, v: unknown) => (typeof v === "bigint" ? `${v}` : v));

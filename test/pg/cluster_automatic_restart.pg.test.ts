@@ -1,6 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { QUIET_MS } from "../../src/sidecar/reload/automatic/decisions.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MountedFiles } from "./cluster/mounted_files.js";
 import { loadOn } from "./cluster/scenarios.js";
@@ -27,16 +25,16 @@ test("a parameter that needs a restart causes a rolling restart, which survives 
   await load.stopAndVerify();
 });
 
-test("a lowered max_connections is reported and causes no restart", async (context) => {
+test("a lowered max_connections restarts the primary first, without a switchover", async (context) => {
   const files = await MountedFiles.bootstrap(context);
-  const verify = await files.expectNoInterruption();
+  const { cluster } = files;
+  const { leader, term } = await cluster.untilHealthy();
+  const load = await loadOn(cluster);
   await files.deliver({ settings: { max_connections: 80 } });
-  await files.cluster.untilStatus("the parameter to be held", ({ nodes }) =>
-    nodes.every(({ held_settings }) => held_settings?.some(({ name }) => name === "max_connections")),
-  );
-  await sleep(QUIET_MS + 5000);
-  expect(files.events("restart_asked")).toEqual([]);
-  await verify();
+  for (const id of [leader, ...cluster.others(leader)]) await files.untilSetting("max_connections", "80", [id]);
+  await load.stopAndVerify();
+  expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+  expect(files.events("restart_asked")).toEqual([leader, ...cluster.others(leader)].map((id) => `${id} restart_asked`));
 });
 
 test("a node that is told to stop waits for the automatic restart of another", async (context) => {

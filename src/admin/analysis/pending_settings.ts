@@ -1,6 +1,7 @@
 /** Formats the pending restarts and problems in a status. Older sidecars do not report them. */
 
 import type { StatusJson } from "../../api/schemas.js";
+import { requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { isOnlyWarning, misroutesClients } from "../../core/status/cluster_state.js";
 
 type NodeJson = StatusJson["nodes"][number];
@@ -56,7 +57,8 @@ export function restartHint(status: StatusJson): string | null {
   const first = waiting.find((id) => id !== status.leader) ?? waiting[0];
   if (first === undefined) return null;
   const unavailable = unavailableMembers(status);
-  if (unavailable.length === 0) return `quorate restart ${waiting.length > 1 ? "--all" : first} --pending`;
+  const isRolling = waiting.length > 1 || status.nodes.some((node) => pendingSettings(node).some(requiresPrimaryFirst));
+  if (unavailable.length === 0) return `quorate restart ${isRolling ? "--all" : first} --pending`;
   return (
     `repair ${unavailable.join(" and ")}, which ${unavailable.length > 1 ? "are" : "is"} down or not streaming, before ` +
     "restarting any other node"

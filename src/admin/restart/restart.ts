@@ -3,6 +3,7 @@
 import type { RestartJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { RestartResult } from "../../core/messages/admin_requests.js";
+import { requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
@@ -44,11 +45,14 @@ export async function restartNode(restartOptions: NodeRestartOptions, node: Node
   const isLeader = mostCurrentStatus(responses)?.leader === node.id;
   const pendingNote = pending.length === 0 ? "" : ` (pending: ${formatPendingSettings(pending)})`;
   context.stderr.write(`requesting a restart of PostgreSQL on ${node.id}${pendingNote}\n`);
-  if (isLeader)
+  if (isLeader && pending.some(requiresPrimaryFirst))
+    context.stderr.write(`${node.id} is the leader: to lower a parameter, it restarts without a switchover\n`);
+  else if (isLeader) {
     context.stderr.write(
       `${node.id} is the leader: it will switch over to another node first and rejoin as a follower\n`,
     );
-  if (isLeader) warnOfUnloggedTables(context, nodeResponse.status);
+    warnOfUnloggedTables(context, nodeResponse.status);
+  }
   const startedMs = performance.now();
   const to = requestTarget(config, node, tls);
   const request = {

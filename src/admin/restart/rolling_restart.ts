@@ -4,14 +4,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal, RestartAllJson, RestartJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { HOT_STANDBY_SETTINGS, requiresPrimaryFirst } from "../../core/messages/postgres_facts.js";
 import { hasPostgres } from "../../core/status/cluster_state.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
-import { pendingSettings, unavailableMembers } from "../analysis/pending_settings.js";
+import { type PendingJson, pendingSettings, unavailableMembers } from "../analysis/pending_settings.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
 
 const POLL_INTERVAL_MS = 500;
+/** A sidecar checks its parameters every two seconds. */
+const SETTINGS_CHECK_MS = 4_000;
 
 export interface RollingRestartOptions {
   readonly config: ClusterConfig;
@@ -29,7 +32,8 @@ export interface RollingRestartOptions {
 
 /**
  * Followers go first, because a standby needs max_connections and similar parameters at least as high as its primary.
- * The leader goes last and switches over to a node that already runs with the new parameters.
+ * The leader goes last and switches over to a node that already runs with the new parameters. If it lowers
+ * such a parameter instead, the followers can do so only afterwards, in a second round.
  */
 export async function restartAll(options: RollingRestartOptions): Promise<RestartAllJson> {
   const done: RestartJson[] = [];
@@ -44,11 +48,17 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
     ...overrides,
   });
   const restarted = new Set<string>();
+  let lowered: readonly PendingJson[] = [];
   for (;;) {
-    const status = await waitUntilSettled(options, restarted.size > 0);
-    const left = remainingNodes(status, options, restarted);
+    const status = await waitUntilSettled(options, done.length > 0, lowered);
+    const left = remainingNodes(status, options.pendingOnly || lowered.length > 0, restarted);
     const [next] = left;
     if (next === undefined) {
+      const behind = nodesAwaitingReplay(status, lowered);
+      if (behind.length > 0)
+        return result(false, behind, {
+          reason: `the lower values have not been replayed on ${behind.join(", ")}. Hint: repeat the command later.`,
+        });
       const unreachable = status.nodes
         .filter((node) => hasPostgres(node) && !node.reachable && !restarted.has(node.id))
         .map(({ id }) => id);
@@ -69,6 +79,10 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
     if (json === null) return result(false, left, { interrupted: true, reason: "interrupted" });
     done.push(json);
     if (!json.ok) return result(false, left, { refusal: json.refusal, reason: json.reason });
+    if (lowered.length === 0 && next === status.leader && !json.handed_over) {
+      lowered = json.pending.filter(requiresPrimaryFirst);
+      if (lowered.length > 0) restarted.clear();
+    }
     restarted.add(next);
   }
 }
@@ -80,8 +94,10 @@ export async function restartAll(options: RollingRestartOptions): Promise<Restar
 async function waitUntilSettled(
   { config, tls, settleMs, report }: RollingRestartOptions,
   afterRestart: boolean,
+  lowered: readonly PendingJson[],
 ): Promise<StatusJson> {
   const deadline = deadlineAfter(settleMs);
+  const settingsCheck = deadlineAfter(SETTINGS_CHECK_MS);
   let mayWait = afterRestart;
   let reported = false;
   for (;;) {
@@ -93,19 +109,31 @@ async function waitUntilSettled(
     }
     const isReady = status.leader !== null && status.established && unavailableMembers(status).length === 0;
     mayWait ||= status.nodes.some(({ postgres, reachable }) => reachable && postgres === "starting");
-    if (isReady || !mayWait || deadline.hasPassed()) return status;
-    if (!reported)
+    const isOutdated =
+      nodesAwaitingReplay(status, lowered).length > 0 ||
+      (lowered.length === 0 && mayBecomePending(status) && !settingsCheck.hasPassed());
+    if ((isReady ? !isOutdated : !mayWait) || deadline.hasPassed()) return status;
+    if (!reported && !isReady)
       report(`waiting up to ${Math.ceil(settleMs / 1000)} s until there is a leader and all followers are streaming`);
-    reported = true;
+    reported ||= !isReady;
     await sleep(POLL_INTERVAL_MS);
   }
 }
 
-function remainingNodes(
-  { nodes, leader }: StatusJson,
-  { pendingOnly }: RollingRestartOptions,
-  restarted: ReadonlySet<string>,
-): string[] {
+/** The nodes that still report the primary's old values as their minimum. */
+function nodesAwaitingReplay({ nodes }: StatusJson, lowered: readonly PendingJson[]): string[] {
+  const isOld = ({ name, runs }: { readonly name: string; readonly runs: string }) =>
+    lowered.some((each) => each.name === name && Number(runs) > Number(each.to));
+  return nodes.filter((node) => node.reachable && node.held_settings?.some(isOld)).map(({ id }) => id);
+}
+
+/** A held value becomes pending shortly after a promotion or a restart of the primary, as in an interrupted run. */
+function mayBecomePending({ nodes }: StatusJson): boolean {
+  const isHeld = nodes.some((node) => node.held_settings?.some(({ name }) => HOT_STANDBY_SETTINGS.has(name)));
+  return isHeld && nodes.every((node) => pendingSettings(node).length === 0);
+}
+
+function remainingNodes({ nodes, leader }: StatusJson, pendingOnly: boolean, restarted: ReadonlySet<string>): string[] {
   const left = nodes.filter(
     (node) => hasPostgres(node) && !restarted.has(node.id) && (!pendingOnly || pendingSettings(node).length > 0),
   );

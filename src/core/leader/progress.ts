@@ -21,7 +21,7 @@ import type { Leading, ProbeFailure } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { PROBE_KINDS, probedAs, probeProblem, refusesConnections } from "../view/health.js";
-import { isConnected } from "../view/leadership.js";
+import { isConnected, isRestartingPrimary } from "../view/leadership.js";
 import { formatLsn } from "../wal/lsn.js";
 import { rollBackChange } from "./lease.js";
 
@@ -45,6 +45,9 @@ export function watchProgress(ctx: StepContext): void {
   const { leading, progress } = ctx.volatile;
   const { walHeartbeatIntervalMs, detectMs, stallMs } = ctx.config.timings;
   if (walHeartbeatIntervalMs === 0 || leading === null || leading.stage !== "established") return;
+  // The restart has its own time limit.
+  if (isRestartingPrimary(ctx))
+    return ctx.set({ progress: { ...progress, unresponsiveSinceMs: null, walWaitingSinceMs: null } });
   const { unresponsiveSinceMs } = progress;
   if (unresponsiveSinceMs !== null) {
     // The quorum LSN is unknown while PostgreSQL does not respond.

@@ -298,15 +298,14 @@ export interface NodeStatus extends Findings {
   readonly settings?: Pick<ObservedSettings, "pending" | "held">;
   /** Capability: accepts every valid node name. If absent, only names that pass `isPortableName`. */
   readonly takesAnyName?: boolean;
-  /**
-   * Capability: supports all policies, priorities and `MEMBERS_MAX` members. If absent, only the rulesets of the
-   * earliest versions.
-   */
+  /** Capability: supports all policies, priorities and `MEMBERS_MAX` members, unlike the earliest versions. */
   readonly takesAnyRules?: boolean;
   /** Capability: understands records that force-remove nodes. */
   readonly knowsGivenUp?: boolean;
   /** Capability: supports rulesets with witnesses, and sends rulesets to witnesses through the WAL. */
   readonly knowsWitnesses?: boolean;
+  /** Capability: starts its standby safely after the primary has lowered `max_connections` or a related parameter. */
+  readonly lowersParameters?: boolean;
   /** Absent for a witness, and for a version without cluster-wide settings. */
   readonly clusterSettings?: SettingsStatus;
   /** Absent if the cluster has no `tls`, and from older sidecars, which cannot encrypt all replication. */

@@ -106,6 +106,11 @@ export type PostgresAction =
    */
   | { readonly kind: "drain"; readonly deadlineMs: number }
   /**
+   * Leader only: drain, shut down cleanly, and start again as the primary of the same timeline, with the configured
+   * parameters and with client access closed. Reports `primary_restarted`.
+   */
+  | { readonly kind: "restart_primary"; readonly syncStandbyNames: string; readonly deadlineMs: number }
+  /**
    * Apply `synchronous_standby_names` on a running primary, and wait until every walsender has loaded it
    * (docs/development/postgres.md#trap-15).
    */
@@ -180,8 +185,19 @@ export type LeaderReport =
   /** Unsolicited: the passwords have changed. The passwords themselves never reach the core. */
   | { readonly kind: "passwords_changed" };
 
+export interface PrimaryRestarted {
+  readonly kind: "primary_restarted";
+  readonly op: OpId;
+  /** Clients could read every commit up to here, whether or not a quorum has it. */
+  readonly flushLsn: Lsn;
+  readonly clientAccess: "open" | "closed";
+  /** Set if the server was left running, because it would not have started again. */
+  readonly declined: { readonly reason: string; readonly nextStep: string } | null;
+}
+
 /** Reports about the server itself, in any role. */
 export type ServerReport =
+  | PrimaryRestarted
   | {
       /**
        * Replication is stopped. After `caught_up` the position is the requested one, unless the source had less WAL or

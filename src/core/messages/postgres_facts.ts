@@ -105,6 +105,11 @@ export function requiresStandbysFirst({ name, from, to }: PendingSetting): boole
   return HOT_STANDBY_SETTINGS.has(name) && Number(to) > Number(from);
 }
 
+/** Whether the primary must restart with this value before the standbys may use it. */
+export function requiresPrimaryFirst({ name, from, to }: PendingSetting): boolean {
+  return HOT_STANDBY_SETTINGS.has(name) && Number(to) < Number(from);
+}
+
 /** What the sidecar finds in its data directory before the first step. */
 export interface StartupData {
   readonly present: boolean;

@@ -54,7 +54,7 @@ export function pausePoolerClients(ctx: StepContext, transfer: LeaderTransfer): 
 }
 
 /**
- * Whether a follower may stop PostgreSQL now. If not, the restart waits, or was refused because of a long transaction.
+ * Whether this node may stop PostgreSQL now. If not, the restart waits, or was refused because of a long transaction.
  */
 export function drainPoolerReaders(ctx: StepContext, restart: RestartOperation): boolean {
   const { poolers } = ctx.volatile;

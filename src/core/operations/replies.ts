@@ -1,6 +1,12 @@
 /** Replies to operator requests. Each reply also ends the request if it is still in progress. */
 
-import type { AdminRefusal, AdoptionPlan, HandoverResult, RestartResult } from "../messages/admin_requests.js";
+import type {
+  AdminRefusal,
+  AdoptionPlan,
+  HandoverResult,
+  LeaderTerm,
+  RestartResult,
+} from "../messages/admin_requests.js";
 import type { RestartOperation } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
 
@@ -30,6 +36,18 @@ export function refuseLeaderTransfer(
 export function replyToRestart(ctx: StepContext, call: string, result: RestartResult): void {
   if (ctx.volatile.restart?.call === call) ctx.set({ restart: null });
   ctx.emit({ kind: "answer_restart", call, result });
+}
+
+export function completeRestart(
+  ctx: StepContext,
+  call: string,
+  result: LeaderTerm & { readonly handedOver: boolean },
+): void {
+  ctx.logEvent("info", "restarted", `PostgreSQL restarted; ${result.leader} is the leader of term ${result.term}`, {
+    term: Number(result.term),
+    leader: result.leader,
+  });
+  replyToRestart(ctx, call, { kind: "done", ...result });
 }
 
 export function refuseRestart(ctx: StepContext, call: string, refusal: AdminRefusal): void {

@@ -3,14 +3,14 @@
  *
  * A follower shuts PostgreSQL down cleanly. The standby manager then treats it like any stopped server: it starts it
  * safely with the current settings and follows the leader again. The restart is refused if commits would have to wait
- * for this node. A leader switches over first.
+ * for this node. A leader switches over first, unless a parameter is to be lowered (`primary_restart.ts`).
  */
 
 import { RESTART_SWITCHOVER_TIMEOUT_MS } from "../limits.js";
 import { lookUp } from "../lookup.js";
 import type { AdminRefusal, RestartRequest } from "../messages/admin_requests.js";
 import type { OpId } from "../messages/postgres.js";
-import { requiresStandbysFirst } from "../messages/postgres_facts.js";
+import { requiresPrimaryFirst, requiresStandbysFirst } from "../messages/postgres_facts.js";
 import { satisfiedAll } from "../quorum/policy.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { NodeId, Ruleset } from "../ruleset/ruleset.js";
@@ -24,7 +24,8 @@ import { knownLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { drainPoolerReaders, readerTicksMs } from "./pooler_pause.js";
-import { refuseRestart, replyToRestart } from "./replies.js";
+import { advancePrimaryRestart, beginPrimaryRestart, checkPrimaryRestart } from "./primary_restart.js";
+import { completeRestart, refuseRestart, replyToRestart } from "./replies.js";
 import { onSwitchover, transferInProgress } from "./switchover.js";
 
 export function onRestart(ctx: StepContext, call: string, request: RestartRequest): void {
@@ -38,7 +39,11 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
   }
   const { force, deadlineMs, cause } = request;
   const unchecked = request.pendingOnly && !areSettingsChecked ? settingsNotChecked() : null;
-  const refusal = checkPreconditions(ctx) ?? unchecked ?? (force ? null : checkAvailability(ctx));
+  const lowers = leading !== null && pending.some(requiresPrimaryFirst);
+  const refusal =
+    checkPreconditions(ctx) ??
+    unchecked ??
+    (lowers ? checkLowering(ctx, leading, force) : force ? null : checkAvailability(ctx));
   if (refusal !== null) return refuseRestart(ctx, call, refusal);
   ctx.logEvent("info", "restart_asked", `PostgreSQL restart requested: ${cause}`, { force });
   const restartRequest = {
@@ -48,11 +53,11 @@ export function onRestart(ctx: StepContext, call: string, request: RestartReques
     untilMs: ctx.nowMs + deadlineMs,
     cause,
   };
-  if (leading === null) {
-    const flush = ctx.background({ kind: "checkpoint" });
-    return ctx.set({ restart: { ...restartRequest, stage: "flushing", led: null, flush } });
+  if (leading === null || lowers) {
+    const op = ctx.background({ kind: "checkpoint" });
+    return ctx.set({ restart: { ...restartRequest, stage: "flushing", led: leading?.term ?? null, op } });
   }
-  ctx.set({ restart: { ...restartRequest, stage: "handing_over", led: leading.term, flush: null } });
+  ctx.set({ restart: { ...restartRequest, stage: "handing_over", led: leading.term, op: null } });
   onSwitchover(ctx, call, { to: null, deadlineMs: Math.min(deadlineMs, RESTART_SWITCHOVER_TIMEOUT_MS), cause, force });
 }
 
@@ -100,6 +105,12 @@ function checkAvailability(ctx: StepContext): AdminRefusal | null {
   return leading === null
     ? checkQuorumWithoutFollower(ctx)
     : (checkFollowersRestarted(ctx) ?? checkSuccessorQuorum(ctx, leading));
+}
+
+function checkLowering(ctx: StepContext, leading: Leading, force: boolean): AdminRefusal | null {
+  const { leaderTransfer } = ctx.volatile;
+  if (leaderTransfer !== null) return transferInProgress(leaderTransfer);
+  return checkPrimaryRestart(ctx, leading) ?? (force ? null : checkFollowersRestarted(ctx));
 }
 
 /**
@@ -180,7 +191,7 @@ function checkFollowersRestarted(ctx: StepContext): AdminRefusal | null {
 /** The restart's checkpoint is complete, so the shutdown will be fast. */
 export function onRestartCheckpointed(ctx: StepContext, op: OpId): void {
   const { restart } = ctx.volatile;
-  if (restart?.stage === "flushing" && restart.flush === op) ctx.set({ restart: { ...restart, stage: "due" } });
+  if (restart?.stage === "flushing" && restart.op === op) ctx.set({ restart: { ...restart, stage: "due" } });
 }
 
 export function advanceRestart(ctx: StepContext): void {
@@ -188,11 +199,19 @@ export function advanceRestart(ctx: StepContext): void {
   // `onRestartSwitchoverEnded` continues from that stage.
   if (restart === null || restart.stage === "handing_over") return;
   if (restart.stage === "returning") return awaitReturn(ctx, restart);
+  if (restart.stage === "restarting" || restart.stage === "reopening") return advancePrimaryRestart(ctx, restart);
   if (stopping)
     return refuseRestart(
       ctx,
       restart.call,
       makeRefusal("stopping", `${ctx.self} is shutting down`, "retry when the sidecar is running"),
+    );
+  // Only a leader that lowers a parameter has started a checkpoint.
+  if (restart.led !== null && restart.op !== null && ctx.volatile.leading?.term !== restart.led)
+    return refuseRestart(
+      ctx,
+      restart.call,
+      makeRefusal("not_leader", `${ctx.self} has stepped down since the request`, "retry when a leader is established"),
     );
   // PostgreSQL has exited or is being started for another reason, so the next start serves as the restart.
   if (ctx.postgres.process !== "running") return ctx.set({ restart: { ...restart, stage: "returning" } });
@@ -210,7 +229,7 @@ function tooSlow(): AdminRefusal {
 
 function considerStop(ctx: StepContext, restart: RestartOperation): void {
   const { leading, pending, catchUp } = ctx.volatile;
-  if (leading !== null)
+  if (leading !== null && leading.term !== restart.led)
     return refuseRestart(
       ctx,
       restart.call,
@@ -220,7 +239,8 @@ function considerStop(ctx: StepContext, restart: RestartOperation): void {
         "retry; the node will then switch over first",
       ),
     );
-  const refusal = restart.force ? null : checkAvailability(ctx);
+  const { force } = restart;
+  const refusal = leading !== null ? checkLowering(ctx, leading, force) : force ? null : checkAvailability(ctx);
   if (refusal !== null) return refuseRestart(ctx, restart.call, refusal);
   // The settings were validated together with the checkpoint.
   const startRefusal = refusalForProblem(ctx, "would_not_start");
@@ -232,6 +252,7 @@ function considerStop(ctx: StepContext, restart: RestartOperation): void {
     return;
   }
   if (!drainPoolerReaders(ctx, restart)) return;
+  if (leading !== null) return beginPrimaryRestart(ctx, restart, leading);
   ctx.logEvent("info", "restarting", "stopping PostgreSQL for a restart", {});
   ctx.operate({ kind: "stop" }, ctx.durable.promise.term);
   ctx.setPostgres(NOT_STREAMING);
@@ -260,18 +281,6 @@ function replyIfTimedOut(ctx: StepContext, { call, untilMs }: RestartOperation):
   if (!stopping && ctx.nowMs < untilMs) return;
   const reason = stopping ? `${ctx.self} is shutting down` : `${ctx.self} is not streaming yet`;
   replyToRestart(ctx, call, { kind: "unknown", reason, nextStep: "check the node's why_not in quorate status" });
-}
-
-function completeRestart(
-  ctx: StepContext,
-  call: string,
-  result: { readonly leader: NodeId; readonly term: bigint; readonly handedOver: boolean },
-): void {
-  ctx.logEvent("info", "restarted", `PostgreSQL restarted; ${result.leader} is the leader of term ${result.term}`, {
-    term: Number(result.term),
-    leader: result.leader,
-  });
-  replyToRestart(ctx, call, { kind: "done", ...result });
 }
 
 /** The times at which the restart needs another step, in ms on the clock of `nowMs`. */

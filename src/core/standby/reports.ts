@@ -23,6 +23,8 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "client_access_set":
       ctx.setPostgres({ clientAccess: report.open ? "open" : "closed" });
       return;
+    case "primary_restarted":
+      return ctx.setPostgres({ clientAccess: report.clientAccess });
     case "cloned":
       onCloned(ctx, report);
       return;

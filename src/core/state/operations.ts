@@ -1,5 +1,5 @@
 import type { CatchUpRequest } from "../messages/nodes.js";
-import type { OpId } from "../messages/postgres.js";
+import type { OpId, PrimaryRestarted } from "../messages/postgres.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
 import type { ForceRemoval } from "./election.js";
@@ -48,14 +48,22 @@ export interface LeaderTransfer {
  * - returning: the server starts and connects to the leader.
  *
  * A leader switches over instead of the first two stages, since a former leader always restarts PostgreSQL.
+ *
+ * To lower a parameter, a leader keeps its term. It passes through flushing and due, and then:
+ *
+ * - restarting: clients are rejected, until the server has restarted and a quorum has all of its WAL.
+ * - reopening: until the server accepts clients.
  */
 export interface RestartOperation {
-  readonly stage: "handing_over" | "flushing" | "due" | "returning";
+  readonly stage: "handing_over" | "flushing" | "due" | "returning" | "restarting" | "reopening";
   readonly call: string;
   readonly force: boolean;
   /** The term that this node led when the request arrived; null if it was not the leader. */
   readonly led: Term | null;
-  readonly flush: OpId | null;
+  /** The checkpoint, and later the restart of the primary. */
+  readonly op: OpId | null;
+  /** Set once the restart of the primary is reported. */
+  readonly outcome?: Pick<PrimaryRestarted, "flushLsn" | "declined">;
   /** The postmaster to stop; null if none was observed. */
   readonly postmasterPid: number | null;
   readonly untilMs: number;

@@ -108,6 +108,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     takesAnyRules: true,
     knowsGivenUp: true,
     knowsWitnesses: true,
+    lowersParameters: true,
     receiverBusy: postgres.streaming && postgres.receiverBusy,
     facts: reuseIfUnchanged(before?.facts, factsOf(state)),
   };

@@ -64,7 +64,9 @@ function activeRestart({ config, volatile: { leaderTransfer, restart } }: State)
   if (restart === null) return null;
   const { stage, cause, untilMs } = restart;
   const description = { kind: "restart", description: `restart of ${config.self}: ${cause}`, cause } as const;
-  if (stage === "returning" || (stage === "handing_over" && leaderTransfer?.stage !== "waiting"))
+  const isWaiting =
+    stage === "handing_over" ? leaderTransfer?.stage === "waiting" : ["flushing", "due"].includes(stage);
+  if (!isWaiting)
     return { ...description, waitsFor: "", untilMs: null, tooLate: "PostgreSQL is already being restarted" };
   const waitsFor =
     stage === "handing_over"

@@ -19,9 +19,18 @@ export function isAbstaining(ctx: StepContext): boolean {
   return !hasPassed(ctx, ctx.volatile.progress.abstainUntilMs);
 }
 
-/** Whether this leader has closed client access for a switchover. From then on it does nothing else in this term. */
+/** Whether this leader rejects clients in order to restart its primary. */
+export function isRestartingPrimary({ volatile: { restart, leading } }: Pick<State, "volatile">): boolean {
+  return restart?.stage === "restarting" && restart.led === leading?.term;
+}
+
+/**
+ * Whether this leader has closed client access for a switchover. From then on it does nothing else in this term. The
+ * same holds for the duration of a restart of the primary.
+ */
 export function isSwitchingOver({ volatile }: Pick<State, "volatile">): boolean {
   const { leaderTransfer, leading } = volatile;
+  if (isRestartingPrimary({ volatile })) return true;
   return (
     leaderTransfer?.kind === "switchover" && leaderTransfer.stage !== "waiting" && leading?.term === leaderTransfer.term
   );

@@ -12,7 +12,7 @@ import { newestTrustedRulesets } from "./membership.js";
 export interface Route {
   /**
    * - `serves`: an established leader that accepts clients.
-   * - `leaves`: a leader that is about to reject clients, or already does, for a switchover. Without a term, a follower
+   * - `leaves`: a leader that is about to reject clients, or already does, for a switchover or a restart. Without a term, a follower
    *   that is about to stop PostgreSQL.
    * - `reads`: a streaming follower that accepts clients.
    * - `closed`: any other state.
@@ -57,6 +57,8 @@ export function routeOf(state: State): Route {
   const { term } = leading;
   const requestedMs =
     leaderTransfer?.stage === "waiting" && leaderTransfer.term === term ? leaderTransfer.pauseRequestedMs : undefined;
+  if (restart?.stage === "due" && restart.led === term && restart.rerouteRequest !== undefined)
+    return { state: "leaves", term, askedMs: restart.rerouteRequest.atMs, port };
   if (requestedMs !== undefined) return { state: "leaves", term, askedMs: requestedMs, port };
   if (isSwitchingOver(state)) return { state: "leaves", term, askedMs: null, port };
   return open ? { state: "serves", term, askedMs: null, port } : closed;

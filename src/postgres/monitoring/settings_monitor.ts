@@ -1,13 +1,16 @@
 import type { ObservedSettings } from "../../core/messages/postgres_facts.js";
+import { sameItems } from "../../core/shallow_equal.js";
 import { errorMessage, hasCode } from "../../platform/errors.js";
 import { signal } from "../../platform/proc_table.js";
 import { writeAutoConf } from "../data_directory/auto_conf.js";
+import { readControlData } from "../data_directory/control_data.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { updateArchiveCommand } from "../server/archiving.js";
 import type { Instance } from "../server/instance.js";
 import { changedParameterNames, pendingAndHeld } from "../server/pending_settings.js";
 import { fileSettings } from "../server/settings.js";
 import { nextStartParameters, readStartParameters, writeSettingsFile } from "../server/settings_file.js";
+import { insufficientParameters } from "../server/standby_minimums.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import { oneRow } from "../session/runner.js";
 import {
@@ -34,6 +37,7 @@ export type Serializer = (run: () => Promise<void>) => Promise<void>;
 
 interface Running {
   readonly instance: () => Instance | null;
+  readonly isPrimary: () => boolean;
   readonly serialized: Serializer;
   /** Aborted when the sidecar shuts down. */
   readonly shutdownSignal: AbortSignal;
@@ -41,7 +45,7 @@ interface Running {
 
 /**
  * Validates the settings, applies them to the running server, and reports pending restarts for `quorate status`. The
- * detailed queries run only after a start or a reload.
+ * detailed queries run only after a start, a reload, or a change of role or of the primary's parameters.
  */
 export class SettingsMonitor {
   readonly accepted: AcceptedSettings;
@@ -49,7 +53,7 @@ export class SettingsMonitor {
   private checking = false;
   /** Settles when no check is running. An overlapping one could write outdated settings. */
   private idle: Promise<unknown> = Promise.resolve();
-  private last: { readonly instance: Instance; readonly loadedAt: string; readonly userSettings: unknown } | null =
+  private last: { readonly instance: Instance; readonly loadedAt: string; readonly inputs: readonly unknown[] } | null =
     null;
   private tlsLoaded: { readonly instance: Instance; readonly files: string | null } | null = null;
   private lastReported = "";
@@ -72,7 +76,11 @@ export class SettingsMonitor {
       reportProblems: (all) => options.reportProblems("maps", all),
       warn: options.warn,
     });
-    const timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS);
+    const timer = setInterval(() => {
+      // `check` reads the same files, and reports a failure.
+      this.stopIfReplayIsPaused().catch(() => undefined);
+      void this.check();
+    }, CHECK_INTERVAL_MS);
     timer.unref();
     running.shutdownSignal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
@@ -129,9 +137,10 @@ export class SettingsMonitor {
     const start = await this.accepted.validate(desired, revalidate);
     await this.reloadTlsFiles(instance, start);
     const { loaded_at: loadedAt } = await oneRow<SettingsLoadRow>(instance.observer, SETTINGS_LOAD);
-    const { last } = this;
-    if (!force && last?.instance === instance && last.loadedAt === loadedAt && last.userSettings === userSettings)
-      return;
+    const asPrimary = this.running.isPrimary();
+    const { primarySettings } = await readControlData(start.dataDir);
+    const inputs = [loadedAt, userSettings, asPrimary, ...Object.values(primarySettings)];
+    if (!force && this.last?.instance === instance && sameItems(this.last.inputs, inputs)) return;
     // An administrator who reloads PostgreSQL expects the data directory's current postgresql.conf to apply.
     await this.running.serialized(async () => {
       if (this.running.instance() !== instance) return;
@@ -139,12 +148,27 @@ export class SettingsMonitor {
       await this.ident.apply(instance, start);
     });
     reportProblems("ident", (await identFileErrors(instance)).slice(0, 1).map(identProblem));
-    const settings = { ...(await observeSettings(instance, start)), ...digests };
+    const settings = { ...(await observeSettings(instance, { ...start, asPrimary })), ...digests };
     if (this.running.instance() !== instance) return;
-    this.last = { instance, loadedAt, userSettings };
+    this.last = { instance, loadedAt, inputs };
     const text = JSON.stringify(settings);
     if (text !== this.lastReported) report({ kind: "settings_observed", settings });
     this.lastReported = text;
+  }
+
+  /**
+   * A standby pauses replay until its next start once a primary has raised a parameter above the standby's value. An
+   * election would wait for that replay forever, and so would this check if it used the operation queue. The core
+   * starts the server again.
+   */
+  private async stopIfReplayIsPaused(): Promise<void> {
+    const instance = this.running.instance();
+    if (instance === null || this.running.isPrimary()) return;
+    const { dataDir } = this.options.start;
+    const [name] = insufficientParameters(await readControlData(dataDir), await readStartParameters(dataDir));
+    if (name === undefined || this.running.instance() !== instance) return;
+    this.options.warn(`restarting the standby: replay is paused because the primary has a higher ${name}`, null);
+    signal(instance.running.process, "SIGINT");
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { RunningPostgres } from "../../core/messages/postgres.js";
+import type { OpId, PrimaryRestarted, RunningPostgres } from "../../core/messages/postgres.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
@@ -21,6 +21,7 @@ import { WRITE_WAL_RECORD } from "../sql/replication.js";
 import type { ClientAccessManager } from "./client_access.js";
 import type { Following } from "./following.js";
 import type { ServerLifecycle } from "./lifecycle.js";
+import { checkPreparedTransactions, readFlushLsn } from "./primary_restart.js";
 import type { SyncStandbyNames } from "./sync_standby_names.js";
 
 const PROMOTE_DEADLINE_MS = 10_000;
@@ -158,7 +159,7 @@ export class Leading {
     return (await this.following.revoke()).position;
   }
 
-  /** Called after a promotion, with this `synchronous_standby_names` in effect. */
+  /** Called after a promotion or a restart of the primary, with this `synchronous_standby_names` in effect. */
   private onPromoted(syncStandbyNames: string, history: History): void {
     const { lifecycle, names } = this;
     names.setVerified(syncStandbyNames);
@@ -168,6 +169,23 @@ export class Leading {
     this.droppingStandbySettings = this.dropStandbySettings();
     // Opening client access awaits this promise and reports its failure.
     this.droppingStandbySettings.catch(() => undefined);
+  }
+
+  async restartPrimary(
+    op: OpId,
+    { syncStandbyNames, deadlineMs }: ActionOf<"restart_primary">,
+  ): Promise<PrimaryRestarted> {
+    const { lifecycle, clientAccess, history } = this;
+    if (history === null) throw new Error("PostgreSQL is not a primary");
+    const check = () => checkPreparedTransactions(lifecycle.requireInstance().session, this.options.start.userSettings);
+    // A client may prepare another transaction until its session is terminated.
+    const declined = (await check()) ?? (await clientAccess.drain(deadlineMs).then(check));
+    if (declined === null) {
+      await lifecycle.restartPrimary(syncStandbyNames, deadlineMs);
+      this.onPromoted(syncStandbyNames, history);
+    }
+    const flushLsn = await readFlushLsn(lifecycle.requireInstance().session);
+    return { kind: "primary_restarted", op, flushLsn, declined, clientAccess: clientAccess.state };
   }
 
   private standbySettingsDropped(): Promise<void> {

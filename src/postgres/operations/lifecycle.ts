@@ -11,6 +11,7 @@ import type { Instance } from "../server/instance.js";
 import { LogRotator } from "../server/log_files.js";
 import { serverPaths } from "../server/start_options.js";
 import { startAccepted } from "../validation/accepted_settings.js";
+import { shutDownPrimary } from "./primary_restart.js";
 
 /**
  * Starts and stops PostgreSQL and tracks the running instance. Emits `gone` if the server exits unexpectedly, `over`
@@ -21,6 +22,8 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   private promoted = false;
   /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
   readonly closing = new AbortController();
+  /** Counts emergency fencing, which bypasses this class. */
+  emergencyFences = 0;
   private hbaUpdate: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
   readonly settings: SettingsMonitor;
@@ -34,6 +37,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
       serialized,
       shutdownSignal,
       instance: () => this.running,
+      isPrimary: () => this.promoted,
     });
     if (options.health !== undefined)
       startHealthProbes({ ...options.health, warn: options.warn }, () => this.running, shutdownSignal);
@@ -91,6 +95,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     await this.options.selectBinaries?.(readDataMajorVersion(start.dataDir));
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
     this.over();
+    this.promoted = start.asPrimary === true;
     this.watch(instance);
     void this.settings.check();
     // Other nodes may connect as soon as this start is reported.
@@ -151,6 +156,21 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
     if (running !== null && !this.promoted) await running.stop();
     await fence({ dataDir: this.options.start.dataDir });
     this.over();
+  }
+
+  /** Shuts the primary down cleanly, and starts it again unless it was fenced meanwhile. */
+  async restartPrimary(synchronousStandbyNames: string, deadlineMs: number): Promise<Instance> {
+    const instance = this.requireInstance();
+    const { emergencyFences } = this;
+    this.running = null;
+    try {
+      await shutDownPrimary(instance, deadlineMs);
+    } finally {
+      await instance.fence();
+    }
+    // Another node may have been elected, and any further WAL would diverge from its timeline.
+    if (this.emergencyFences !== emergencyFences) throw new Error("the primary was fenced during its restart");
+    return this.start({ ...this.options.start, asPrimary: true, synchronousStandbyNames });
   }
 
   async fence(): Promise<void> {

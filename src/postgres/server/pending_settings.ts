@@ -6,7 +6,7 @@ import { lookUp } from "../../core/lookup.js";
 import { type HeldSetting, HOT_STANDBY_SETTINGS, type PendingSetting } from "../../core/messages/postgres_facts.js";
 import { checkSetting } from "../managed_settings.js";
 import type { PendingSettingRow } from "../sql/configuration.js";
-import { SLOT_TIMEOUT } from "./settings.js";
+import { minimumOf, SLOT_TIMEOUT } from "./settings.js";
 import { LEADER_TIMEOUTS } from "./timeouts.js";
 
 export interface Settings {
@@ -102,7 +102,10 @@ function overriddenSettings({ wanted, userSettings }: Settings): HeldSetting[] {
     if (name === SLOT_TIMEOUT && used !== undefined && Number.parseFloat(value) !== 0)
       return [{ name, wanted: value, runs: used, why: SLOT_TIMEOUT_REASON }];
     if (used === undefined || !HOT_STANDBY_SETTINGS.has(name) || !(Number(used) > Number(value))) return [];
-    const why = `the WAL was written with ${used}, and PostgreSQL starts as a standby, which requires at least that value`;
+    const why =
+      Number(used) === minimumOf(name)
+        ? `Quorate requires at least ${used}`
+        : `a standby requires at least ${used} until the primary has restarted with a lower value`;
     return [{ name, wanted: value, runs: used, why }];
   });
 }

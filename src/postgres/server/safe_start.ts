@@ -10,6 +10,7 @@ import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import { identify, listByDataDir, listChildren, type ProcessId, title } from "../../platform/proc_table.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { type AutoConfChanges, writeAutoConf } from "../data_directory/auto_conf.js";
+import { readControlData } from "../data_directory/control_data.js";
 import { isRewindIncomplete } from "../data_directory/data_dir.js";
 import { checkDisksMounted, createMissingTablespaceDir } from "../data_directory/missing_disks.js";
 import { repairDataDirMode } from "../data_directory/modes.js";
@@ -109,6 +110,8 @@ const PROBE_TIMEOUT_MS = 1_000;
  * Normalizes the data directory and starts PostgreSQL as a standby without an upstream, with client access closed. No
  * client can read or write, even if the directory belonged to a primary or crashed during promotion. Rejects if a
  * server is already running there. After a failed start no process is left running.
+ *
+ * The only exception is `asPrimary`: docs/development/postgres.md#lowering-parameters
  */
 export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const startedAt = performance.now();
@@ -132,7 +135,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const paths = await preparePaths(options);
   await inspectLastRun(options, paths.logFile);
   const access = await prepareAccess(options, paths);
-  await writeStandbySignal(dataDir, options.user);
+  await (options.asPrimary === true ? removeStandbySignal(dataDir) : writeStandbySignal(dataDir, options.user));
   const settings = {
     ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
     ...standbyTimeouts(options.userSettings, (options.applyDelayMs?.() ?? 0) > 0),
@@ -146,7 +149,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   if (portConflict !== null) throw new Error(portConflict);
   const noCheckpoint = await checkpointDamage(dataDir).catch(undiagnosed);
   const logFrom = await logSize(paths.logFile);
-  const args = await startArguments({ ...options, socketDirs: access.publicSockets.dirs });
+  const args = await startArguments({ ...options, socketDirs: access.publicSockets.dirs }, undefined, true);
   const child = await spawnPostgres({
     binaries: options.binaries,
     user: options.user,
@@ -161,6 +164,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   try {
     const deadlineMs = noCheckpoint === null ? (options.deadlineMs ?? DEADLINE_MS) : NO_CHECKPOINT_DEADLINE_MS;
     socketDir = await waitUntilReady({ ...options, child, dataDir, paths, logFrom, deadlineMs });
+    if (options.asPrimary === true) await writeStandbySignal(dataDir, options.user);
   } catch (error) {
     await fence({ dataDir });
     const damage = noCheckpoint ?? (await recoveryRangeDamage(dataDir).catch(undiagnosed));
@@ -245,6 +249,13 @@ async function writeStandbySignal(dataDir: string, user: OsUser): Promise<void> 
   }
   await chownToUser(user, path);
   await syncDirectory(dataDir);
+}
+
+/** Crash recovery as a primary could end before WAL that followers have received, and would then overwrite it. */
+async function removeStandbySignal(dataDir: string): Promise<void> {
+  const { state } = await readControlData(dataDir);
+  if (state !== "shut down") throw new Error(`could not start PostgreSQL as a primary: its state is "${state}"`);
+  await rm(join(dataDir, "standby.signal"), { force: true });
 }
 
 function standbySettings(names: string): AutoConfChanges {

@@ -41,10 +41,7 @@ export interface CommandLineOptions {
   readonly delayMs?: number;
   /** Uses smaller buffers, for a demo on one host. Does not reduce durability. */
   readonly fast?: boolean;
-  /**
-   * Minimum values for a standby, from pg_control. Every start is a standby start, so these parameters can be raised
-   * but never lowered.
-   */
+  /** Minimum values, from `standby_minimums.ts`. */
   readonly floors?: Readonly<Record<string, number>>;
   readonly platform?: NodeJS.Platform;
   /** Kernel version, as printed by `uname -r`. */
@@ -186,9 +183,13 @@ const MINIMUMS: Readonly<Record<string, number>> = {
   superuser_reserved_connections: 5,
 };
 
+export function minimumOf(name: string): number {
+  return lookUp(MINIMUMS, name) ?? Number.NEGATIVE_INFINITY;
+}
+
 /** Whether the value is below Quorate's minimum and is therefore raised. */
 export function isRaised(name: string, value: string): boolean {
-  return Number(value) < (lookUp(MINIMUMS, name) ?? Number.NEGATIVE_INFINITY);
+  return Number(value) < minimumOf(name);
 }
 
 /** Raises a value to the minimum. A non-numeric value is kept, so that PostgreSQL reports the error. */

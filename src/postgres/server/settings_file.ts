@@ -10,6 +10,7 @@ import { hasCode } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import { commandLine, fileSettings } from "./settings.js";
+import { minimumsAfterCrash, primaryMinimums } from "./standby_minimums.js";
 import { identFilePath, needsIdentFile, type SafeStartOptions, serverPaths } from "./start_options.js";
 
 export interface SettingsFileOptions {
@@ -87,9 +88,24 @@ export async function readStartParameters(dataDir: string): Promise<Map<string, 
   return parsePostmasterOpts(opts);
 }
 
-/** Returns the arguments for the next start, without `-D`. Reads a standby's minimum values from pg_control. */
-export async function startArguments(options: SafeStartOptions, configFile?: string): Promise<string[]> {
+/**
+ * Returns the arguments for the next start, without `-D`. Reads a standby's minimum values from pg_control.
+ * @param isStopped if false, a clean shutdown is assumed to come first.
+ */
+export async function startArguments(
+  options: SafeStartOptions,
+  configFile?: string,
+  isStopped = false,
+): Promise<string[]> {
   const { stateDir, binaries } = options;
+  const dataDir = resolve(options.dataDir);
+  const control = await readControlData(dataDir);
+  const floors =
+    options.asPrimary === true
+      ? primaryMinimums(control, options.userSettings)
+      : isStopped && control.state === "in archive recovery"
+        ? minimumsAfterCrash(control, await readStartParameters(dataDir))
+        : control.primarySettings;
   return commandLine({
     ...options,
     ...serverPaths(stateDir),
@@ -98,7 +114,7 @@ export async function startArguments(options: SafeStartOptions, configFile?: str
     major: binaries.major,
     // A delayed server never runs a walreceiver.
     delayMs: options.receive === undefined ? (options.applyDelayMs?.() ?? 0) : 0,
-    floors: (await readControlData(resolve(options.dataDir))).primarySettings,
+    floors,
   });
 }
 

@@ -34,6 +34,8 @@ export interface SafeStartOptions {
   readonly receive?: Readonly<Record<string, string>>;
   /** Only on a node with a configured apply delay. Returns the delay for the next start, which is 0 on a member. */
   readonly applyDelayMs?: (() => number) | undefined;
+  /** Starts a primary on its own timeline, which it must have shut down cleanly. Clients are still rejected. */
+  readonly asPrimary?: boolean;
   /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
   /** Maximum WAL that a slot retains, in kB; 4 GB by default. */

@@ -43,13 +43,18 @@ export async function dryStart(options: SafeStartOptions, parts: readonly Part[]
   const { user, binaries } = options;
   try {
     const configFile = join(directory, "postgresql.conf");
-    const args = await startArguments({ ...options, userSettings: settingsOf(parts) }, configFile);
+    const argumentsAs = (asPrimary: boolean) =>
+      startArguments({ ...options, asPrimary, userSettings: settingsOf(parts) }, configFile);
+    const [args, lowered] = await Promise.all([argumentsAs(false), argumentsAs(true)]);
     await prepare(options, parts, directory);
     const binary = join(binaries.binDir, "postgres");
     // The last argument for a parameter wins. Nothing may reach the user's syslog.
-    const common = ["-D", directory, ...args, "-c", "log_line_prefix=", "-c", "log_destination=stderr"];
-    const run = (first: readonly string[]) => runAs(user, binary, [...first, ...common], directory);
-    const refused = await run(["-C", "shared_memory_size"]);
+    const run = (first: readonly string[], rest = args) =>
+      runAs(user, binary, [...first, "-D", directory, ...rest, "-c", "log_line_prefix=", "-c", "log_destination=stderr"], directory);
+    // A standby's minimums would hide a value that is too low for PostgreSQL.
+    const refused =
+      (await run(["-C", "shared_memory_size"])) ??
+      (lowered.join() === args.join() ? null : await run(["-C", "shared_memory_size"], lowered));
     if (refused !== null) return formatErrors(refused, directory, parts);
     const unusable = await checkLogLocation(options, parts, directory);
     if (unusable !== null) return unusable;

@@ -106,6 +106,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   takesAnyRules: trueOrAbsent,
   knowsGivenUp: trueOrAbsent,
   knowsWitnesses: trueOrAbsent,
+  lowersParameters: trueOrAbsent,
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),
   clusterSettings: orAbsent(clusterSettings),
   receiverBusy: trueOrAbsent,

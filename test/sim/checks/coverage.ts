@@ -68,6 +68,7 @@ const WORLD = [
   ],
   ...["restart done", "restart refused", "restart unknown", "restarted_a_leader", "operation_failed_after stop"],
   ...["restart_refused commits_would_wait", "restart_refused no_leader"],
+  ...["primary_restarted", "operation_failed_after restart_primary", "restart_refused would_not_start"],
   ...["wiped_node_put_back", "observer_streams", "caught_up", "follower_put_out"],
   ...["lease_waited_out", "lease_over_by_then", "lease_released_first_hand", "lease_of_a_recruited_leader"],
   ...["lease_of_an_unknown_leader_waited_for", "lease_under_a_joint_rule", "leader_yields"],

@@ -45,6 +45,14 @@ export const ADMIN_REQUEST_MUTANTS: readonly Mutant[] = [
     script: "switchover_sync_standby_names_set_externally.txt",
   },
   {
+    name: "restarted-primary-reopens-early",
+    file: "src/core/operations/primary_restart.ts",
+    find: " && leading.quorumLsn >= outcome.flushLsn",
+    replace: "",
+    why: "A restarted primary accepts clients only once a quorum has all of its WAL (docs/development/protocol.md#i10)",
+    script: "lowering_waits_for_quorum.txt",
+  },
+  {
     name: "drain-skipped",
     file: "src/core/operations/switchover.ts",
     find: "polls >= POLLS_NEEDED && targetFlushLsn >= observation.flushLsn",

@@ -96,6 +96,8 @@ export type Action =
       readonly at: number;
       readonly kind: "admin_request";
       readonly what: "switchover" | "failover" | "pause" | "resume" | "restart";
+      /** Restart only: a lower `max_connections` is pending. */
+      readonly lowers?: boolean;
       readonly node: number;
       readonly target?: number;
       readonly deadlineMs: number;

@@ -20,7 +20,8 @@ type AdminRequest = Extract<Action, { readonly kind: "admin_request" }>;
 export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): AdminRequest[] {
   const rng = new Rng(seed, "restarts");
   if (rng.below(4) !== 0) return [];
-  return Array.from({ length: rng.between(1, REQUESTS_MAX) }, () => ({
+  const lowering = new Rng(seed, "lowering");
+  const restarts = Array.from({ length: rng.between(1, REQUESTS_MAX) }, () => ({
     at: rng.below(chaosUs),
     kind: "admin_request" as const,
     what: "restart" as const,
@@ -28,6 +29,7 @@ export function drawRestarts({ seed, chaosUs, nodes, detectMs }: SimConfig): Adm
     deadlineMs: rng.below(8 * detectMs),
     force: rng.below(4) === 0,
   }));
+  return restarts.map((restart) => (lowering.below(3) === 0 ? { ...restart, node: LEADER, lowers: true } : restart));
 }
 
 /**
@@ -83,6 +85,11 @@ export class AdminRequests {
       if (machine.boot !== boot) return;
       world.log(`${machine.id} receives a request for ${what}${to === null ? "" : ` to ${to}`} (${call})`);
       this.epochsAtRequest.set(call, machine.postgres.epoch);
+      if (adminRequest.lowers === true) {
+        const pending = [{ name: "max_connections", from: "200", to: "60" }];
+        const settings = { postmasterPid: machine.postgres.epoch, pending, held: [] };
+        machine.deliver({ kind: "postgres", report: { kind: "settings_observed", settings } });
+      }
       machine.deliver(event);
     });
   }

@@ -1,4 +1,4 @@
-import type { OpId, PostgresAction } from "../../../src/core/messages/postgres.js";
+import type { OpId, PostgresAction, PrimaryRestarted } from "../../../src/core/messages/postgres.js";
 import { comparePositions, formatPosition, isEmptyPosition } from "../../../src/core/wal/position.js";
 import { CloneJob } from "./clone_job.js";
 import type { Queued, Range } from "./operation_queue.js";
@@ -6,7 +6,7 @@ import { FOLLOW } from "./operation_queue.js";
 import { parseSyncStandbyNames, type SyncStandbyNames } from "./postgres.js";
 import { FENCE, RevocationOperations, START } from "./revocation.js";
 import type { Tip } from "./wal.js";
-import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf } from "./wal.js";
+import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf, sameTip } from "./wal.js";
 
 /** Ranges of operation durations in microseconds, measured on real PostgreSQL. */
 const SYNC_STANDBY_NAMES: Range = [2_000, 25_000];
@@ -29,6 +29,7 @@ export class Operations extends RevocationOperations {
   private readonly clone = new CloneJob(this.postgres);
   /** A swap renames two directories. After a crash between the renames, the next start completes it. */
   private halfSwapped = false;
+  private emergencyFences = 0;
   private permitted: OpId | null = null;
   private awaitingPermit: { readonly operation: Queued | null; readonly run: () => void } | null = null;
 
@@ -51,6 +52,7 @@ export class Operations extends RevocationOperations {
         return;
       case "emergency_fence":
         this.world.mark("emergency_fence_asked");
+        this.emergencyFences++;
         if (this.current !== null) this.world.mark("fenced_behind_an_operation");
         return this.emergencyFence(boot);
       case "write_wal_heartbeat":
@@ -60,7 +62,7 @@ export class Operations extends RevocationOperations {
         return;
       case "checkpoint":
         // A standby performs a restartpoint before it is stopped.
-        if (postgres.primary === null)
+        if (postgres.primary === null || postgres.machine.loop?.state.volatile.restart?.op === op)
           return this.take(FLUSH, () => postgres.report({ kind: "checkpointed", op }, boot));
         postgres.rewind.checkpointed(() => postgres.report({ kind: "checkpointed", op }, boot));
         return;
@@ -101,12 +103,59 @@ export class Operations extends RevocationOperations {
   }
 
   /** Terminates the sessions once no commit is waiting. */
-  private drained(untilUs: number): void {
+  private drained(untilUs: number, then: () => void): void {
     const { postgres, world } = this;
     if (!postgres.running || world.nowUs >= untilUs) return this.fail("a session did not end");
-    if (postgres.commits.hasWaiters) return this.running(DRAIN, () => this.drained(untilUs));
+    if (postgres.commits.hasWaiters) return this.running(DRAIN, () => this.drained(untilUs, then));
     world.clients.sessionsTerminated(postgres);
-    this.finish({ kind: "client_access_set", open: false });
+    then();
+  }
+
+  /** Unlike any other start, this one yields a primary, on which every commit in the WAL is visible. */
+  private restartPrimary({ syncStandbyNames, deadlineMs }: Extract<PostgresAction, { kind: "restart_primary" }>): void {
+    const { postgres, world } = this;
+    const { primary, epoch, machine } = postgres;
+    const { emergencyFences } = this;
+    const report = (declined: PrimaryRestarted["declined"]) => {
+      const flushLsn = postgres.flushed === null ? 0n : BigInt(lsnOf(postgres.flushed));
+      this.finish({ kind: "primary_restarted", flushLsn, declined, clientAccess: postgres.clientAccess });
+    };
+    const isDeclined = () => machine.rng.below(8) === 0;
+    const decline = () => report({ reason: "too many prepared transactions", nextStep: "end them" });
+    const start = () => {
+      if (this.emergencyFences !== emergencyFences) return this.fail("the primary was fenced during its restart");
+      postgres.start();
+      Object.assign(postgres, { primary, visible: postgres.flushed });
+      postgres.syncStandbyNames = parseSyncStandbyNames(syncStandbyNames);
+      this.watched = true;
+      this.maybePrimary = true;
+      world.mark("primary_restarted");
+      // XLOG_PARAMETER_CHANGE
+      postgres.insert(0, null, () => {});
+      this.whenFlushed(postgres.epoch, () => report(null));
+    };
+    const shutDown = () => {
+      if (isDeclined()) return decline();
+      // The shutdown checkpoint.
+      postgres.insert(0, null, () => {});
+      this.whenFlushed(epoch, () => {
+        this.killed("shut down for a restart as primary");
+        this.takeStep(START, start);
+      });
+    };
+    this.running(CLIENT_ACCESS, () => {
+      if (primary === null || postgres.epoch !== epoch) return this.fail("PostgreSQL is not a primary");
+      if (isDeclined()) return decline();
+      postgres.clientAccess = "closed";
+      this.drained(world.nowUs + deadlineMs * 1000, shutDown);
+    });
+  }
+
+  private whenFlushed(epoch: number, run: () => void): void {
+    const { postgres } = this;
+    if (!postgres.running || postgres.epoch !== epoch) return this.fail("PostgreSQL has exited");
+    if (sameTip(postgres.pending, postgres.flushed)) run();
+    else this.step(2_000, () => this.whenFlushed(epoch, run));
   }
 
   protected begin(action: PostgresAction): void {
@@ -129,8 +178,12 @@ export class Operations extends RevocationOperations {
       case "drain":
         return this.running(CLIENT_ACCESS, () => {
           this.postgres.clientAccess = "closed";
-          this.drained(this.world.nowUs + action.deadlineMs * 1000);
+          this.drained(this.world.nowUs + action.deadlineMs * 1000, () =>
+            this.finish({ kind: "client_access_set", open: false }),
+          );
         });
+      case "restart_primary":
+        return this.restartPrimary(action);
       case "set_names":
         return this.setSyncStandbyNames(action.syncStandbyNames);
       case "set_followers":

@@ -53,6 +53,8 @@ export function checkLeadershipForChange(ctx: StepContext): LeadershipCheck {
       `a ${leaderTransfer.kind} is in progress`,
       "send the request to the next leader",
     );
+  if (ctx.volatile.restart?.stage === "restarting")
+    return refused("restart_under_way", "the primary is being restarted", "retry shortly");
   if (leading.change === null) return { ok: true, leading };
   const { reason, nextStep } = describeConflictingChange(leading.change);
   return refused("change_under_way", reason, nextStep);

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { buildSnapshot } from "../../../api/status_snapshot.js";
 import type { ClusterConfig } from "../../../config/cluster_config.js";
 import type { Event } from "../../../core/messages/events.js";
-import type { Problem } from "../../../core/messages/postgres_facts.js";
+import { type Problem, requiresPrimaryFirst } from "../../../core/messages/postgres_facts.js";
 import { step } from "../../../core/step.js";
 import { pendingSettingsOf } from "../../../core/view/postgres.js";
 import { errorMessage } from "../../../platform/errors.js";
@@ -72,6 +72,8 @@ export class AutomaticReload {
   private quiet = { key: "", sinceMs: 0 };
   private request = { call: "", notBeforeMs: 0, pauseMs: RETRY_MS.first };
   private requestedRestart: PendingRestart | null = null;
+  /** Kept after this node steps down, so that a restart of the primary that ends in a failover is not repeated. */
+  private requestedLowering: PendingRestart | null = null;
   private restartCheck: { readonly key: string; readonly restartsPostgres: boolean } | null = null;
 
   constructor(private readonly options: AutomaticReloadOptions) {
@@ -167,16 +169,21 @@ export class AutomaticReload {
 
   private advanceRestart(): readonly Problem[] {
     const { config, loop } = this.options;
-    const { postgres } = loop.state.volatile;
+    const { postgres, leading } = loop.state.volatile;
     const { postmasterPid } = postgres;
-    const { pending = [] } = pendingSettingsOf(postgres) ?? {};
+    const { pending = [], held = [] } = pendingSettingsOf(postgres) ?? {};
     if (postmasterPid === null || pending.length === 0) {
       const isApplied = postmasterPid !== null && postgres.settings?.postmasterPid === postmasterPid;
       if (isApplied) this.requestedRestart = null;
+      if (isApplied && held.length === 0) this.requestedLowering = null;
       this.quiet = { key: "", sinceMs: 0 };
       return [];
     }
-    const unapplied = unappliedSettings(this.requestedRestart, { postmasterPid, pending });
+    const lowers = leading !== null && pending.some(requiresPrimaryFirst);
+    const unapplied = unappliedSettings(lowers ? this.requestedLowering : this.requestedRestart, {
+      postmasterPid,
+      pending,
+    });
     if (unapplied.length > 0) return [ineffectiveRestart(unapplied)];
     const cluster = this.view(config);
     const key = processesKey(loop.state, this.snapshot());
@@ -185,7 +192,8 @@ export class AutomaticReload {
     const decision = this.checkRequest(decideRestart(cluster, this.describe(config), nowMs - this.quiet.sinceMs));
     if (decision.kind === "wait") return [pendingRestart(decision)];
     const act = () => {
-      this.requestedRestart = { postmasterPid, pending };
+      if (lowers) this.requestedLowering = { postmasterPid, pending };
+      else this.requestedRestart = { postmasterPid, pending };
       this.send(decision);
     };
     return [pendingRestart(null), ...this.takeTurn(cluster, act)];

@@ -417,6 +417,7 @@ export interface NodeStatus {
   knowsGivenUp: boolean;
   receiverBusy: boolean;
   knowsWitnesses: boolean;
+  lowersParameters: boolean;
   cannotConnect: boolean;
   cannotFlush: boolean;
   unadopted: Unadopted | undefined;
@@ -3517,6 +3518,7 @@ function createBaseNodeStatus(): NodeStatus {
     knowsGivenUp: false,
     receiverBusy: false,
     knowsWitnesses: false,
+    lowersParameters: false,
     cannotConnect: false,
     cannotFlush: false,
     unadopted: undefined,
@@ -3697,6 +3699,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.knowsWitnesses !== false) {
       writer.uint32(520).bool(message.knowsWitnesses);
+    }
+    if (message.lowersParameters !== false) {
+      writer.uint32(544).bool(message.lowersParameters);
     }
     if (message.cannotConnect !== false) {
       writer.uint32(528).bool(message.cannotConnect);
@@ -4112,6 +4117,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.knowsWitnesses = reader.bool();
+            continue;
+          }
+          case 68: {
+            if (tag !== 544) {
+              break;
+            }
+
+            message.lowersParameters = reader.bool();
             continue;
           }
           case 66: {

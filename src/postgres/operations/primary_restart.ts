@@ -1,0 +1,55 @@
+/** The steps of restarting a primary with lower parameters: docs/development/postgres.md#lowering-parameters */
+
+import type { PrimaryRestarted } from "../../core/messages/postgres.js";
+import { type Lsn, parseLsn } from "../../core/wal/lsn.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { isRunning, signal } from "../../platform/proc_table.js";
+import { readControlData } from "../data_directory/control_data.js";
+import type { Instance } from "../server/instance.js";
+import { oneRow, type SqlRunner } from "../session/runner.js";
+
+const POLL_MS = 3;
+/** After the shutdown checkpoint, PostgreSQL gets this long to send it to the followers and to save its statistics. */
+const EXIT_GRACE_MS = 500;
+
+/** PostgreSQL does not start with more prepared transactions than `max_prepared_transactions` allows. */
+export async function checkPreparedTransactions(
+  session: SqlRunner,
+  userSettings: Readonly<Record<string, string>> = {},
+): Promise<PrimaryRestarted["declined"]> {
+  const [, limit] =
+    Object.entries(userSettings).find(([name]) => name.toLowerCase() === "max_prepared_transactions") ?? [];
+  const { count } = await oneRow<{ count: string }>(session, "select count(*) from pg_prepared_xacts");
+  if (!(Number(count) > Number(limit))) return null;
+  return {
+    reason: `PostgreSQL would not start with max_prepared_transactions = ${limit}: pg_prepared_xacts has ${count} rows`,
+    nextStep: "end these transactions with COMMIT PREPARED or ROLLBACK PREPARED, then retry",
+  };
+}
+
+/** A shutdown waits until every logical consumer has confirmed all WAL, and until every base backup has finished. */
+const TERMINATE_OTHER_WALSENDERS = `
+  with others as materialized (
+    select pid from pg_stat_replication
+    except select active_pid from pg_replication_slots where slot_type = 'physical' and not temporary
+  )
+  select pg_terminate_backend(pid) from others`;
+
+/**
+ * Resolves once the shutdown checkpoint is written. The postmaster may still be running then, because it waits for the
+ * archiver's whole backlog and for unresponsive followers. The caller fences it.
+ */
+export async function shutDownPrimary(instance: Instance, deadlineMs: number): Promise<void> {
+  const postmaster = instance.running.process;
+  const isShutDown = async () => (await readControlData(instance.start.dataDir)).state === "shut down";
+  await instance.session.query(TERMINATE_OTHER_WALSENDERS);
+  await instance.detach();
+  signal(postmaster, "SIGINT");
+  await pollUntil(deadlineAfter(deadlineMs), POLL_MS, async () => !isRunning(postmaster) || (await isShutDown()));
+  if (!(await isShutDown())) throw new Error(`the primary did not shut down cleanly within ${deadlineMs} ms`);
+  await pollUntil(deadlineAfter(EXIT_GRACE_MS), POLL_MS, () => !isRunning(postmaster));
+}
+
+export async function readFlushLsn(session: SqlRunner): Promise<Lsn> {
+  return parseLsn((await oneRow<{ lsn: string }>(session, "select pg_current_wal_flush_lsn()::text as lsn")).lsn);
+}
