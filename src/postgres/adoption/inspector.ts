@@ -23,6 +23,7 @@ import { validateFirstRecord } from "./first_record_validation.js";
 import { findServerBlockers } from "./server_blockers.js";
 import type { AdoptionOptions } from "./session.js";
 import { openUnmanagedSession } from "./session.js";
+import { hasQuorateSchema } from "./stopped_schema.js";
 import { compareWalSample, takeWalSample } from "./wal_sample.js";
 
 /** Between full inspections, only the position is read. */
@@ -213,8 +214,17 @@ async function inspectStopped(dataDir: string, control: ControlData): Promise<Se
     const lsn = control.minRecoveryLsn > control.checkpointLsn ? control.minRecoveryLsn : control.checkpointLsn;
     return { ...common, primary: false, position: { timeline, lsn } };
   }
-  return { ...common, primary: true, position: { timeline, lsn: await readWalEnd(dataDir, control) } };
+  const position = { timeline, lsn: await readWalEnd(dataDir, control) };
+  const isFormerNode = common.isExact && (await hasQuorateSchema(dataDir));
+  return { ...common, primary: true, position, objections: isFormerNode ? [OLD_SCHEMA] : objections };
 }
+
+/** An election would find the earlier cluster's rulesets, and wait for its members. */
+const OLD_SCHEMA: AdoptionBlocker = {
+  code: "has_rules",
+  reason: "the data contains schema quorate from an earlier cluster, as after pg_upgrade or a restore",
+  nextStep: 'if that cluster no longer exists, start PostgreSQL, run "drop schema quorate cascade", then try again',
+};
 
 function uncleanShutdownBlockers({ state }: ControlData): readonly AdoptionBlocker[] {
   if (state === "shut down" || state === "shut down in recovery") return [];
