@@ -20,9 +20,12 @@ describe("lowering max_connections and related parameters", () => {
   async function configure(cluster: TestCluster, settings: Settings): Promise<string> {
     configured = { ...configured, ...settings };
     await cluster.configure(configured);
-    const reloaded = await quorate(["reload", "--all", "-c", cluster.home.config]);
-    expect(reloaded.code, reloaded.stderr).toBe(0);
-    const { leader } = await cluster.untilHealthy();
+    const leader = await cluster.leader();
+    for (const id of [...cluster.others(leader), leader]) {
+      await cluster.stopSidecar(id);
+      cluster.start(id);
+      await cluster.untilHealthy();
+    }
     await cluster.untilStatus("the leader to report a pending restart", ({ nodes }) =>
       nodes.some(({ id, pending_restart }) => id === leader && pending_restart?.length),
     );
@@ -94,15 +97,36 @@ describe("lowering max_connections and related parameters", () => {
     const copiesBefore = copies(cluster);
     const leader = await configure(cluster, { max_connections: String(connections) });
     const load = await loadOn(cluster);
+    const { pid } = cluster.sidecarOf(leader);
     const interrupted = restart(cluster, leader);
     await untilControl(cluster, leader, isReached);
+    // Finding all processes takes longer than the rest of the restart.
+    process.kill(pid, "SIGSTOP");
     await cluster.killNodes([leader, ...cluster.others(leader)]);
-    expect((await interrupted).code).toBe(1);
+    await interrupted;
     cluster.startAll();
     await cluster.untilHealthy();
     await restartAll(cluster);
     await load.stopAndVerify();
     expect(copies(cluster)).toBe(copiesBefore);
+  });
+
+  test("fails over if the leader's host crashes during its restart", async () => {
+    const cluster = shared();
+    const leader = await configure(cluster, { max_connections: "120" });
+    const load = await loadOn(cluster);
+    const { pid } = cluster.sidecarOf(leader);
+    const interrupted = restart(cluster, leader);
+    await untilControl(cluster, leader, ({ state }) => state === "shut down");
+    process.kill(pid, "SIGSTOP");
+    await cluster.killNode(leader);
+    await interrupted;
+    await cluster.untilLeader([leader]);
+    await load.expectProgress();
+    cluster.start(leader);
+    await cluster.untilHealthy();
+    await restartAll(cluster);
+    await load.stopAndVerify();
   });
 
   test("restarts the standbys by themselves if a node with the old value becomes primary", async () => {

@@ -60,7 +60,7 @@ async function oldCluster(context: TestContext) {
   cluster.startAll();
   const status = await cluster.untilHealthy();
   await cluster.queryValue(status.leader, "create table kept as select generate_series(1, 1000) as n");
-  return { cluster, ...status };
+  return { ...status, cluster };
 }
 
 /** The new cluster counts its terms from the start, so the old logs would show two leaders for a term. */
