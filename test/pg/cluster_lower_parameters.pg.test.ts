@@ -152,6 +152,19 @@ describe("lowering max_connections and related parameters", () => {
     await load.stopAndVerify();
     expect(copies(cluster)).toBe(copiesBefore);
   });
+
+  // Last, because the cluster ignores its file from here on.
+  test("config set refuses a value that is too low for PostgreSQL, and applies another with --restart", async () => {
+    const cluster = shared();
+    const { leader, term } = await cluster.untilHealthy();
+    const set = (value: number) =>
+      quorate(["config", "set", `max_connections=${value}`, "--yes", "--restart", "-c", cluster.home.config]);
+    expect((await set(3)).code).toBe(4);
+    const { code, stderr } = await set(50);
+    expect(code, stderr).toBe(0);
+    for (const id of cluster.ids) expect(await cluster.queryValue(id, "show max_connections"), id).toBe("50");
+    expect(await cluster.untilHealthy()).toMatchObject({ leader, term });
+  });
 });
 
 function untilControl(cluster: TestCluster, id: string, isReached: (control: ControlData) => boolean): Promise<void> {

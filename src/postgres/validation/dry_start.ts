@@ -50,7 +50,12 @@ export async function dryStart(options: SafeStartOptions, parts: readonly Part[]
     const binary = join(binaries.binDir, "postgres");
     // The last argument for a parameter wins. Nothing may reach the user's syslog.
     const run = (first: readonly string[], rest = args) =>
-      runAs(user, binary, [...first, "-D", directory, ...rest, "-c", "log_line_prefix=", "-c", "log_destination=stderr"], directory);
+      runAs(
+        user,
+        binary,
+        [...first, "-D", directory, ...rest, "-c", "log_line_prefix=", "-c", "log_destination=stderr"],
+        directory,
+      );
     // A standby's minimums would hide a value that is too low for PostgreSQL.
     const refused =
       (await run(["-C", "shared_memory_size"])) ??
