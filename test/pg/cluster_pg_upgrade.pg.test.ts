@@ -35,14 +35,18 @@ function shell(cluster: TestCluster, id: string, lines: readonly string[]) {
     .replaceAll("/usr/lib/postgresql/15/bin", OLD.binDir)
     .replaceAll("/usr/lib/postgresql/18/bin", NEW.binDir);
   const env = { ...process.env, LC_ALL: "C.UTF-8" };
-  return promisify(exec)(script, { ...spawnIdentity(testUser), cwd: cluster.node(id).dataDir, env });
+  return promisify(exec)(script, { ...spawnIdentity(testUser), cwd: cluster.node(id).dataDir, env }).catch(
+    (cause: { stdout: string }) => {
+      throw new Error(`${script} failed: ${cause.stdout.slice(-1000)}`, { cause });
+    },
+  );
 }
 
 async function runLines(cluster: TestCluster, id: string, lines: readonly string[]): Promise<void> {
   const file = join(cluster.node(id).dataDir, "settings.yaml");
   for (const line of lines) {
     const [program, ...words] = line.replace(" >settings.yaml", "").split(" ");
-    if (line === "systemctl stop quorate") await cluster.stopSidecar(id, "SIGHUP");
+    if (line === "systemctl stop quorate") await cluster.stopSidecar(id, "SIGTERM");
     else if (program !== "quorate") await shell(cluster, id, [line]);
     else {
       if (line.includes("config apply")) await cluster.untilHealthy();
