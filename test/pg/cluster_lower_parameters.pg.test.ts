@@ -3,13 +3,16 @@ import { describe, expect, test } from "vitest";
 import type { RestartAllJson } from "../../src/api/operation_schemas.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { type ControlData, readControlData } from "../../src/postgres/data_directory/control_data.js";
+import { type ControlData, type ControlState, readControlData } from "../../src/postgres/data_directory/control_data.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 type Settings = Readonly<Record<string, string>>;
+
+const SHUT_DOWN: ControlState = "shut down";
+const isShutDown = ({ state }: ControlData) => state === SHUT_DOWN;
 
 describe("lowering max_connections and related parameters", () => {
   const initial = { max_connections: "200", max_locks_per_transaction: "128", max_prepared_transactions: "5" };
@@ -90,7 +93,7 @@ describe("lowering max_connections and related parameters", () => {
   });
 
   test.for([
-    ["the primary has shut down", 140, ({ state }: ControlData) => state === "shut down"],
+    ["the primary has shut down", 140, isShutDown],
     ["the primary has started", 130, (control: ControlData) => control.primarySettings.max_connections === 130],
   ] as const)("survives a power failure when %s", async ([, connections, isReached]) => {
     const cluster = shared();
@@ -117,7 +120,7 @@ describe("lowering max_connections and related parameters", () => {
     const load = await loadOn(cluster);
     const { pid } = cluster.sidecarOf(leader);
     const interrupted = restart(cluster, leader);
-    await untilControl(cluster, leader, ({ state }) => state === "shut down");
+    await untilControl(cluster, leader, isShutDown);
     process.kill(pid, "SIGSTOP");
     await cluster.killNode(leader);
     await interrupted;

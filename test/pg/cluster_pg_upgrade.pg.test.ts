@@ -49,7 +49,7 @@ async function runLines(cluster: TestCluster, id: string, lines: readonly string
     if (line === "systemctl stop quorate") await cluster.stopSidecar(id, "SIGTERM");
     else if (program !== "quorate") await shell(cluster, id, [line]);
     else {
-      if (line.includes("config apply")) await cluster.untilHealthy();
+      if (words[1] === "apply") await cluster.untilHealthy();
       const args = words.map((word) => (word === "settings.yaml" ? file : word));
       const node = words[0] === "leave" ? [id] : [];
       const { code, stdout, stderr } = await quorate([...args, ...node, "-c", cluster.home.config], 2 * HEAL_MS);
