@@ -3,7 +3,11 @@ import { describe, expect, test } from "vitest";
 import type { RestartAllJson } from "../../src/api/operation_schemas.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { type ControlData, type ControlState, readControlData } from "../../src/postgres/data_directory/control_data.js";
+import {
+  type ControlData,
+  type ControlState,
+  readControlData,
+} from "../../src/postgres/data_directory/control_data.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { loadOn, sharedCluster } from "./cluster/scenarios.js";

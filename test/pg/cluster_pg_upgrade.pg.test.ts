@@ -59,11 +59,18 @@ async function runLines(cluster: TestCluster, id: string, lines: readonly string
   }
 }
 
+/**
+ * With or without Quorate, pg_upgrade 18.6 fails on a column option that 15.20 adds:
+ * docs/development/postgres.md#restoring-a-schema
+ */
+const REMOVE_COLUMN_VERSIONS = "update pg_attribute set attoptions = null where attoptions::text like '%pg_attver%'";
+
 async function oldCluster(context: TestContext) {
   const cluster = await dedicatedCluster(context, await TestCluster.create(3, { binDir: OLD.binDir, detect: "3s" }));
   cluster.startAll();
   const status = await cluster.untilHealthy();
   await cluster.queryValue(status.leader, "create table kept as select generate_series(1, 1000) as n");
+  await cluster.queryValue(status.leader, REMOVE_COLUMN_VERSIONS);
   return { ...status, cluster };
 }
 
