@@ -116,10 +116,11 @@ describe("cluster-wide settings", () => {
     ]);
     await untilApplied(cluster, 4, "7MB");
 
-    await cluster.stopSidecar(leader, "SIGINT");
-    const left = await quorate(["leave", leader, "--standby", "host=127.0.0.1", "--yes", "-c", cluster.home.config]);
-    expect([left.code, left.stderr]).toEqual([0, expect.anything()]);
-    const file = (name: string) => readFile(join(cluster.node(leader).dataDir, "pgdata", name), "utf8");
+    expect((await quorate(["pause", "-c", cluster.home.config])).code).toBe(0);
+    await cluster.stopSidecar(successor, "SIGINT");
+    const left = await quorate(["leave", successor, "--yes", "-c", cluster.home.config], HEAL_MS);
+    expect(left.code, left.stderr).toBe(0);
+    const file = (name: string) => readFile(join(cluster.node(successor).dataDir, "pgdata", name), "utf8");
     expect(await file("pg_hba.conf")).toContain(HBA.join("\n"));
     expect(await file("postgresql.conf")).toContain("work_mem = '7MB'");
   });

@@ -88,3 +88,27 @@ test.each(Object.entries(SCENARIOS).flatMap(([name, lines]) => CRASHES.map((cras
   },
   120_000,
 );
+
+/** Only n3, which is down, still has version 2, as after a forced promotion without it. */
+const LOST = [
+  "chaosUs 14000000",
+  `100 ${CHANGE}`,
+  "1500 machine_dies node=n2 for=3500ms",
+  `2700 ${CHANGE}`,
+  "4400 settings node=n1 what=drop_table",
+  "4450 settings node=n1 what=damage_cache",
+  "4500 machine_dies node=n3 for=8000ms",
+  "4500 machine_dies node=n1 for=800ms",
+];
+
+test.each([
+  ["fetched from a returning node and written again", [], { restored: 2, superseded: undefined }],
+  ["superseded by a later change, with a warning", [`9500 ${CHANGE}`], { restored: 1, superseded: 1 }],
+])("a version that the table has lost is %s", (_, more, events) => {
+  const { config, schedule } = parseScenario(["seed 1", ...CLUSTER, ...LOST, ...more]);
+  const { violation, marks } = runSeed(config.seed, { config, schedule });
+  expect([violation, marks.get("settings converged")]).toEqual([null, 1]);
+  expect({ restored: marks.get("note settings_restored"), superseded: marks.get("note settings_superseded") }).toEqual(
+    events,
+  );
+});

@@ -4,7 +4,7 @@ import type { CertificatePair } from "../../src/tls/authority.js";
 import type { Identity } from "../../src/tls/identity.js";
 import type { TlsMaterial } from "../../src/tls/material.js";
 import { fetchReport, fetchStatus } from "../../src/transport/admin_client.js";
-import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
+import { ADMIN_CALLS, SIDECAR_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
 import type { Membership } from "../../src/transport/authorizer.js";
 import { RouteClient, type RouteClientOptions } from "../../src/transport/route_client.js";
 import { WIRE_LIMITS } from "../../src/transport/wire/limits.js";
@@ -51,6 +51,11 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     tls: source(await certificate(node(id))),
     membership: (each) => roles[each] ?? "none",
     report: async () => "{}",
+    settings: {
+      read: async () => ({ versions: [] }),
+      validate: async () => ({ node: id, refusals: [], needsRestart: [], overridden: [], lockedOut: [] }),
+      change: async () => ({ kind: "unknown", version: 1 }),
+    },
     poolers: (poolers) => {
       observed.poolers = poolers;
     },
@@ -85,6 +90,22 @@ test("a witness acts as a member and reads the status, but cannot run administra
   }
   expect(await fetchReport(await n1.target(node("w")))).toMatchObject({ ok: false });
   expect(await fetchReport(await witness.target(node("w")))).toMatchObject({ ok: true });
+});
+
+test.each([
+  ["an administrator", ADMIN, true, true],
+  ["a member", node("n2"), true, true],
+  ["an observer", node("n3"), true, false],
+  ["a witness", node("w"), true, false],
+  ["a pooler", POOLER, false, false],
+])("access of %s to the cluster-wide settings", async (_, identity, reads, changes) => {
+  const to = await (await sidecar("n1")).target(identity);
+  const replies = [
+    await sendAdminRequest(to, SIDECAR_CALLS.readSettings, { limit: 1, upTo: null }),
+    await sendAdminRequest(to, SIDECAR_CALLS.validateSettings, { settings: {}, hba: null, ident: null }),
+    await sendAdminRequest(to, SIDECAR_CALLS.changeSettings, { kind: "confirm", version: 1, author: "" }),
+  ];
+  expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes]);
 });
 
 test("only poolers, members and administrators can register as a pooler", async () => {

@@ -12,6 +12,7 @@ import type {
 import type { NodeId } from "../../core/ruleset/ruleset.js";
 import { sameItems } from "../../core/shallow_equal.js";
 import type { State } from "../../core/state/state.js";
+import { isFresh } from "../../core/view/peers.js";
 
 export type Refused = Extract<ChangeSettingsResult, { kind: "refused" }>;
 
@@ -49,9 +50,11 @@ export function sameDocument(a: SettingsDocument, b: SettingsDocument | undefine
 }
 
 /** The data nodes that should use the settings: members, observers, and other followers of this leader. */
-export function dataNodes({ config, volatile: { leading, peers } }: State): NodeId[] {
+export function dataNodes(state: State): NodeId[] {
+  const { config } = state;
+  const { leading, peers } = state.volatile;
   const members = leading?.effectiveRulesets.flatMap(({ cohort }) => cohort) ?? [];
-  const followers = Object.values(peers).filter(({ status }) => status?.leader === config.self);
+  const followers = Object.values(peers).filter((peer) => isFresh(state, peer) && peer.status.leader === config.self);
   const ids = new Set([config.self, ...[...members, ...followers].map(({ id }) => id), ...(config.observers ?? [])]);
   const isWitness = (id: NodeId) =>
     members.some((member) => member.id === id && member.witness === true) ||

@@ -163,8 +163,8 @@ export class ClusterSettings {
     return {
       state: () => loop.state,
       nowMs: () => machine.nowMs(),
-      // The clocks of the machines differ by minutes.
-      unixMs: () => Math.floor(machine.nowMs()),
+      // Wall clocks differ by minutes. In odd seeds n1's is the most advanced.
+      unixMs: () => Math.floor(world.nowUs / 1000) + 600_000 * (10 + (-1) ** world.config.seed * machine.index),
       readTable: (_, done) =>
         onPrimary(done, (finish) =>
           finish(ok({ newest: this.newestRow(machine), lsn: BigInt(lsnOf(postgres.flushed as Tip)) })),
