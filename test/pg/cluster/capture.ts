@@ -29,13 +29,16 @@ export async function capture(ports: readonly number[], during: () => Promise<un
   tcpdump.stderr.on("data", (chunk: Buffer) => {
     messages += chunk;
   });
+  /** Packets are written in order, so all earlier ones have been written once this one appears. */
+  const untilCaptured = (token: string) =>
+    waitFor("tcpdump to write a packet", HEAL_MS, () => {
+      udp.send(token, udpPort, HOST);
+      return Buffer.concat(chunks).includes(token);
+    });
   try {
-    await waitFor("tcpdump to start", HEAL_MS, () => messages.includes("listening on"));
+    await untilCaptured(randomUUID());
     await during();
-    // Packets are written in order, so all earlier ones have been written once this one appears.
-    const last = randomUUID();
-    udp.send(last, udpPort, HOST);
-    await waitFor("tcpdump to write the last packet", HEAL_MS, () => Buffer.concat(chunks).includes(last));
+    await untilCaptured(randomUUID());
   } finally {
     udp.close();
     tcpdump.kill("SIGTERM");
