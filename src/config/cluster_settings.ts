@@ -132,7 +132,7 @@ function checkParameter(name: string, value: string, node: NodeConfig, needed: n
       return refusal(
         name,
         "file_only",
-        "the parameter runs a program, loads a library or chooses a file on each host; set it in postgres.settings " +
+        "the parameter runs a program, loads a library or chooses a file that PostgreSQL writes; set it in postgres.settings " +
           "of the file, or list it in postgres.allow_cluster_wide on every node",
       );
     case null:

@@ -24,9 +24,15 @@ async function refusalsOf(parts: Partial<SettingsDocument>, shared: object = {})
 describe("checkDocument", () => {
   test("accepts ordinary parameters and rules", async () => {
     const settings = {
-      ...{ work_mem: "8MB", search_path: '"$user", public', password_encryption: "scram-sha-256" },
-      ...{ log_line_prefix: "%m user=%u,db=%d ", log_replication_commands: "on", ssl_key_file: "/etc/pg/key" },
-      ...{ "passwordcheck.min_password_length": "12", "app.require_password": "on", logging_collector: "on" },
+      work_mem: "8MB",
+      search_path: '"$user", public',
+      password_encryption: "scram-sha-256",
+      log_line_prefix: "%m user=%u,db=%d ",
+      log_replication_commands: "on",
+      ssl_key_file: "/etc/pg/key",
+      "passwordcheck.min_password_length": "12",
+      "app.require_password": "on",
+      logging_collector: "on",
     };
     expect(await refusalsOf({ settings, hba: [SCRAM, "host\tall all all password"], ident: ["m a b"] })).toEqual([]);
   });

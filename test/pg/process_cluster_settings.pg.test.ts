@@ -73,8 +73,17 @@ describe("cluster-wide settings on one node", () => {
     settings = new NodeSettings({ config, node, owner, server, startOptionsFor, reportProblems, warn }, null);
     start = optionsOf(() => settings.effective);
     postgres = new LocalPostgres({
-      ...{ self: "n1", incarnation: "0", start, walSegmentSizeMb: 1, credentials: fixedPasswords(PASSWORDS) },
-      ...{ warn, timed: warn, logLine: warn, idAt: () => null, addressOf: () => null, slots: () => null },
+      self: "n1",
+      incarnation: "0",
+      start,
+      walSegmentSizeMb: 1,
+      credentials: fixedPasswords(PASSWORDS),
+      warn,
+      timed: warn,
+      logLine: warn,
+      idAt: () => null,
+      addressOf: () => null,
+      slots: () => null,
       report: (report) => void reports.push(report),
       reportProblems: (source, all) => void problems.set(source, all),
       localeRequirement: () => ({ configured: null, lacking: [] }),
@@ -130,8 +139,14 @@ describe("cluster-wide settings on one node", () => {
   });
 
   const CHANGED = {
-    ...{ work_mem: "8MB", archive_command: "true 2", temp_buffers: "1MB", max_wal_senders: "9" },
-    ...{ shared_buffers: "20MB", max_connections: "120", log_line_prefix: "%m ", synchronous_commit: "remote_apply" },
+    work_mem: "8MB",
+    archive_command: "true 2",
+    temp_buffers: "1MB",
+    max_wal_senders: "9",
+    shared_buffers: "20MB",
+    max_connections: "120",
+    log_line_prefix: "%m ",
+    synchronous_commit: "remote_apply",
   };
 
   it("applies by a reload, and reports the pending restart that it predicted", async () => {

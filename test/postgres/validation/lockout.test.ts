@@ -3,8 +3,14 @@ import type { ClientRow } from "../../../src/postgres/sql/connected_clients.js";
 import { findLockedOut, type Rule, type RuleChange } from "../../../src/postgres/validation/lockout.js";
 
 const CLIENT: ClientRow = {
-  ...{ user: "app", database: "shop", address: "10.1.2.3", ssl: false, gss: false },
-  ...{ password: "scram", groups: ["app", "staff"], sessions: 2 },
+  user: "app",
+  database: "shop",
+  address: "10.1.2.3",
+  ssl: false,
+  gss: false,
+  password: "scram",
+  groups: ["app", "staff"],
+  sessions: 2,
 };
 
 /** Parses a line as pg_hba_file_rules does. A netmask follows the address after a slash. */
