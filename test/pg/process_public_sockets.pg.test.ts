@@ -7,6 +7,7 @@ import { closeClientAccess, openClientAccess } from "../../src/postgres/server/c
 import { clientAccessOptions } from "../../src/postgres/server/client_access_options.js";
 import { Instance as Server } from "../../src/postgres/server/instance.js";
 import { identFilePath, type SafeStartOptions } from "../../src/postgres/server/start_options.js";
+import { terminateIdleSessions } from "../../src/postgres/session/idle_sessions.js";
 import { socketFile } from "../../src/postgres/session/socket_dir.js";
 import { AcceptedIdent } from "../../src/postgres/validation/accepted_ident.js";
 import { validateConfiguration } from "../../src/postgres/validation/validate_configuration.js";
@@ -110,6 +111,17 @@ describe("public sockets", NEEDS_ROOT, () => {
     const refusals = await validateConfiguration({ ...server.start, ident: [line, "apps /( app"] });
     expect(refusals).toMatchObject([{ code: "ident_refused", key: ["ident", 1] }]);
     expect(await validateConfiguration({ ...server.start, ident: [line] })).toEqual([]);
+  });
+
+  test("a local client that uses the sidecar's application name is not spared when slots run out", async () => {
+    const { instance, server, access, target } = await startPrimary();
+    await openClientAccess({ ...access, hba: { ...access.hba, userLines: ["local all app trust"] } });
+    const client = await connectAs(otherUid(), { ...target("app"), application_name: "quorate" });
+    await client.query("select 1");
+    const login = { socketDir: server.running.socketDir, port: instance.port, role: SUPERUSER, database: "postgres" };
+    expect(await terminateIdleSessions({ ...login, sessions: 10 })).toHaveLength(1);
+    await expect(client.query("select pg_sleep(30)")).rejects.toThrow();
+    expect(await server.session.query("select 1 as one")).toEqual([{ one: 1 }]);
   });
 
   test("an unusable directory or lock file costs only that socket", async () => {

@@ -16,7 +16,8 @@ test.each(["open", "closed"] as const)("with a public socket, no generated line 
     hbaContent({ ...ROLES, clientAccess, hasPublicSocket })
       .split("\n")
       .filter((line) => line.startsWith("local"));
-  expect(local(true).filter((line) => !/ (peer map=quorate_\w+|scram-sha-256|reject)$/.test(line))).toEqual([]);
+  const methods = new Set(local(true).map((line) => line.split(" ")[3]));
+  expect(methods).toEqual(new Set(["peer", clientAccess === "open" ? "scram-sha-256" : "reject"]));
   expect(local(true).includes("local all all scram-sha-256")).toBe(clientAccess === "open");
   expect(local(false)).not.toContain("local all all scram-sha-256");
 });
