@@ -71,6 +71,14 @@ export function parsePatroniText(origin: string, text: string): PatroniDocument 
   const options = { version: "1.1", uniqueKeys: false, prettyErrors: false, logLevel: "error", lineCounter } as const;
   const document = parseDocument(text, options);
   const at = (offset = 0) => `line ${lineCounter.linePos(offset).line}`;
+  // Such a space would silently move a key out of its section.
+  const pasted = /^[ \t]*(?:[\w.-]+:|-)?[\u00a0\u2000-\u200b\u202f\u3000]|^```/m.exec(text);
+  if (pasted !== null)
+    throw invalidInput(
+      origin,
+      `${at(pasted.index)} has a non-ASCII space or a Markdown code fence`,
+      "use the original file",
+    );
   const [error] = [...document.errors, ...document.warnings];
   if (error !== undefined) {
     const kind = error.code.toLowerCase().replaceAll("_", " ");

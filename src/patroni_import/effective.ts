@@ -143,7 +143,8 @@ function flatten({ origin, tree }: PatroniDocument, source: Source): readonly Ke
     if (MAPS.test(name) && value !== null && !isTree(value))
       throw invalidInput(origin, `${name} is not a map`, "write `name: value` lines, indented below it");
     const isParameter = path.length === 3 && name.startsWith(`${PARAMETERS}.`);
-    if (!isTree(value) || isParameter) return [{ path, name, value, source, origin }];
+    // YAML reads a password in braces as a map, whose keys the report would list.
+    if (!isTree(value) || isParameter || /(password|token)$/.test(name)) return [{ path, name, value, source, origin }];
     const entries = Object.entries(value);
     if (entries.length === 0 && path.length > 0) return [{ path, name, value: null, source, origin }];
     return entries.flatMap(([key, inner]) => walk(inner, [...path, name === PARAMETERS ? key.toLowerCase() : key]));

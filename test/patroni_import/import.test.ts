@@ -261,7 +261,11 @@ test("omits values that contain a password, and reports unknown keys without the
     patroni(
       1,
       {
-        authentication: { superuser: { password: "sesame1" }, "password:sesame2": null },
+        authentication: {
+          superuser: { password: "sesame1" },
+          "password:sesame2": null,
+          rewind: { password: { sesame: null } },
+        },
         parameters: {
           archive_mode: "on",
           archive_command: "AWS_SECRET_ACCESS_KEY=sesame3 push %p",
@@ -332,6 +336,7 @@ describe("bad input", () => {
     ["a syntax error", "scope: shop\npassword: 'sesame\nname: db1"],
     ["an unquoted password", "scope: shop\npassword: *sesame"],
     ["a recursive alias", "scope: shop\na: &a { b: *a }"],
+    ["a pasted space", `${stringify(patroni(1))}\u00a0\u00a0pg_hba: []`],
     ["a template", "scope: {{ cluster }}\n"],
     ["a dynamic configuration", { ttl: 30 }],
     ["no name", { ...patroni(1), name: null }],
