@@ -107,7 +107,7 @@ export class PatroniCluster {
     return running.pid;
   }
 
-  private fileOf(id: string): string {
+  fileOf(id: string): string {
     return join(this.plan.home.dir, `patroni-${id}.yml`);
   }
 

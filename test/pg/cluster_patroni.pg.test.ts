@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { missingBinaries } from "../../bench/patroni.js";
+import { loadConfig } from "../../src/config/load.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { Load } from "./cluster/load.js";
@@ -29,6 +30,19 @@ test("adopts a Patroni cluster under load without data loss, per docs/installati
   expect(Object.keys(nodes).sort()).toEqual(cluster.ids);
   expect(planned.stdout).not.toContain("secret");
   expect(postgres.settings).toMatchObject({ work_mem: "7MB", max_connections: "50" });
+  const files = [leader, ...cluster.others(leader)].map((id) => patroni.fileOf(id));
+  const server = `host=127.0.0.1 port=${cluster.node(leader).pgPort} user=postgres`;
+  const remote = await quorate(["adopt", "--plan", server, "--patroni", ...files], HEAL_MS);
+  const loaded = await loadConfig({ file: "quorate.yaml", text: remote.stdout, env: {}, secrets: "skip" });
+  expect(loaded, remote.stderr).toMatchObject({
+    config: {
+      policy: { at_least: 2 },
+      nodes: cluster.plan.nodes.map(({ id, pgPort }) => ({
+        id,
+        postgres: { port: pgPort, settings: { work_mem: "7MB" } },
+      })),
+    },
+  });
   await cluster.configure(postgres.settings);
   cluster.startAll();
   await cluster.untilStatus("the unmanaged data to be reported", ({ blocked }) => blocked?.code === "not_adopted");
