@@ -74,11 +74,11 @@ async function oldCluster(context: TestContext) {
   return { ...status, cluster };
 }
 
-/** The new cluster counts its terms from the start, so the old logs would show two leaders for a term. */
+/** The new cluster counts its terms from the start, so the old logs and recordings would show two leaders. */
 async function configureNewVersion(cluster: TestCluster): Promise<void> {
   cluster.plan = { ...cluster.plan, binDir: NEW.binDir };
   await cluster.configure({});
-  for (const id of cluster.ids) await rm(logFile(cluster.home, id), { force: true });
+  for (const id of cluster.ids) await Promise.all([rm(logFile(cluster.home, id)), rm(cluster.recording(id))]);
 }
 
 async function startUnadopted(cluster: TestCluster): Promise<void> {
