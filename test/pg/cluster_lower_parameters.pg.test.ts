@@ -166,7 +166,7 @@ describe("lowering max_connections and related parameters", () => {
     const { leader, term } = await cluster.untilHealthy();
     const set = (value: number) =>
       quorate(["config", "set", `max_connections=${value}`, "--yes", "--restart", "-c", cluster.home.config]);
-    expect((await set(3)).code).toBe(4);
+    expect((await set(3)).code).toBe(78);
     const { code, stderr } = await set(50);
     expect(code, stderr).toBe(0);
     for (const id of cluster.ids) expect(await cluster.queryValue(id, "show max_connections"), id).toBe("50");
