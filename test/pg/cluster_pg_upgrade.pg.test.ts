@@ -122,6 +122,7 @@ test("upgrades a cluster with pg_upgrade, keeping its password and settings, and
 
 test("refuses data that was upgraded without quorate leave, until the old schema is dropped", {
   ...NEEDS_PG_UPGRADE,
+  tags: ["gate"],
 }, async (context) => {
   const { cluster, leader } = await oldCluster(context);
   await runLines(cluster, leader, ["quorate pause"]);
