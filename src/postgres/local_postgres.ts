@@ -331,7 +331,7 @@ export class LocalPostgres implements PostgresPort {
    */
   emergencyFence(after?: Promise<void>): void {
     const postmaster = this.lifecycle.instance?.running.process;
-    this.lifecycle.emergencyFences++;
+    this.lifecycle.cancelPrimaryRestart();
     const now = () => fence({ dataDir: this.options.start.dataDir, graceMs: 0, postmaster });
     const fenced = after?.then(now) ?? now();
     this.fencing = fenced.then(noop, noop);

@@ -22,8 +22,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   private promoted = false;
   /** Aborted when the sidecar stops. From then on, no server is started or promoted. */
   readonly closing = new AbortController();
-  /** Counts emergency fencing, which bypasses this class. */
-  emergencyFences = 0;
+  private primaryRestart = new AbortController();
   private hbaUpdate: Promise<void> = Promise.resolve();
   private readonly options: LocalPostgresOptions;
   readonly settings: SettingsMonitor;
@@ -161,16 +160,20 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   /** Shuts the primary down cleanly, and starts it again unless it was fenced meanwhile. */
   async restartPrimary(synchronousStandbyNames: string, deadlineMs: number): Promise<Instance> {
     const instance = this.requireInstance();
-    const { emergencyFences } = this;
+    this.primaryRestart = new AbortController();
+    const fenced = this.primaryRestart.signal;
     this.running = null;
     try {
       await shutDownPrimary(instance, deadlineMs);
     } finally {
       await instance.fence();
     }
-    // Another node may have been elected, and any further WAL would diverge from its timeline.
-    if (this.emergencyFences !== emergencyFences) throw new Error("the primary was fenced during its restart");
-    return this.start({ ...this.options.start, asPrimary: true, synchronousStandbyNames });
+    return this.start({ ...this.options.start, asPrimary: true, synchronousStandbyNames, fenced });
+  }
+
+  /** Called for emergency fencing. Another node may be elected, and any further WAL would diverge from its timeline. */
+  cancelPrimaryRestart(): void {
+    this.primaryRestart.abort(new Error("the primary was fenced during its restart"));
   }
 
   async fence(): Promise<void> {

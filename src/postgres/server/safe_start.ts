@@ -135,7 +135,7 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const paths = await preparePaths(options);
   await inspectLastRun(options, paths.logFile);
   const access = await prepareAccess(options, paths);
-  await (options.asPrimary === true ? removeStandbySignal(dataDir) : writeStandbySignal(dataDir, options.user));
+  await writeStandbySignal(dataDir, options.user);
   const settings = {
     ...standbySettings(options.synchronousStandbyNames ?? NO_SYNC_STANDBY),
     ...standbyTimeouts(options.userSettings, (options.applyDelayMs?.() ?? 0) > 0),
@@ -150,36 +150,38 @@ export async function safeStart(options: SafeStartOptions): Promise<Started> {
   const noCheckpoint = await checkpointDamage(dataDir).catch(undiagnosed);
   const logFrom = await logSize(paths.logFile);
   const args = await startArguments({ ...options, socketDirs: access.publicSockets.dirs }, undefined, true);
-  const child = await spawnPostgres({
-    binaries: options.binaries,
-    user: options.user,
-    dataDir,
-    args,
-    logFile: paths.logFile,
-  });
-  const identity = identify(child.pid);
-  if (identity !== null)
-    await recordPostmaster(options, identity, { ...access, hasIdentFile: access.identFile !== null });
-  let socketDir: string;
+  let hasRun = false;
   try {
+    if (options.asPrimary === true) await removeStandbySignal(dataDir);
+    options.fenced?.throwIfAborted();
+    const { binaries, user } = options;
+    const child = await spawnPostgres({ binaries, user, dataDir, args, logFile: paths.logFile });
+    const identity = identify(child.pid);
+    if (identity !== null)
+      await recordPostmaster(options, identity, { ...access, hasIdentFile: access.identFile !== null });
+    // Fencing may have missed the process until it was recorded.
+    options.fenced?.throwIfAborted();
+    hasRun = true;
     const deadlineMs = noCheckpoint === null ? (options.deadlineMs ?? DEADLINE_MS) : NO_CHECKPOINT_DEADLINE_MS;
-    socketDir = await waitUntilReady({ ...options, child, dataDir, paths, logFrom, deadlineMs });
+    const socketDir = await waitUntilReady({ ...options, child, dataDir, paths, logFrom, deadlineMs });
     if (options.asPrimary === true) await writeStandbySignal(dataDir, options.user);
+    return {
+      child,
+      process: identity ?? { pid: child.pid, startTicks: null },
+      pid: child.pid,
+      ...paths,
+      ...access,
+      socketDir,
+      normalized,
+      startedMs: performance.now() - startedAt,
+    };
   } catch (error) {
     await fence({ dataDir });
+    if (options.asPrimary === true) await writeStandbySignal(dataDir, options.user);
+    if (!hasRun) throw error;
     const damage = noCheckpoint ?? (await recoveryRangeDamage(dataDir).catch(undiagnosed));
     throw damage !== null && error instanceof Error ? new DamagedWal(damage, error) : error;
   }
-  return {
-    child,
-    process: identity ?? { pid: child.pid, startTicks: null },
-    pid: child.pid,
-    ...paths,
-    ...access,
-    socketDir,
-    normalized,
-    startedMs: performance.now() - startedAt,
-  };
 }
 
 /** An unreadable log must not prevent the start. */

@@ -36,6 +36,8 @@ export interface SafeStartOptions {
   readonly applyDelayMs?: (() => number) | undefined;
   /** Starts a primary on its own timeline, which it must have shut down cleanly. Clients are still rejected. */
   readonly asPrimary?: boolean;
+  /** Aborted by emergency fencing, which cannot kill a process that does not exist yet. The start then fails. */
+  readonly fenced?: AbortSignal;
   /** Never empty. The default is a value that no follower satisfies. */
   readonly synchronousStandbyNames?: string;
   /** Maximum WAL that a slot retains, in kB; 4 GB by default. */

@@ -333,7 +333,7 @@ export async function startAccepted(
       return instance;
     } catch (error) {
       // Do not discard new settings for a failure that they did not cause.
-      if (error instanceof DamagedWal) throw error;
+      if (error instanceof DamagedWal || desired.fenced?.aborted === true) throw error;
       const fallback =
         closing.aborted || attempt === ATTEMPTS ? null : await accepted.fallback(desired, errorMessage(error));
       if (fallback === null) throw error;
