@@ -9,6 +9,8 @@ import { drawSchedule } from "./schedule/schedule.js";
 import { Rng } from "./world/prng.js";
 
 const SEEDS = Number(process.env.QUORATE_SETTINGS_SEEDS ?? byDepth(60, 3_000));
+/** A follower that connected during the promotion misses the `Follow` with the history. */
+const LOST_FOLLOW_SEED = 397;
 const CRASHES = ["machine", "sidecar", "postgres"] as const;
 
 function drawSettings({ seed, chaosUs, nodes, detectMs }: SimConfig): Action[] {
@@ -33,7 +35,7 @@ function drawSettings({ seed, chaosUs, nodes, detectMs }: SimConfig): Action[] {
 test(`${SEEDS} random runs with changes of the settings violate no invariant`, () => {
   const reached = new Set<string>();
   const violations = [];
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of new Set([...Array.from({ length: SEEDS }, (_, index) => index + 1), LOST_FOLLOW_SEED])) {
     const config = drawConfig(seed);
     const schedule = [...drawSchedule(config), ...drawSettings(config)].sort((a, b) => a.at - b.at);
     const { violation, marks } = runSeed(seed, { config, schedule });

@@ -44,8 +44,12 @@ export function sendFollow(ctx: StepContext, urgently: boolean): void {
 
 export function onFollowResult(ctx: StepContext, peer: NodeId, result: FollowResult | Unreachable): void {
   const { leading } = ctx.volatile;
-  if (leading === null || result.ok === "unreachable") return;
+  if (leading === null) return;
   const { [peer]: loggedReason, ...others } = leading.followRefused;
+  if (result.ok === "unreachable") {
+    if (loggedReason === undefined) updateLeading(ctx, { followRefused: { ...others, [peer]: "unreachable" } });
+    return;
+  }
   if (result.ok) {
     if (loggedReason !== undefined) updateLeading(ctx, { followRefused: others });
     return;
@@ -56,9 +60,11 @@ export function onFollowResult(ctx: StepContext, peer: NodeId, result: FollowRes
   ctx.logEvent("info", "follow_refused", `${peer} refused to follow this leader: ${reason}`, { peer, code });
 }
 
+/** A node that connected during the promotion streams without the history, but needs it to accept clients. */
 function isFollowing(ctx: StepContext, leading: Leading, id: NodeId): boolean {
   const status = lookUp(ctx.volatile.peers, id)?.status;
   return (
+    lookUp(leading.followRefused, id) === undefined &&
     status != null &&
     status.role === "follower" &&
     status.term === leading.term &&

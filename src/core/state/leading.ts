@@ -35,7 +35,7 @@ export interface Leading extends LeaderRulesetState {
   readonly flushLsn: Lsn;
   readonly quorumLsn: Lsn;
   readonly followSentMs: Readonly<Record<NodeId, number>>;
-  /** Each node's last logged reason for refusing `Follow`, which is repeated for as long as the node refuses. */
+  /** Why the last `Follow` call to each node failed. A refusal is logged once. */
   readonly followRefused: Readonly<Record<NodeId, string>>;
   readonly startedMs: number;
   readonly promotedMs: number;

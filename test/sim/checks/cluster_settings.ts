@@ -73,9 +73,6 @@ export class SettingsLedger {
   }
 }
 
-/** Such a follower rejects clients whatever its settings are (test/sim/README.md#known-limitations). */
-const lacksHistory = ({ loop }: Machine) => loop?.state.volatile.following?.ready === null;
-
 /**
  * Waits until the leader and its followers have applied the last version, and none is undecided or unconfirmed.
  * @returns false if these machines are no longer sufficient.
@@ -97,7 +94,7 @@ export function waitForSettings(world: World, core: readonly Machine[], boundUs:
     return (
       settings.newestRow(leader) === last &&
       last?.confirmBy == null &&
-      nodes.every((m) => settings.hasApplied(m, last) && (m.postgres.clientAccess === "open" || lacksHistory(m)))
+      nodes.every((m) => settings.hasApplied(m, last) && m.postgres.clientAccess === "open")
     );
   };
   world.run(world.nowUs + boundUs, isConverged);
