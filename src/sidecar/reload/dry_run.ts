@@ -1,15 +1,19 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type NodeConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
+import { effectivePostgres } from "../../config/cluster_settings.js";
+import { lookUp } from "../../core/lookup.js";
 import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
+import { readSettingsCache } from "../cluster_settings/cache.js";
 import { resolveUserAndBinaries } from "../privileges/command.js";
 import { findUnreadableFiles, resolveNodeUser } from "../privileges/node_user.js";
 import { buildStartOptions } from "../start_options.js";
 
 /**
  * Validates a node's configuration on this host: first that a sidecar started as root can read the TLS files, then that
- * PostgreSQL accepts the settings. On a data node, permanently drops root privileges, if any.
+ * PostgreSQL accepts the settings, combined with the cluster-wide ones that the node has cached.
+ * On a data node, permanently drops root privileges, if any.
  * @throws if no PostgreSQL binaries are available.
  */
 export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]> {
@@ -18,10 +22,26 @@ export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]
   if (unreadable.length > 0 || node.witness) return unreadable;
   const { user, binaries } = await resolveUserAndBinaries(node);
   const directories = { dataDir: postgresDirOf(node), stateDir: join(node.data_dir, "state") };
+  // A sidecar whose cache is damaged reports that itself, and fetches the settings again.
+  const { version } = await readSettingsCache(directories);
+  const postgres = effectivePostgres(node, version?.document ?? null);
   const refused = await validateConfiguration(
-    buildStartOptions(node, { binaries: () => binaries, user, ...directories }),
+    buildStartOptions({ ...node, postgres }, { binaries: () => binaries, user, ...directories }),
   );
-  return refused.map((each) => ({ ...each, key: ["postgres", ...each.key] }));
+  return refused.map((each) =>
+    version === null || valueAt(postgres, each.key) === valueAt(node.postgres, each.key)
+      ? { ...each, key: ["postgres", ...each.key] }
+      : {
+          ...each,
+          key: ["postgres"],
+          next: `the value is from settings version ${version.version}; change it with quorate config edit`,
+        },
+  );
+}
+
+function valueAt(postgres: PostgresConfig, [block, name]: Refusal["key"]): unknown {
+  if (block === "hba" || block === "ident") return postgres[block];
+  return lookUp(postgres.settings, String(name));
 }
 
 async function checkTlsFileAccess(node: NodeConfig): Promise<readonly Refusal[]> {
