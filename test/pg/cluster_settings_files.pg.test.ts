@@ -13,8 +13,8 @@ test("drift and ignored edits are warnings, and a pending version survives a res
   const [follower = ""] = cluster.others(leader);
   const verify = await files.expectNoInterruption();
   const path = cluster.configs.get(follower) ?? "";
-  const text = (await readFile(path, "utf8")).replace(/^postgres:$/m, "$&\n  hba: [host all all all md5]");
-  expect(text).toContain("hba:");
+  const text = (await readFile(path, "utf8")).replace("/32 trust", "/8 trust");
+  expect(text).toContain("/8 trust");
   await writeFile(`${path}.new`, text);
   await rename(`${path}.new`, path);
   const drifted = await files.untilProblem("hba_differs", [follower]);

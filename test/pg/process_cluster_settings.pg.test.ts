@@ -138,6 +138,14 @@ describe("cluster-wide settings on one node", () => {
     for (const client of clients) await client.end();
   });
 
+  it("validates user name maps, whose first use needs a restart", async () => {
+    expect(await refusalsOf({ ident: ["m a alice", "m /( alice"] })).toMatchObject([{ setting: "ident[1]" }]);
+    expect(await validate({ ident: ["m a alice"] })).toMatchObject({ refusals: [], needsRestart: ["ident_file"] });
+    await apply({ ident: ["m a alice"] });
+    expect(pending()).toEqual(["ident_file"]);
+    await apply({});
+  });
+
   const CHANGED = {
     work_mem: "8MB",
     archive_command: "true 2",

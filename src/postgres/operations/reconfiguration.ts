@@ -63,7 +63,8 @@ export class Reconfiguration {
     const lines = candidate.hba.userLines ?? [];
     let rules: ParsedRules = { before: [], after: [] };
     let refusals: readonly Refusal[] = [];
-    if (!sameItems(lines, current.hba.userLines ?? []))
+    // The rules also determine which clients depend on a user name map.
+    if (!sameItems(lines, current.hba.userLines ?? []) || !sameItems(candidate.ident ?? [], current.ident ?? []))
       await this.serialized(async () => {
         if (this.lifecycle.instance !== instance) throw new Error("PostgreSQL stopped during the validation");
         refusals = (await validateLines(instance, lines)).map((line) => hbaRefusal(line, lines));
