@@ -19,6 +19,10 @@ test("drift and ignored edits are warnings, and a pending version survives a res
   await rename(`${path}.new`, path);
   const drifted = await files.untilProblem("hba_differs", [follower]);
   expect(drifted.nodes.filter(({ troubles }) => troubles?.some(({ code }) => code === "hba_differs"))).toHaveLength(1);
+  await expectChange(cluster, "apply", cluster.home.config);
+  await cluster.untilStatus("the same rules on all nodes", ({ nodes }) =>
+    nodes.every(({ troubles }) => troubles?.every(({ code }) => code !== "hba_differs")),
+  );
 
   // A pause prevents automatic restarts, but no reloads.
   expect((await quorate(["pause", "-c", cluster.home.config])).code).toBe(0);
@@ -26,9 +30,6 @@ test("drift and ignored edits are warnings, and a pending version survives a res
   // The dry run of a reload uses the effective value, so this one cannot prevent it.
   await files.deliver({ settings: { work_mem: "8 apples" } });
   await files.untilProblem("settings_ignored");
-  await cluster.untilStatus("the same rules on all nodes", ({ nodes }) =>
-    nodes.every(({ troubles }) => troubles?.every(({ code }) => code !== "hba_differs")),
-  );
   await cluster.stopSidecar(leader);
   cluster.start(leader);
   await cluster.untilStatus("all nodes to report the pending restart", ({ nodes }) =>
