@@ -32,6 +32,7 @@ export function configurationKeys(root: Annotated): readonly Key[] {
 }
 
 function typeOf({ form, type, properties }: Annotated): string {
+  if (form === undefined && type === "array") return "list";
   if (form === undefined) return type === "string" ? "string" : properties === undefined ? "map" : "section";
   switch (form.kind) {
     case "integer":
