@@ -36,6 +36,9 @@ test("drift and ignored edits are warnings, and a pending version survives a res
     nodes.every(({ pending_restart }) => pending_restart?.[0]?.name === "shared_buffers"),
   );
   expect(await valuesOf(cluster, "work_mem")).toEqual(["8MB", "8MB", "8MB"]);
+  // A paused cluster is not healthy, and a resumed one would restart PostgreSQL for a pending parameter.
+  await expectChange(cluster, "rollback", "1");
+  expect((await quorate(["resume", "-c", cluster.home.config])).code).toBe(0);
   await verify();
 });
 
