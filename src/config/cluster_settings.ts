@@ -25,12 +25,14 @@ export type SettingRefusalCode = "file_only" | "secret" | "managed" | "invalid" 
 
 const FILE_ONLY: readonly RegExp[] = [
   // The suffixes also cover extensions, such as basebackup_to_shell.command and basic_archive.archive_directory.
-  /[._](command|program|library|libraries|directory|directories|filename)$/,
+  /[._](command|program|script|library|libraries|directory|directories|filename)$/,
   /^(dynamic_library_path|extension_control_path|jit_provider|log_file_mode|ident_file)$/,
+  // Debian's builds load extensions and their libraries from below this directory.
+  /^extension_destdir$/,
   // In postgresql.conf, these names are directives that read further parameters from a file.
   /^include(_dir|_if_exists)?$/,
   // Code that procedural languages run when they are loaded.
-  /^(plperl\.on_\w*init|pltclu?\.start_proc|pljava\.\w+)$/,
+  /^(pl(perl|lua)\.on_\w*init|pltclu?\.start_proc|pljava\.\w+)$/,
 ];
 
 /** Whether the parameter runs a program, loads a library or chooses a file that the server writes. */

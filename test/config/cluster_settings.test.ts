@@ -50,7 +50,8 @@ describe("checkDocument", () => {
     ...[
       ...["archive_command", "ssl_passphrase_command", "shared_preload_libraries", "session_preload_libraries"],
       ...["dynamic_library_path", "jit_provider", "log_directory", "log_filename", "include", "include_dir"],
-      ...["basebackup_to_shell.command", "plperl.on_init"],
+      ...["basebackup_to_shell.command", "plperl.on_init", "pllua.on_init", "extension_destdir"],
+      "pgsodium.getkey_script",
     ].map((name) => [name, "x", "file_only"]),
     ["app.jwt_secret", "x", "secret"],
     ["app.source", "host=a password=b", "secret"],
