@@ -45,17 +45,25 @@ export function checkWitnesses({ source, file, nodes }: CheckInput): readonly Pr
   return problems;
 }
 
-/** With remote_apply a commit waits for replay on a standby, so it blocks as long as only witnesses are available. */
 export function witnessWarnings({ source, nodes }: Pick<CheckInput, "source" | "nodes">): readonly Problem[] {
-  const usesRemoteApply = ({ postgres }: NodeConfig) =>
-    Object.entries(postgres.settings).some(
+  const message = remoteApplyWarning(nodes, ({ postgres }) => postgres.settings);
+  return message === null ? [] : [source.problem(["postgres", "settings"], message)];
+}
+
+/** With remote_apply a commit waits for replay on a standby, so it blocks as long as only witnesses are available. */
+export function remoteApplyWarning(
+  nodes: readonly NodeConfig[],
+  settingsOf: (node: NodeConfig) => Readonly<Record<string, string>>,
+): string | null {
+  const usesRemoteApply = (node: NodeConfig) =>
+    Object.entries(settingsOf(node)).some(
       ([name, value]) => name.toLowerCase() === "synchronous_commit" && value.toLowerCase() === "remote_apply",
     );
-  if (!nodes.some(({ witness }) => witness) || !nodes.some(usesRemoteApply)) return [];
-  const message =
+  if (!nodes.some(({ witness }) => witness) || !nodes.some(usesRemoteApply)) return null;
+  return (
     "synchronous_commit is remote_apply, but a witness does not apply WAL, so commits block while no standby is " +
-    "available; use `on`";
-  return [source.problem(["postgres", "settings"], message)];
+    "available; use `on`"
+  );
 }
 
 function joinIds(nodes: readonly NodeConfig[]): string {

@@ -4,6 +4,7 @@ import type { SettingsChangeJson } from "../../api/settings_schemas.js";
 import { checkSize } from "../../config/cluster_settings.js";
 import type { SettingsDocument, SettingsVersion } from "../../core/messages/cluster_settings.js";
 import { diffDocuments, isSameDocument, mergeDocuments } from "./changes.js";
+import { announceConsequences } from "./consequences.js";
 import { type FileSettings, readFileSettings } from "./file_settings.js";
 import { leaderRefusal, requireApplied, validationsJson } from "./outcome.js";
 import { readVersion, requireStatuses, type Session, SettingsRefused } from "./session.js";
@@ -155,6 +156,7 @@ async function validateAndStore(change: Change): Promise<"done" | "outdated"> {
   if (tooLarge !== undefined)
     throw new SettingsRefused("settings_invalid", "the settings are too large", tooLarge.message);
   if (accepted(change, await send(change, base.version, true)) === null) return "outdated";
+  announceConsequences(session, change.document, outcome.validations);
   await options.approve(base);
   if (options.dryRun) {
     outcome.changed = true;
