@@ -17,7 +17,7 @@ const HOSTS_ONLY: readonly RegExp[] = [
   /^src\/(cli\/commands\/(reinit|leave|setup|tls_init)\.ts|admin\/node\/(reinit|leave)\.ts|sidecar\/leave\/)/,
   /^src\/tls\/authority\.ts/,
   // They write the configuration of a new cluster on hosts.
-  /^src\/(cli\/commands\/init\.ts|admin\/installation\/|sidecar\/plan_adoption\.ts|postgres\/adoption\/plan\.ts)/,
+  /^src\/(cli\/commands\/(init|config_import)\.ts|admin\/installation\/|sidecar\/plan_adoption\.ts|postgres\/adoption\/plan\.ts)/,
   // They describe another HA manager or server, which they have found on a host.
   /^src\/(postgres\/adoption\/(previous_manager|server_blockers)|migration\/replication\/server_log)\.ts/,
   // In Kubernetes, `quorate reload` asks the sidecar to reload itself.

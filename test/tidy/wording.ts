@@ -25,7 +25,7 @@ const NOT_WORDING = [
   /<\w+ \w+/g,
   /\bexit code\b|no space left on device|no space left|no such file or directory|permission denied|connection refused/gi,
   /password authentication failed|\berror code:|" is active\b/g,
-  /shut down(?: in recovery)?|in archive recovery|waiting for WAL to become available|is not in this server's history/g,
+  /shut down in recovery|shut down|in archive recovery|waiting for WAL to become available|is not in this server's history/g,
 ];
 
 /**
