@@ -124,6 +124,7 @@ export function buildClusterView(
     leader: snapshot.established ? snapshot.leader : null,
     healthy: clusterState(snapshot) === "healthy",
     paused: snapshot.paused,
+    settingsUnconfirmed: snapshot.nodes.some((row) => row.reachable && hasCode(row, ["settings_unconfirmed"])),
     commitsBlocked: snapshot.blocked !== null,
     membersChanging: snapshot.change !== null || cannotResume,
   };

@@ -47,6 +47,8 @@ export interface ClusterView {
   readonly leader: string | null;
   readonly healthy: boolean;
   readonly paused: boolean;
+  /** The cluster-wide settings may still be rolled back. */
+  readonly settingsUnconfirmed: boolean;
   readonly commitsBlocked: boolean;
   /** The ruleset is being changed. On the leader: its next sidecar could not resume the term. */
   readonly membersChanging: boolean;
@@ -63,6 +65,7 @@ export type WaitCode =
   | "conflict"
   | "files_differ"
   | "paused"
+  | "unconfirmed"
   | "no_successor"
   | "not_healthy"
   | "not_quiet"
@@ -175,6 +178,7 @@ export function decideRestart(
   if (self.busy) return wait("request_running", "a restart or switchover is in progress on this node");
   if (cluster.paused) return wait("paused", "the cluster is paused");
   if (!cluster.healthy) return wait("not_healthy", "the cluster is not healthy");
+  if (cluster.settingsUnconfirmed) return wait("unconfirmed", "the cluster-wide settings are not confirmed");
   if (cluster.membersChanging) return MEMBERS_CHANGING;
   const outdated = checkSameFile(cluster, file);
   if (outdated !== null) return outdated;

@@ -40,7 +40,14 @@ function view(self: string, nodes: Nodes = {}, change: Partial<ClusterView> = {}
     ...nodes[id],
   });
   const peers = [...new Set([...IDS, ...Object.keys(nodes)])].filter((id) => id !== self).map(node);
-  const state = { leader: "n1", healthy: true, paused: false, commitsBlocked: false, membersChanging: false };
+  const state = {
+    leader: "n1",
+    healthy: true,
+    paused: false,
+    settingsUnconfirmed: false,
+    commitsBlocked: false,
+    membersChanging: false,
+  };
   return { self: node(self), peers, ...state, ...change };
 }
 
@@ -153,6 +160,7 @@ describe("restart", () => {
     ["no_successor", view("n1", { n2: { mayLead: false }, n3: { mayLead: false } })],
     ["paused", view("n2", {}, { paused: true, healthy: false })],
     ["not_healthy", view("n2", { n3: DOWN }, { healthy: false })],
+    ["unconfirmed", view("n2", {}, { settingsUnconfirmed: true })],
     ["members_changing", view("n2", {}, { membersChanging: true })],
     ["files_differ", view("n2", { n1: { reloadPending: true } })],
     ["request_running", view("n2", { n2: { busy: true } })],
