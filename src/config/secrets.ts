@@ -6,11 +6,13 @@ const WORD =
 const SECRET_NAME = new RegExp(`\\..*${WORD}$`, "i");
 /** As in a connection string, an environment variable or a command line option. */
 const ASSIGNMENT = new RegExp(`${WORD}\\s*=\\s*\\S`, "i");
+/** `--password X`, and `-u USER:PASSWORD` as curl takes it. */
+const OPTION = new RegExp(`\\s--[\\w-]*${WORD}\\s+[^\\s-]|\\s(?:-u|--user)[\\s=]*[^\\s:]+:\\S`, "i");
 const URI_PASSWORD = /:\/\/[^\s/:@]*:[^\s/@]+@/;
 
 export function isSecretSetting(name: string, value: string): boolean {
   if (SECRET_NAME.test(name) && !/^(|on|off|true|false)$/i.test(value.trim())) return true;
-  return ASSIGNMENT.test(value) || URI_PASSWORD.test(value);
+  return ASSIGNMENT.test(value) || OPTION.test(value) || URI_PASSWORD.test(value);
 }
 
 /** Covers `ldapbindpasswd` and `radiussecrets`. PostgreSQL removes double quotes anywhere in a token. */

@@ -56,6 +56,8 @@ describe("checkDocument", () => {
     ["app.jwt_secret", "x", "secret"],
     ["app.source", "host=a password=b", "secret"],
     ["app.source", "postgres://a:b@c/d", "secret"],
+    ["archive_command", "upload --password b %p", "secret"],
+    ["archive_command", "curl -u a:b -T %p https://c/%f", "secret"],
   ])("refuses %s (%#)", async (name, value, code) => {
     expect(await refusalsOf({ settings: { [name]: value } })).toEqual([`${name} ${code}`]);
   });
