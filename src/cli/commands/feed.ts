@@ -22,7 +22,7 @@ Examples:
   quorate feed shop --uri postgresql://cdc@10.0.0.1,10.0.0.2,10.0.0.3/shop
                                                   without a configuration; uses PGPASSWORD or ~/.pgpass
 
-Requires wal_level: logical in postgres.settings, and a publication:
+Requires the parameter wal_level = logical, and a publication:
   create publication shop for table orders, customers;
 
 Exit codes: 0 stopped by SIGTERM or by the consumer, 1 failure, 3 no sidecar responded, 5 cannot resume without a gap
