@@ -43,6 +43,8 @@ const adopt = fc.record({
 
 /** Messages that no released version sends. */
 const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
+  BackupRequest: kind(nodes.backupRequest, any.text(50)),
+  BackupResponse: kind(nodes.backupResponse, any.text(50)),
   ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),
   ReadSettingsResponse: kind(settings.readResponse, anySettings.readResult),
   ValidateSettingsRequest: kind(settings.validateRequest, anySettings.document),

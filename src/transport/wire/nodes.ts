@@ -263,5 +263,7 @@ export const historyRequest = codec("History", admin.HistoryRequest, emptyBody()
 export const historyResponse = codec("History response", admin.HistoryResponse, jsonBody);
 export const configurationRequest = codec("Configuration", admin.ConfigurationRequest, emptyBody());
 export const configurationResponse = codec("Configuration response", admin.ConfigurationResponse, jsonBody);
+export const backupRequest = codec("Backup", admin.BackupRequest, jsonBody);
+export const backupResponse = codec("Backup response", admin.BackupResponse, jsonBody);
 export const reportRequest = codec("Report", admin.ReportRequest, emptyBody());
 export const reportResponse = codec("Report response", admin.ReportResponse, jsonBody);
