@@ -3,7 +3,7 @@
 import type { NodeId, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
-import type { Term } from "../wal/position.js";
+import type { Position, Term } from "../wal/position.js";
 import type { TermEvidence } from "./term_evidence.js";
 
 /** A row of the ruleset history, without the ruleset. */
@@ -35,12 +35,35 @@ export interface Leadership {
   readonly changes: readonly LoggedRecord[];
 }
 
+/** A `quorate restore --commit` or `--undo`, which replaced the cluster's state. */
+export interface RestoreRecord {
+  /** The timeline to which the directory was promoted. No leader has this term. */
+  readonly term: Term;
+  readonly kind: "restore" | "undo";
+  readonly node: NodeId;
+  /** ISO 8601, by that node's clock. */
+  readonly at: string;
+  readonly cause: string;
+  /** The recovery target, for display. */
+  readonly target: string;
+  /** Where the new timeline forks. */
+  readonly position: Position;
+  /** The end of the state that was replaced; null if all nodes were empty. */
+  readonly previous: Position | null;
+  /** The timelines of the replaced state that are not ancestors of the new one. */
+  readonly abandoned: readonly Term[];
+  /** The subscriptions that were disabled. */
+  readonly subscriptions: readonly string[];
+}
+
 /** The history stored on one node. */
 export interface LeadershipLog {
   /** Oldest first. */
   readonly records: readonly LoggedRecord[];
   /** One per term, in any order. */
   readonly evidence: readonly TermEvidence[];
+  /** Oldest first. */
+  readonly restores?: readonly RestoreRecord[];
 }
 
 /**

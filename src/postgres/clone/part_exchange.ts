@@ -4,7 +4,8 @@
  *
  * - `quorate_clone.*` holds the new contents while they are being copied.
  * - `quorate_incoming` holds the new contents after the old ones have been moved away.
- * - `quorate_old` holds the old contents.
+ * - `quorate_old` holds the old contents, or `quorate_previous.*` if they are kept for `quorate restore --undo`.
+ * - `quorate_restored.*` holds the contents of a restored copy.
  */
 import { mkdir, readdir, rename, rm, rmdir, symlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -18,6 +19,9 @@ import { isTablespacesDir } from "./clone_marker.js";
 const STAGED = "quorate_clone.";
 const INCOMING = "quorate_incoming";
 export const OLD_SUBDIR = "quorate_old";
+export const PREVIOUS_SUBDIR_PREFIX = "quorate_previous.";
+/** The subdirectories that belong to a data directory other than the node's, and are removed with it. */
+const OWN_SUBDIR = /^quorate_(old$|previous\.|restored\.)/;
 
 /** Each clone has its own staging subdirectory, named after the random suffix of its tablespace directory. */
 export function stagedName(tablespacesDir: string): string {
@@ -42,6 +46,17 @@ export async function listStagedDirs(cloneDir: string, tablespacesDir: string): 
     if ((await listDirectory(part.path)).includes(name)) matching.push(part);
   }
   return matching;
+}
+
+/**
+ * Returns the external directories in which a restored copy or previous data has its contents. Unlike those of a clone,
+ * its links point to the subdirectory, so that PostgreSQL can run on it.
+ */
+export async function listSubdirectories(dir: string): Promise<{ parts: ExternalDir[]; staged: string }> {
+  const linked = (await listExternalDirs(dir)).filter(({ path }) => OWN_SUBDIR.test(basename(path)));
+  const staged = basename(linked[0]?.path ?? "");
+  const parts = linked.filter(({ path }) => basename(path) === staged);
+  return { parts: parts.map(({ link, path }) => ({ link, path: dirname(path) })), staged };
 }
 
 /** Removes everything that a clone has written outside its own directory. */
@@ -73,7 +88,7 @@ export async function checkNoForeignData(dataDir: string, { link, path }: Extern
       `${join(path, oldPart)} already exists and may be the only copy of its data. Hint: move it away or delete ` +
         "it.",
     );
-  const linked = (await listExternalDirs(dataDir)).some((part) => part.link === link && part.path === path);
+  const linked = (await listExternalDirs(dataDir)).some((part) => part.path === path);
   if (!linked && names.some((name) => isContent(link, name)))
     throw new CodedError(
       "tablespace_in_use",
@@ -101,17 +116,20 @@ export async function exchangeContents(options: ExchangeOptions): Promise<void> 
  * Moves the old contents away and repoints the old data directory's link to them. Otherwise that directory, if started
  * manually, would write into the new contents.
  */
-async function moveAside({ oldDir, oldPart, part: { link, path }, user }: ExchangeOptions): Promise<void> {
+export async function moveAside(options: Omit<ExchangeOptions, "staged">): Promise<void> {
+  const { oldDir, oldPart, user } = options;
+  const { link, path } = options.part;
   const old = join(path, oldPart);
-  const linked = (await listExternalDirs(oldDir)).find((part) => part.link === link)?.path;
-  if (linked !== path && linked !== old) return;
-  if (linked === path) await replaceLink(join(oldDir, link), old);
+  // A tablespace that was dropped and created again has another link to the same path.
+  const linked = (await listExternalDirs(oldDir)).find((part) => part.path === path || part.path === old);
+  if (linked === undefined) return;
+  if (linked.path === path) await replaceLink(join(oldDir, linked.link), old);
   await makeDirectory(old, user);
   const contents = (await listDirectory(path)).filter((name) => isContent(link, name));
   await moveAll(contents, path, old);
 }
 
-async function replaceLink(link: string, target: string): Promise<void> {
+export async function replaceLink(link: string, target: string): Promise<void> {
   const temporary = `${link}.tmp`;
   await rm(temporary, { force: true });
   await symlink(target, temporary);
@@ -123,7 +141,7 @@ async function replaceLink(link: string, target: string): Promise<void> {
 export async function discardOldExternalDirs(oldDir: string): Promise<void> {
   for (const { path } of await listExternalDirs(oldDir)) {
     const parent = dirname(path);
-    if (basename(path) !== OLD_SUBDIR && !isTablespacesDir(parent)) continue;
+    if (!OWN_SUBDIR.test(basename(path)) && !isTablespacesDir(parent)) continue;
     await rm(path, { recursive: true, force: true });
     // An earlier clone kept all its tablespaces in one directory next to the data.
     if (isTablespacesDir(parent)) await removeIfEmpty(parent);

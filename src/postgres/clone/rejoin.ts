@@ -4,7 +4,7 @@
  */
 
 import { readdir, readFile, rename, rm } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
 import { syncDirectory, writeFileDurably } from "../../platform/durable_files.js";
 import { hasCode } from "../../platform/errors.js";
@@ -12,13 +12,18 @@ import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { clearRewindMarker } from "../data_directory/data_dir.js";
-import { readCloneMarker, removeCloneMarker } from "./clone_marker.js";
+import { type ExternalDir, linkTarget, listExternalDirs } from "../data_directory/external_dirs.js";
+import { isTablespacesDir, readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import {
   checkNoForeignData,
   discardOldExternalDirs,
   exchangeContents,
   listStagedDirs,
+  listSubdirectories,
+  moveAside,
   OLD_SUBDIR,
+  PREVIOUS_SUBDIR_PREFIX,
+  replaceLink,
   stagedName,
 } from "./part_exchange.js";
 
@@ -55,9 +60,8 @@ export class SwapRefused extends Error {
  * The core has decided before the marker is written, so a swap with a marker is always completed, never undone.
  */
 export async function swap(paths: SwapPaths & { readonly user: OsUser }): Promise<void> {
-  const { dataDir, cloneDir, oldDir, oldPart = OLD_SUBDIR, user } = resolvePaths(paths);
-  if ((await readSwapMarker(dataDir)) !== null)
-    throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
+  const { dataDir, cloneDir } = resolvePaths(paths);
+  await checkNoSwapPending(dataDir);
   const clone = await readCloneMarker(cloneDir);
   if (clone.kind !== "complete" || !(await exists(cloneDir))) {
     throw new SwapRefused(
@@ -65,11 +69,37 @@ export async function swap(paths: SwapPaths & { readonly user: OsUser }): Promis
         "must be cloned again.",
     );
   }
+  const parts = await listStagedDirs(cloneDir, clone.tablespacesDir);
+  await beginSwap(paths, { parts, staged: stagedName(clone.tablespacesDir) });
+}
+
+/** Like `swap`, where `cloneDir` is a restored copy or previous data. The caller has verified and stopped it. */
+export async function swapDirectory(paths: SwapPaths & { readonly user: OsUser }): Promise<void> {
+  const { dataDir, cloneDir } = resolvePaths(paths);
+  await checkNoSwapPending(dataDir);
+  if (!(await exists(join(cloneDir, "PG_VERSION"))))
+    throw new SwapRefused(`${cloneDir} is not a PostgreSQL data directory. The node's data directory is unchanged.`);
+  await beginSwap(paths, await listSubdirectories(cloneDir));
+}
+
+async function checkNoSwapPending(dataDir: string): Promise<void> {
+  if ((await readSwapMarker(dataDir)) !== null)
+    throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
+}
+
+async function beginSwap(
+  paths: SwapPaths & { readonly user: OsUser },
+  { parts, staged }: { readonly parts: ExternalDir[]; readonly staged: string },
+): Promise<void> {
+  const { dataDir, cloneDir, oldDir, oldPart = OLD_SUBDIR, user } = resolvePaths(paths);
   if (await exists(oldDir)) throw oldDirExistsError({ dataDir, oldDir });
   const hadData = await isNonEmpty(dataDir);
-  const parts = await listStagedDirs(cloneDir, clone.tablespacesDir);
-  for (const part of parts) await checkNoForeignData(dataDir, part, oldPart);
-  const intent: Intent = { cloneDir, oldDir, oldPart, hadData, parts, staged: stagedName(clone.tablespacesDir) };
+  // Previous data also vacates the tablespaces that the new data lacks, so that they can be created again.
+  const vacated = (oldPart.startsWith(PREVIOUS_SUBDIR_PREFIX) ? await listExternalDirs(dataDir) : []).filter(
+    ({ path }) => !isTablespacesDir(dirname(path)) && !parts.some((part) => part.path === path),
+  );
+  for (const part of [...parts, ...vacated]) await checkNoForeignData(dataDir, part, oldPart);
+  const intent: Intent = { cloneDir, oldDir, oldPart, hadData, parts, staged, vacated };
   await writeFileDurably({ path: swapMarkerPath(dataDir), content: `${JSON.stringify(intent)}\n`, user });
   await finishSwap(dataDir, user);
 }
@@ -97,10 +127,15 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   const data = resolve(dataDir);
   const intent = await readSwapMarker(data);
   if (intent === null) return "nothing_to_do";
-  const { cloneDir, oldDir, oldPart, hadData, parts, staged } = intent;
+  const { cloneDir, oldDir, oldPart, hadData, parts, staged, vacated } = intent;
   if (await exists(cloneDir)) {
     if (hadData && !(await exists(oldDir))) await renameDurably(data, oldDir);
-    for (const part of parts) await exchangeContents({ oldDir, oldPart, part, staged, user });
+    for (const part of vacated) await moveAside({ oldDir, oldPart, part, user });
+    for (const part of parts) {
+      await exchangeContents({ oldDir, oldPart, part, staged, user });
+      const link = join(cloneDir, part.link);
+      if ((await linkTarget(link)) === join(part.path, staged)) await replaceLink(link, part.path);
+    }
     // The rename replaces an empty directory and fails on a nonempty one.
     await renameDurably(cloneDir, data);
   }
@@ -122,8 +157,7 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
 export async function discardOld(paths: Pick<SwapPaths, "dataDir" | "oldDir">): Promise<void> {
   const dataDir = resolve(paths.dataDir);
   const oldDir = resolve(paths.oldDir);
-  if ((await readSwapMarker(dataDir)) !== null)
-    throw new SwapRefused(`an earlier swap of ${dataDir} with a clone is unfinished and must be completed first`);
+  await checkNoSwapPending(dataDir);
   if (dataDir === oldDir || dataDir.startsWith(`${oldDir}/`))
     throw new SwapRefused(`not removing ${oldDir}: it is or contains the data directory`);
   if (!(await isNonEmpty(dataDir)))
@@ -142,6 +176,7 @@ const INTENT = z.object({
   parts: z.array(PART).default([]),
   staged: z.string().default(""),
   oldPart: z.string().min(1).default(OLD_SUBDIR),
+  vacated: z.array(PART).default([]),
 });
 type Intent = z.infer<typeof INTENT>;
 

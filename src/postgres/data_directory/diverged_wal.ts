@@ -60,7 +60,7 @@ export async function setWalAside(dataDir: string, fork: Position, user: OsUser)
 const ZERO_BYTES = 2 ** 20;
 
 /** Works backwards, so that an interruption leaves no records after a gap. Truncating could leave a short segment. */
-async function zeroFrom(path: string, from: number, size: number): Promise<void> {
+export async function zeroFrom(path: string, from: number, size: number): Promise<void> {
   const zeros = Buffer.alloc(ZERO_BYTES);
   const handle = await open(path, constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_DSYNC);
   try {

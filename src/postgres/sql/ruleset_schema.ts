@@ -5,7 +5,8 @@ export const SCHEMA_CREATE = "create schema quorate";
 export const OWN_RELATIONS = `
   select c.oid, relname, relowner from pg_class c join pg_namespace n on n.oid = relnamespace
    where nspname = 'quorate'
-     and relname in ('ruleset_history', 'current_ruleset', 'leadership_history', 'given_up', 'settings_history')`;
+     and relname in ('ruleset_history', 'current_ruleset', 'leadership_history', 'given_up', 'settings_history',
+                     'restore_history')`;
 
 export type SchemaStateRow = {
   present: boolean;
