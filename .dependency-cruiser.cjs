@@ -6,7 +6,9 @@
 const MAY_IMPORT = {
   core: [],
   runtime: ["core"],
-  postgres: ["core", "runtime/ports", "platform", "no_debugger"],
+  // The drivers of the backup tools.
+  backup: ["core/(wal|lookup)", "platform"],
+  postgres: ["backup", "core", "runtime/ports", "platform", "no_debugger"],
   // The operating system: processes, users, files, systemd.
   platform: [],
   // Certificate identities, loading and generation, shared by the configuration and the transport.
@@ -14,7 +16,13 @@ const MAY_IMPORT = {
   transport: ["core", "platform/deployment", "runtime/ports", "tls"],
   store: ["core", "runtime/ports"],
   telemetry: ["core", "runtime/ports"],
-  config: ["core", "platform/(deployment|shell_quote)", "postgres/(ident_lines|managed_settings)", "tls"],
+  config: [
+    "backup/settings",
+    "core",
+    "platform/(deployment|shell_quote)",
+    "postgres/(ident_lines|managed_settings)",
+    "tls",
+  ],
   // Pure functions from data to SVG, shared by the sidecar's web page and reports.
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],
@@ -75,6 +83,7 @@ const MAY_IMPORT = {
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
     "api/status_snapshot(_parts)?",
+    "backup",
     "core",
     "runtime",
     "config",

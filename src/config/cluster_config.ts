@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import type { BackupConfig, RepositoryConfig } from "../backup/settings.js";
 import type { SettingsDocument } from "../core/messages/cluster_settings.js";
 import type { Policy } from "../core/ruleset/policy.js";
 import type { TlsPaths } from "../tls/material.js";
@@ -79,6 +80,9 @@ export interface NodeConfig {
   /** Absolute paths, or null without TLS. Set for all nodes or for none. */
   readonly tls: TlsPaths | null;
   readonly rejoin: RejoinConfig;
+  /** Top-level sections, so they are the same on all data nodes. Undefined if absent, and on a witness. */
+  readonly backup?: BackupConfig | undefined;
+  readonly restore_from?: RepositoryConfig | undefined;
   readonly timings: Timings;
   /** Shell commands, or null if not configured. */
   readonly callbacks: Readonly<Record<"on_role_change" | "on_start" | "on_stop", string | null>>;

@@ -4,6 +4,7 @@ import { lookUp } from "../core/lookup.js";
 import type { SettingRefusal, SettingsDocument } from "../core/messages/cluster_settings.js";
 import { checkIdentLine } from "../postgres/ident_lines.js";
 import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
+import { ARCHIVE_COMMAND_IS_DERIVED } from "./backup_checks.js";
 import type { ClusterConfig, NodeConfig, PostgresConfig } from "./cluster_config.js";
 import { walSendersNeeded } from "./derive.js";
 import { HBA_LINE } from "./schema.js";
@@ -146,7 +147,8 @@ function checkParameter(name: string, value: string, node: NodeConfig, needed: n
  * `archive_mode` follows from the command and needs a restart. Until then, a server would retain WAL for a command that
  * it no longer has. A reload of the file restarts it at once.
  */
-function checkArchiveCommand(value: string, { postgres, witness }: NodeConfig): SettingRefusal | null {
+function checkArchiveCommand(value: string, { postgres, witness, backup }: NodeConfig): SettingRefusal | null {
+  if (backup !== undefined) return refusal("archive_command", "file_only", ARCHIVE_COMMAND_IS_DERIVED);
   const isEnabled = (lookUp(postgres.settings, "archive_command") ?? "").trim() !== "";
   if (witness || postgres.node_keys.includes("settings.archive_command") || isEnabled === (value.trim() !== ""))
     return null;

@@ -13,7 +13,12 @@ export function hasSameValues(a: ClusterConfig, b: ClusterConfig): boolean {
 /** An absent section becomes null, because a missing key means that the other side's version does not have it. */
 export function comparableValues(config: ClusterConfig, redact: Redact): unknown {
   const { file: _, shared: __, automatic = null, kubernetes = null, ...values } = config;
-  return JSON.parse(JSON.stringify({ ...values, automatic, kubernetes }), (_, value) =>
+  const nodes = values.nodes.map(({ backup = null, restore_from = null, ...node }) => ({
+    ...node,
+    backup,
+    restore_from,
+  }));
+  return JSON.parse(JSON.stringify({ ...values, nodes, automatic, kubernetes }), (_, value) =>
     typeof value === "string" ? redact(value) : value,
   );
 }

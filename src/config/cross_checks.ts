@@ -5,6 +5,7 @@ import { findConflictingName, isNodeName, NAME_CONFLICT_HINT, NODE_NAME_HINT } f
 import { inKubernetes } from "../platform/deployment.js";
 import { checkSetting, rejectionMessage } from "../postgres/managed_settings.js";
 import { APPLY_DELAY, applyDelayError } from "./apply_delay.js";
+import { checkBackup } from "./backup_checks.js";
 import { LEASES_DISABLED_WARNING } from "./bounds.js";
 import { type CheckInput, isNodeKeyRejected, isRejected } from "./check_input.js";
 import { membersOf, type NodeConfig } from "./cluster_config.js";
@@ -30,6 +31,7 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
     checkSettings,
     checkRoles,
     checkAutomaticZone,
+    checkBackup,
   ].flatMap((check) => check(input));
 }
 

@@ -21,6 +21,7 @@ export interface ExpandedValues {
 }
 
 const PATHS: ReadonlySet<string> = new Set(["data_dir", "bin_dir", "password_file", "ca", "cert", "key"]);
+const BACKUP_PATH = /^(backup|restore_from)\.(repository\.path|(repository\.s3\.)?\w+_file)$/;
 
 type Kind =
   /**
@@ -41,7 +42,8 @@ function kindOf(path: Path): Kind {
   if (block === "labels") return "label";
   if (block === "postgres" && (key === "settings" || key === "hba" || key === "ident")) return "postgres";
   if (path.length === 1 && block === "cluster") return "name";
-  return PATHS.has(String(path.at(-1))) ? "path" : "other";
+  if (path.length === 2 && key === "stanza") return "name";
+  return PATHS.has(String(path.at(-1))) || BACKUP_PATH.test(path.join(".")) ? "path" : "other";
 }
 
 export function expandValues(source: ConfigSource, env: Environment): ExpandedValues {

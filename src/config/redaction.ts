@@ -62,6 +62,9 @@ function hba(value: unknown): unknown {
   });
 }
 
+/** Shows the names of the tool's options, but not their values. */
+const REPOSITORY = { tool: "all", stanza: "all", repository: "all", passphrase_file: "all", options: {} } as const;
+
 const NODE: Allowlist = {
   id: "all",
   host: "all",
@@ -90,6 +93,8 @@ const NODE: Allowlist = {
   http: { host: "all", port: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all" },
+  backup: { ...REPOSITORY, schedule: "all", retention: "all", replicas: "all" },
+  restore_from: REPOSITORY,
   // Shows which events have a callback, but not the commands.
   callbacks: {},
   timings: "all",
@@ -117,7 +122,7 @@ export function redactConfiguration(values: unknown): RedactedConfiguration {
 }
 
 function applyAllowlist(value: unknown, allowed: Allowlist): unknown {
-  if (allowed === "all" || value === null) return value;
+  if (allowed === "all" || value === null || value === undefined) return value;
   if (typeof allowed === "function") return allowed(value) ?? WITHHELD;
   if (Array.isArray(value)) return value.map((item) => applyAllowlist(item, allowed));
   if (typeof value !== "object") return WITHHELD;

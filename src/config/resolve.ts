@@ -7,6 +7,7 @@ import type { ClusterConfig, NodeConfig, RejoinConfig } from "./cluster_config.j
 import { credentials } from "./cluster_config.js";
 import { DETECT_DEFAULT_MS, deriveTimings } from "./derive.js";
 import { sameAddress } from "./hosts.js";
+import { resolveBackup, resolveRepository } from "./resolve_backup.js";
 import type { FileConfig, FileNode } from "./schema.js";
 
 export const DEFAULT_PORT = 7432;
@@ -73,6 +74,8 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
     return credentials(user, passwords.get(passwordKey(id, name)) ?? null);
   };
   const postgresDataDir = node.postgres?.data_dir ?? top.postgres?.data_dir;
+  const { backup, restore_from, cluster = "" }: FileConfig = node.witness === true ? {} : top;
+  const absolute = (path: string) => resolvePath(file, path);
   return {
     id,
     host: node.host ?? "",
@@ -101,6 +104,8 @@ export function resolveNode(file: string, top: FileConfig, id: string, passwords
     http: { host: node.http?.host ?? top.http?.host ?? null, port: httpPort(top, id) },
     tls: tlsOf(file, top, node),
     rejoin: rejoinOf(top, node),
+    backup: backup && resolveBackup(backup, cluster, absolute),
+    restore_from: restore_from && resolveRepository(restore_from, cluster, absolute),
     timings: deriveTimings(node.timings?.detect ?? top.timings?.detect ?? DETECT_DEFAULT_MS),
     callbacks: {
       on_role_change: node.callbacks?.on_role_change ?? top.callbacks?.on_role_change ?? null,

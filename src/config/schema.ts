@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { automatic, kubernetes } from "./automation_schema.js";
+import { BACKUP_KEYS, backup, restoreFrom } from "./backup_schema.js";
 import { key } from "./key.js";
 import { identLines, pastedLines, socketDirs } from "./local_access_schema.js";
 import {
@@ -330,6 +331,14 @@ export const fileSchema = z.strictObject(
       "Declares that the cluster has been bootstrapped. Set it to `true` on every host once the cluster exists: a node without data then waits for a leader to clone from, and never bootstraps a second cluster. An explicit `false` allows a bootstrap on hosts that have data under another cluster name.",
       { text: "not set" },
     ),
+    backup: key(
+      backup,
+      "WAL archiving and scheduled base backups. It sets `archive_command`, and `archive_timeout` to 60 s by default. Adding it, or changing the tool or the stanza, restarts PostgreSQL.",
+    ),
+    restore_from: key(
+      restoreFrom,
+      "Another cluster's repository, from which `quorate restore` makes a copy. It is only read.",
+    ),
     automatic: key(automatic, "Changes that the sidecars apply without a command. Set them on every host."),
     kubernetes: key(kubernetes, "Objects in the pod's namespace. The Helm chart sets this section."),
   },
@@ -356,4 +365,5 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   log: ["level", "postgres"],
   automatic: keys(automatic.shape),
   kubernetes: keys(kubernetes.shape),
+  ...BACKUP_KEYS,
 };

@@ -10,7 +10,7 @@ export type ValueForm =
   | { readonly kind: "duration"; readonly minMs: number; readonly maxMs: number }
   | { readonly kind: "size"; readonly bounds: Size }
   | { readonly kind: "log_level"; readonly levels: readonly string[] }
-  | { readonly kind: "boolean" | "host" | "name" | "label" | "hba" | "node" | "policy" };
+  | { readonly kind: "boolean" | "host" | "name" | "label" | "hba" | "node" | "policy" | "schedule" };
 
 /**
  * Records the form of a type for the generated reference and JSON Schema. Unlike `meta()`, it does not copy the type.

@@ -56,6 +56,8 @@ export interface ClusterPlan {
   readonly walSegment?: string;
   /** `rejoin.max_rate`, if not the default. */
   readonly maxRate?: string;
+  /** Further top-level sections, such as `backup`. */
+  readonly sections?: Readonly<Record<string, unknown>>;
   /** Null selects the first PostgreSQL installation found. */
   readonly binDir: string | null;
   /** The superuser password. Null selects trust authentication for all local clients. */
@@ -121,6 +123,7 @@ export function configText(plan: ClusterPlan): string {
     ...(plan.declaredNew ? { founded: false } : {}),
     ...(plan.detect === undefined ? {} : { timings: { detect: plan.detect } }),
     ...(plan.maxRate === undefined ? {} : { rejoin: { max_rate: plan.maxRate } }),
+    ...plan.sections,
     postgres: {
       ...(plan.binDir === null ? {} : { bin_dir: plan.binDir }),
       ...(plan.walSegment === undefined ? {} : { wal_segment_size: plan.walSegment }),

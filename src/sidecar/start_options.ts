@@ -1,6 +1,7 @@
 import type { NodeConfig, PostgresConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import type { SafeStartOptions } from "../postgres/server/start_options.js";
+import { repositoriesOf, withArchiving } from "./repositories.js";
 
 /** Crash recovery can take a long time, and fencing would only restart it. */
 const REDO_DEADLINE_MS = 24 * 3_600_000;
@@ -18,6 +19,13 @@ export function buildStartOptions(
   { binaries, user, dataDir, stateDir, warn, nodeCertificate, applyDelayMs, effective = () => null }: StartEnvironment,
 ): SafeStartOptions {
   const { port } = node.postgres;
+  const { repository, restoreFrom } = repositoriesOf(node, user);
+  const settingsOf = withArchiving(repository);
+  /** The options that cluster-wide settings change while the sidecar runs. */
+  const changeableOptions = ({ superuser, replication, hba, settings }: PostgresConfig) => ({
+    hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },
+    userSettings: settingsOf(settings),
+  });
   const current = () => changeableOptions(effective() ?? node.postgres);
   return {
     // A getter, because a clone can bring data of another major version.
@@ -43,17 +51,11 @@ export function buildStartOptions(
       return (effective() ?? node.postgres).ident;
     },
     socketDirs: node.postgres.socket_dirs,
+    repository,
+    restoreFrom,
     nodeCertificate,
     applyDelayMs,
     slotWalKeepKb: node.rejoin.keep_wal_kb,
     deadlineMs: REDO_DEADLINE_MS,
-  };
-}
-
-/** The options that cluster-wide settings change while the sidecar runs. */
-function changeableOptions({ superuser, replication, hba, settings }: PostgresConfig) {
-  return {
-    hba: { superuser: superuser.user, replicationUser: replication.user, userLines: hba },
-    userSettings: settings,
   };
 }

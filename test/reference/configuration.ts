@@ -51,6 +51,8 @@ function typeOf({ form, type, properties }: Annotated): string {
       return "string";
     case "hba":
       return "list or string";
+    case "schedule":
+      return "section, or `off`";
     case "boolean":
     case "host":
     case "node":

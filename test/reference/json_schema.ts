@@ -113,6 +113,8 @@ function spellingsOf(form: ValueForm, base: Json): readonly Json[] {
       return SCALARS;
     case "hba":
       return [base, { type: "string" }];
+    case "schedule":
+      return [base, { enum: ["off", false] }];
     case "node":
       return [base, ...HOSTS];
     case "policy":

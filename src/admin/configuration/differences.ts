@@ -55,7 +55,7 @@ function diffValues(fileValue: unknown, runningValue: unknown, keys: Keys): Keye
   return file === running ? [] : [{ keys, file, in_force: running }];
 }
 
-const USER_DEFINED_MAPS: ReadonlySet<string> = new Set(["settings", "labels"]);
+const USER_DEFINED_MAPS: ReadonlySet<string> = new Set(["settings", "labels", "options"]);
 
 /** Merges a difference that all nodes share into one, since it comes from a top-level key. */
 function mergeSharedDifferences(diffs: readonly KeyedDifference[], nodes: number): KeyedDifference[] {

@@ -75,6 +75,7 @@ export class ArchiveManager {
   async lead(session: SqlRunner, logFile: string, history: History): Promise<void> {
     const { start, reportProblems } = this.options;
     if (this.command === null) return maintainArchiveSlot(session, null);
+    await this.configureTool();
     const { flush_lsn, failing } = await oneRow<{ flush_lsn: string; failing: boolean }>(session, ARCHIVER_STATE);
     const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
     const ready = await filesWithStatus(start.dataDir, "ready");
@@ -98,6 +99,7 @@ export class ArchiveManager {
     this.failure = null;
     this.failingSinceMs = null;
     this.behindSinceMs = null;
+    await this.configureTool();
     if (this.command === null || performance.now() < this.notBeforeMs) return;
     const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
     const ready = await filesWithStatus(start.dataDir, "ready");
@@ -110,6 +112,17 @@ export class ArchiveManager {
       await changeStatus(start.dataDir, [file], "ready", "done");
     }
     reportProblems("archive", []);
+  }
+
+  /** Repeated at every check, because the files with the secrets can be replaced. */
+  private async configureTool(): Promise<void> {
+    const { start, reportProblems } = this.options;
+    if (start.repository === undefined) return;
+    const problems = await start.repository.configure().then(
+      () => [],
+      (error: unknown) => [{ code: "backup_not_configured", text: errorMessage(error), next: FIX_HINT }],
+    );
+    reportProblems("backup_tool", problems);
   }
 
   private async backlog(logFile: string, failing: boolean, files: number, bytes: bigint): Promise<Problem[]> {

@@ -1,5 +1,6 @@
 import { chmod, mkdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import type { ReadOnlyRepository, Repository } from "../../backup/repository.js";
 import { chownToUser, findInaccessibleDirectory, type OsUser } from "../../platform/os_user.js";
 import type { Binaries } from "../binaries/binaries.js";
 import { socketDirFor } from "../session/socket_dir.js";
@@ -21,6 +22,10 @@ export interface SafeStartOptions {
   /** Those of `socketDirs` with which the previous attempt failed. */
   readonly skippedSockets?: readonly SkippedSocket[];
   readonly userSettings?: Readonly<Record<string, string>>;
+  /** The section `backup`. `userSettings` then includes its `archive_command`. */
+  readonly repository?: Repository | undefined;
+  /** The section `restore_from`. */
+  readonly restoreFrom?: ReadOnlyRepository | undefined;
   /**
    * Set while cluster-wide settings are in effect: what the configuration file alone would give. It decides whether a
    * new sidecar restarts the server, so that no settings version does.

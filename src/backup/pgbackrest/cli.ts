@@ -1,0 +1,86 @@
+/** Calls pgBackRest and translates its errors: https://pgbackrest.org/command.html */
+import { join } from "node:path";
+import { errorMessage } from "../../platform/errors.js";
+import { RepositoryError, type RepositoryErrorCode, type ToolHost, type Transfer } from "../repository.js";
+import { describeRepository, type RepositoryConfig } from "../settings.js";
+import { makePrivateDirectory, writeIfChanged } from "../tool_files.js";
+import { runTool } from "../tool_process.js";
+import { configFileText } from "./config_file.js";
+import { type Info, parseInfo } from "./info.js";
+
+export const PROGRAM = "pgbackrest";
+
+/** By exit code: a lock is held; the stanza's files, its archive or its backups do not match the server. */
+const ERROR_CODES: ReadonlyMap<number | string, RepositoryErrorCode> = new Map([
+  [50, "backup_tool_busy"],
+  [28, "backup_repository_mismatch"],
+  [44, "backup_repository_mismatch"],
+  [51, "backup_repository_mismatch"],
+]);
+/** As in `restore file /data/base/1/1259 (104KB, 12.34%) checksum ...`. */
+const PROGRESS = /DETAIL: .*[( ][\d.]+[KMGT]?B, ([\d.]+)%\)/;
+const DETAIL_CHARS_MAX = 600;
+
+export class BackrestCli {
+  constructor(
+    private readonly config: RepositoryConfig,
+    private readonly host: ToolHost,
+  ) {}
+
+  private get configFile(): string {
+    const { repository } = this.config;
+    return repository.kind === "config_file" ? repository.path : join(this.host.directory, "pgbackrest.conf");
+  }
+
+  get commonArgs(): readonly string[] {
+    return [`--config=${this.configFile}`, `--stanza=${this.config.stanza}`];
+  }
+
+  async configure(): Promise<void> {
+    const { directory, user } = this.host;
+    await makePrivateDirectory(directory, user);
+    if (this.config.repository.kind === "config_file") return;
+    await writeIfChanged(this.configFile, await configFileText(this.config, directory), user);
+  }
+
+  /** Returns the standard output. */
+  run(command: string, args: readonly string[], signal: AbortSignal): Promise<Buffer> {
+    return this.execute(command, ["--log-level-console=off", ...args], signal);
+  }
+
+  /** Runs a command that copies files. It logs each one, so it also ends when the sidecar no longer reads the log. */
+  async transfer(command: string, args: readonly string[], { signal, onProgress }: Transfer): Promise<void> {
+    await this.execute(command, ["--log-level-console=detail", ...args], signal, (line) => {
+      const [, percent] = PROGRESS.exec(line) ?? [];
+      if (percent !== undefined) onProgress?.(Math.min(1, Number(percent) / 100));
+    });
+  }
+
+  async info(signal: AbortSignal, args: readonly string[] = []): Promise<Info | null> {
+    const output = await this.run("info", ["--output=json", ...args], signal);
+    try {
+      return parseInfo(output.toString());
+    } catch (error) {
+      throw this.failure("backup_tool_failed", "info", errorMessage(error));
+    }
+  }
+
+  private async execute(
+    command: string,
+    more: readonly string[],
+    signal: AbortSignal,
+    onLine?: (line: string) => void,
+  ) {
+    await this.configure();
+    const args = [...this.commonArgs, "--log-level-stderr=warn", command, ...more];
+    const { status, stdout, stderr } = await runTool({ program: PROGRAM, args, user: this.host.user, signal, onLine });
+    if (status === 0) return stdout;
+    const detail = stderr.slice(Math.max(0, stderr.indexOf("ERROR: "))).trim() || `exit status ${status}`;
+    throw this.failure(ERROR_CODES.get(status) ?? "backup_tool_failed", command, detail);
+  }
+
+  private failure(code: RepositoryErrorCode, command: string, detail: string): RepositoryError {
+    const text = detail.replace(/\s+/g, " ").slice(0, DETAIL_CHARS_MAX);
+    return new RepositoryError(code, `pgbackrest ${command} failed for ${describeRepository(this.config)}: ${text}`);
+  }
+}

@@ -1,0 +1,101 @@
+/** The pgBackRest commands that only read a repository. */
+import { randomBytes } from "node:crypto";
+import { rm } from "node:fs/promises";
+import { basename, join } from "node:path";
+import type { Term } from "../../core/wal/position.js";
+import {
+  type ArchivedTimelines,
+  type FetchCommand,
+  type ReadOnlyRepository,
+  type RepositoryContents,
+  RepositoryError,
+  type RestoreRequest,
+  type ToolHost,
+} from "../repository.js";
+import { commandText } from "../restore_command.js";
+import { describeRepository, type RepositoryConfig } from "../settings.js";
+import { makeEmptyDirectory } from "../tool_files.js";
+import { BackrestCli, PROGRAM } from "./cli.js";
+
+/** A user's configuration file could otherwise restore only some databases, or write through the original links. */
+const PLAIN_RESTORE = [
+  "--type=none",
+  "--no-delta",
+  "--no-link-all",
+  ...["link-map", "db-include", "db-exclude", "recovery-option", "tablespace-map-all"].map((name) => `--reset-${name}`),
+];
+
+export class BackrestReader implements ReadOnlyRepository {
+  protected readonly cli: BackrestCli;
+
+  constructor(
+    readonly config: RepositoryConfig,
+    private readonly host: ToolHost,
+  ) {
+    this.cli = new BackrestCli(config, host);
+  }
+
+  async list(signal: AbortSignal): Promise<RepositoryContents | null> {
+    return (await this.cli.info(signal))?.contents ?? null;
+  }
+
+  async timelines(signal: AbortSignal): Promise<ArchivedTimelines> {
+    const names = await this.listArchive([], signal);
+    const matching = (pattern: RegExp) => {
+      const digits = names.filter((name) => pattern.test(name)).map((name) => name.slice(0, 8));
+      return [...new Set(digits)].sort().map((each) => BigInt(`0x${each}`));
+    };
+    // Segments are in directories that are named after their first 16 digits.
+    return { withHistory: matching(/^[0-9A-F]{8}\.history$/), withWal: matching(/^[0-9A-F]{16}$/) };
+  }
+
+  async historyFile(timeline: Term, signal: AbortSignal): Promise<Uint8Array | null> {
+    const name = `${timeline.toString(16).toUpperCase().padStart(8, "0")}.history`;
+    const archive = await this.archivePath(signal);
+    if (archive === null) return null;
+    const listed = await this.cli.run("repo-ls", [`--filter=^${name}$`, archive], signal);
+    return listed.length === 0 ? null : this.cli.run("repo-get", [`${archive}/${name}`], signal);
+  }
+
+  async segments(signal: AbortSignal): Promise<readonly string[]> {
+    const paths = await this.listArchive(["--recurse"], signal);
+    return [...new Set(paths.flatMap((path) => /^[0-9A-F]{24}(?=-[0-9a-f]{40})/.exec(basename(path)) ?? []))].sort();
+  }
+
+  async restore(request: RestoreRequest): Promise<void> {
+    const { label, directory, signal } = request;
+    const { user } = this.host;
+    const info = await this.cli.info(signal, [`--set=${label}`]);
+    if (info?.contents.backups.some((backup) => backup.label === label) !== true)
+      throw new RepositoryError("backup_not_found", `backup ${label} is not in ${describeRepository(this.config)}.`);
+    const tablespaces = info.tablespaces.map((each) => ({ oid: each.oid, path: request.tablespaceDirectory(each) }));
+    for (const path of [directory, ...tablespaces.map(({ path }) => path)]) await makeEmptyDirectory(path, user);
+    // Recent versions allow one restore per lock directory.
+    const locks = join(this.host.directory, `lock.${randomBytes(6).toString("hex")}`);
+    const args = [`--set=${label}`, `--pg1-path=${directory}`, `--lock-path=${locks}`, ...PLAIN_RESTORE];
+    const mapping = tablespaces.map(({ oid, path }) => `--tablespace-map=${oid}=${path}`);
+    try {
+      await this.cli.transfer("restore", [...args, ...mapping], request);
+    } finally {
+      await rm(locks, { recursive: true, force: true });
+    }
+    for (const name of ["standby.signal", "recovery.signal"]) await rm(join(directory, name), { force: true });
+  }
+
+  async fetchCommand(): Promise<FetchCommand> {
+    await this.cli.configure();
+    // Prefetched segments would be shared with other restores on this node.
+    const words = [PROGRAM, ...this.cli.commonArgs, "--no-archive-async", "archive-get"];
+    return { command: `${commandText(words)} --pg1-path="$PWD" %f "%p"`, notFoundCode: 1 };
+  }
+
+  private async archivePath(signal: AbortSignal): Promise<string | null> {
+    const info = await this.cli.info(signal);
+    return info === null ? null : `archive/${this.config.stanza}/${info.archiveId}`;
+  }
+
+  private async listArchive(args: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+    const archive = await this.archivePath(signal);
+    return archive === null ? [] : (await this.cli.run("repo-ls", [...args, archive], signal)).toString().split("\n");
+  }
+}

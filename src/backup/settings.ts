@@ -1,0 +1,56 @@
+/** The sections `backup` and `restore_from` of the configuration, with defaults applied. They contain no secrets. */
+
+export const TOOLS = ["pgbackrest"] as const;
+export type Tool = (typeof TOOLS)[number];
+
+export interface S3Location {
+  readonly kind: "s3";
+  readonly bucket: string;
+  /** `HOST` or `HOST:PORT`. The connection always uses TLS. */
+  readonly endpoint: string;
+  readonly region: string;
+  /** The prefix within the bucket. It begins with a slash. */
+  readonly path: string;
+  readonly uri_style: "host" | "path";
+  readonly ca_file: string | null;
+  /** Both or neither are set. Without them, the keys come from the environment. */
+  readonly key_file: string | null;
+  readonly secret_file: string | null;
+}
+
+/** All paths are absolute. */
+export type Location =
+  | { readonly kind: "path"; readonly path: string }
+  | S3Location
+  /** The user's own configuration file for the tool defines the repository. */
+  | { readonly kind: "config_file"; readonly path: string };
+
+export interface RepositoryConfig {
+  readonly tool: Tool;
+  readonly stanza: string;
+  readonly repository: Location;
+  /** The file with the passphrase of an encrypted repository. */
+  readonly passphrase_file: string | null;
+  readonly options: Readonly<Record<string, string>>;
+}
+
+export interface BackupConfig extends RepositoryConfig {
+  /** Cron expressions in UTC. Null is `off`. */
+  readonly schedule: { readonly full: string | null; readonly incremental: string | null };
+  /** The number of full backups to keep. Null leaves it to `config_file`. */
+  readonly retention: { readonly full: number | null };
+  /** Whether replicas are built from the repository. */
+  readonly replicas: boolean;
+}
+
+/** Identifies a repository in messages. */
+export function describeRepository({ stanza, repository }: RepositoryConfig): string {
+  switch (repository.kind) {
+    case "path":
+      return `stanza ${stanza} in ${repository.path}`;
+    case "s3":
+      return `stanza ${stanza} in s3://${repository.bucket}${repository.path} at ${repository.endpoint}`;
+    case "config_file":
+      return `stanza ${stanza} of ${repository.path}`;
+  }
+}

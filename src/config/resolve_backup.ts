@@ -1,0 +1,50 @@
+/** Applies the defaults of `backup` and `restore_from`. backup_checks.ts reports missing keys. */
+import { posix } from "node:path";
+import { type BackupConfig, type Location, type RepositoryConfig, TOOLS } from "../backup/settings.js";
+import { DEFAULT_FULL_BACKUPS, DEFAULT_SCHEDULE, type FileBackup, type FileRepository } from "./backup_schema.js";
+
+type Absolute = (path: string) => string;
+
+export function resolveRepository(section: FileRepository, cluster: string, absolute: Absolute): RepositoryConfig {
+  const options = Object.entries(section.options ?? {}).map(([name, value]) => [name, optionText(value)]);
+  return {
+    tool: TOOLS.find((tool) => tool === section.tool) ?? TOOLS[0],
+    stanza: section.stanza ?? cluster,
+    repository: locationOf(section, absolute),
+    passphrase_file: section.passphrase_file === undefined ? null : absolute(section.passphrase_file),
+    options: Object.fromEntries(options),
+  };
+}
+
+export function resolveBackup(section: FileBackup, cluster: string, absolute: Absolute): BackupConfig {
+  const { full = DEFAULT_SCHEDULE.full, incremental = DEFAULT_SCHEDULE.incremental } = section.schedule ?? {};
+  return {
+    ...resolveRepository(section, cluster, absolute),
+    schedule: { full: full === "off" ? null : full, incremental: incremental === "off" ? null : incremental },
+    retention: { full: section.retention?.full ?? (section.config_file === undefined ? DEFAULT_FULL_BACKUPS : null) },
+    replicas: section.replicas ?? true,
+  };
+}
+
+function optionText(value: string | number | boolean): string {
+  if (typeof value === "boolean") return value ? "y" : "n";
+  return String(value);
+}
+
+function locationOf({ repository = {}, config_file }: FileRepository, absolute: Absolute): Location {
+  const { s3, path = "" } = repository;
+  if (config_file !== undefined) return { kind: "config_file", path: absolute(config_file) };
+  if (s3 === undefined) return { kind: "path", path: absolute(path) };
+  const optional = (file: string | undefined) => (file === undefined ? null : absolute(file));
+  return {
+    kind: "s3",
+    bucket: s3.bucket ?? "",
+    endpoint: s3.endpoint?.replace(/^https:\/\/|\/$/g, "") ?? `s3.${s3.region}.amazonaws.com`,
+    region: s3.region ?? "",
+    path: posix.resolve("/", s3.path ?? ""),
+    uri_style: s3.uri_style === "path" ? "path" : "host",
+    ca_file: optional(s3.ca_file),
+    key_file: optional(s3.key_file),
+    secret_file: optional(s3.secret_file),
+  };
+}

@@ -1,0 +1,42 @@
+/** Opens a node's backup repositories, and derives the PostgreSQL parameters that archive to one. */
+import { join } from "node:path";
+import { openReadOnly, openRepository } from "../backup/open.js";
+import type { Repository } from "../backup/repository.js";
+import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../config/cluster_config.js";
+import type { OsUser } from "../platform/os_user.js";
+import type { SafeStartOptions } from "../postgres/server/start_options.js";
+import { socketDirFor } from "../postgres/session/socket_dir.js";
+
+/** Bounds the commits that are lost together with all nodes. Each switch uses up one segment of `rejoin.keep_wal`. */
+const ARCHIVE_TIMEOUT = "60s";
+
+export function repositoriesOf(node: NodeConfig, user: OsUser): Pick<SafeStartOptions, "repository" | "restoreFrom"> {
+  const { backup, restore_from, postgres } = node;
+  if (backup === undefined && restore_from === undefined) return {};
+  const host = { user, stateDir: join(node.data_dir, "state") };
+  const server = {
+    dataDir: postgresDirOf(node),
+    socketDir: socketDirFor(host.stateDir),
+    port: postgres.port,
+    superuser: postgres.superuser.user,
+  };
+  return {
+    repository: backup && openRepository(backup, host, server),
+    restoreFrom: restore_from && openReadOnly(restore_from, host),
+  };
+}
+
+type Settings = PostgresConfig["settings"];
+
+/** The function returns the same object for the same argument, because validation results are cached by identity. */
+export function withArchiving(repository: Repository | undefined): (settings: Settings) => Settings {
+  const derived = new WeakMap<Settings, Settings>();
+  return (settings) => {
+    if (repository === undefined) return settings;
+    const hasTimeout = Object.keys(settings).some((name) => name.toLowerCase() === "archive_timeout");
+    const defaults: Settings = hasTimeout ? {} : { archive_timeout: ARCHIVE_TIMEOUT };
+    const result = derived.get(settings) ?? { ...defaults, ...settings, archive_command: repository.archiveCommand };
+    derived.set(settings, result);
+    return result;
+  };
+}
