@@ -88,6 +88,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
       "Bootstrap waits because the nodes are configured with different members or policies.",
     blocked_founded_already:
       "Bootstrap is refused because the cluster already exists, but no reachable member has its data.",
+    blocked_restore_required: "Bootstrap is refused because there is a backup to restore. Run `quorate restore`.",
+    blocked_repository_unchecked: "Bootstrap waits until each data node has read the backup repository.",
     blocked_data_not_ready: "Nodes with the cluster's data are reachable, but cannot take part in an election yet.",
     blocked_not_adopted:
       "Bootstrap is refused because a node has existing PostgreSQL data. Run `quorate adopt` to use it.",

@@ -19,6 +19,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
+    postgres.repository
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs
     leading.firstRecord leading.flushLsn leading.followRefused leading.followSentMs leading.history leading.invited

@@ -89,6 +89,7 @@ function summarize(status: StatusJson, writable: boolean): string {
   if (leader !== null)
     return `${leader} was promoted in term ${term}, but is not established and does not accept writes yet`;
   if (blocked?.code === "founded_already") return "the cluster exists, but no reachable node has its data";
+  if (blocked?.code === "restore_required") return "no node has data, and a backup is waiting to be restored";
   if (blocked?.code === "data_not_ready" || (ruleset === null && system_identifier !== null))
     return "the cluster exists, but PostgreSQL is not ready yet on any node that has its data";
   if (ruleset === null) return "the cluster has not been bootstrapped yet";

@@ -1,5 +1,5 @@
 import type { NodeIdentity } from "../ruleset/members.js";
-import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
+import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
@@ -268,6 +268,8 @@ export type ServerReport =
   /** Unsolicited, on every change: the nodes to whose servers this node cannot log in. */
   | { readonly kind: "reachability_observed"; readonly unreached: readonly NodeId[] }
   | { readonly kind: "tls_observed"; readonly offer: TlsOffer }
+  /** Unsolicited, on every change until the node has data: what the backup repository holds. */
+  | { readonly kind: "repository_observed"; readonly repository: RepositoryState }
   /** Unsolicited: a new inspection of an unmanaged server. */
   | { readonly kind: "unmanaged_observed"; readonly unmanaged: UnmanagedPostgres }
   /** Unsolicited, on every change: the results of the informational checks on the primary. */

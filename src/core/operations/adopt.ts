@@ -14,7 +14,7 @@ import { UNLOGGED } from "../messages/unmanaged.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
 import { satisfied } from "../quorum/policy.js";
 import type { NodeId } from "../ruleset/ruleset.js";
-import { initialRulesetText } from "../ruleset/ruleset.js";
+import { initialRulesetText, withoutBootstrapHold } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { unmanagedNodes, unmanagedPostgresOf } from "../view/adoption.js";
@@ -207,10 +207,10 @@ function unreachableNodes(state: State, ids: readonly NodeId[]): readonly Blocke
 }
 
 function configurationMismatches(state: State, ids: readonly NodeId[]): readonly Blocker[] {
-  const local = bootstrapText(state);
+  const local = withoutBootstrapHold(bootstrapText(state));
   const different = ids.filter((id) => {
     const status = lookUp(state.volatile.peers, id)?.status;
-    return status != null && status.initial !== local;
+    return status != null && withoutBootstrapHold(status.initial) !== local;
   });
   if (different.length === 0 && local === initialRulesetText(state.config.initial)) return [];
   const reason = `the policy or node list differs on ${different.join(" and ") || state.config.self}`;

@@ -20,10 +20,11 @@ import {
   type NodeId,
   type Ruleset,
   type RulesetNumber,
+  withoutBootstrapHold,
 } from "../ruleset/ruleset.js";
 import type { Decision, FailedCatchUp, NodeReply, Proposal } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Position } from "../wal/position.js";
-import { describeRefusedBootstrap } from "./refused_bootstrap.js";
+import { heldByRepository, refusedBootstrap } from "./refused_bootstrap.js";
 import { rulesetsAfterVoiding, writersMissing } from "./void.js";
 
 /**
@@ -290,9 +291,10 @@ function decideBootstrap(
     );
   const missing = initial.nodes.map((n) => n.id).filter((id) => !voters.some((a) => a.id === id));
   const reporters = voters.filter((a) => a.initial === BOOTSTRAP_DISABLED).map((a) => a.id);
-  if (reporters.length > 0) return clusterAlreadyExists(initial, reporters, missing);
+  if (reporters.length > 0) return { ok: false, blocked: refusedBootstrap(initial, reporters, missing) };
   // If the cluster exists, the hint must not suggest starting the missing nodes as new ones.
-  if (hadData.length > 0 && missing.length > 0) return clusterAlreadyExists(initial, hadData, missing);
+  if (hadData.length > 0 && missing.length > 0)
+    return { ok: false, blocked: refusedBootstrap(initial, hadData, missing) };
   if (missing.length > 0) {
     return blocked(
       "founding_incomplete",
@@ -302,7 +304,7 @@ function decideBootstrap(
     );
   }
   const text = initialRulesetText(initial);
-  const different = voters.filter((a) => a.initial !== text).map((a) => a.id);
+  const different = voters.filter((a) => withoutBootstrapHold(a.initial) !== text).map((a) => a.id);
   if (different.length > 0) {
     return blocked(
       "different_configuration",
@@ -317,6 +319,8 @@ function decideBootstrap(
   const { cohort: members } = ruleset;
   const ids = members.map((m) => m.id);
   const position = newestOf(voters);
+  const held = isEmptyPosition(position) ? heldByRepository(voters) : null;
+  if (held !== null) return { ok: false, blocked: held };
   const newest = voters.filter((a) => comparePositions(a.position, position) === 0).map((a) => a.id);
   const candidate = members
     .filter((m) => newest.includes(m.id) && m.eligible && enforcementFor([ruleset], m.id).ok)
@@ -364,12 +368,6 @@ function noBootstrapNode(holders: readonly NodeId[]): Decision {
     [],
     `make ${who} eligible to lead in the configuration`,
   );
-}
-
-/** All responding nodes are empty, but one reports that the cluster exists, so the data is on other nodes. */
-function clusterAlreadyExists(initial: InitialRuleset, by: readonly NodeId[], missing: readonly NodeId[]): Decision {
-  const { reason, nextStep } = describeRefusedBootstrap(initial, by, missing);
-  return blocked("founded_already", reason, missing, nextStep);
 }
 
 function blocked(code: string, reason: string, missing: readonly NodeId[], nextStep: string): Decision {

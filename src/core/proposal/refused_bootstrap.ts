@@ -1,23 +1,56 @@
-import type { InitialRuleset, NodeId } from "../ruleset/ruleset.js";
+import type { Blocked } from "../messages/nodes.js";
+import { bootstrapHoldOf, type InitialRuleset, type NodeId, type RepositoryState } from "../ruleset/ruleset.js";
 
-/** The messages for empty nodes of a cluster that exists. @param reporters the nodes that report its existence. */
-export function describeRefusedBootstrap(
-  { kubernetes }: InitialRuleset,
+const RESTORE = "quorate restore --to latest --commit";
+
+/**
+ * All responding nodes are empty, but the cluster exists, so the data is on other nodes or lost.
+ * @param reporters the nodes that report its existence.
+ */
+export function refusedBootstrap(
+  { kubernetes, hasRepository }: InitialRuleset,
   reporters: readonly NodeId[],
   missing: readonly NodeId[],
-): { readonly reason: string; readonly nextStep: string } {
+): Blocked {
   const [evidence, reset] =
     kubernetes === true
       ? ["the bootstrap ConfigMap records it", "delete all volume claims and pods and clear the bootstrap ConfigMap"]
       : ["founded: true is set", "remove the state directories and `founded: true` from the configuration files"];
   return {
+    code: "founded_already",
     reason:
       `bootstrap refused: no available node has the data, but ${reporters.join(" and ")} ` +
       `${reporters.length > 1 ? "report" : "reports"} that the cluster exists (${evidence}, the cluster was ` +
       "observed earlier, or there is data under another name)",
+    missing,
     nextStep:
       `bring ${[...missing, "a node that has the data"].join(" or ")} back online. If the cluster or its nodes ` +
       "were renamed in the configuration, restore the old names. Only if the data is lost on every node, " +
-      `${reset} to bootstrap again`,
+      `${hasRepository === true ? `run ${RESTORE}, or ` : ""}${reset} to bootstrap again`,
+  };
+}
+
+/** Why empty nodes wait for their backup repository; null if each has confirmed that there is nothing to restore. */
+export function heldByRepository(nodes: readonly { readonly id: NodeId; readonly initial: string }[]): Blocked | null {
+  const reporting = (state: RepositoryState) =>
+    nodes.filter(({ initial }) => bootstrapHoldOf(initial) === state).map(({ id }) => id);
+  if (reporting("restorable").length > 0)
+    return {
+      code: "restore_required",
+      reason: "bootstrap refused: no node has data, but the repository has backups or WAL, or restore_from is set",
+      missing: [],
+      nextStep:
+        `run ${RESTORE}. To start an empty cluster instead, remove restore_from and set backup to an unused ` +
+        "stanza or repository on every node, then run quorate reload --all",
+    };
+  const unchecked = reporting("unchecked").sort();
+  if (unchecked.length === 0) return null;
+  return {
+    code: "repository_unchecked",
+    reason: `bootstrap is waiting for ${unchecked.join(" and ")} to confirm that the backup repository is empty`,
+    missing: [],
+    nextStep:
+      "make the repository readable; the nodes keep retrying. To start an empty cluster without this check, " +
+      "remove the section backup on every node until the cluster exists",
   };
 }

@@ -75,6 +75,8 @@ export interface InitialRuleset {
   readonly founded?: boolean;
   /** The node is a pod. Affects only the wording of hints. */
   readonly kubernetes?: true | undefined;
+  /** A backup repository is configured. An empty cluster is bootstrapped only if it is confirmed to be empty. */
+  readonly hasRepository?: boolean | undefined;
 }
 
 export function compareNumbers(a: RulesetNumber, b: RulesetNumber): number {
@@ -133,6 +135,24 @@ const initialTexts = new WeakMap<InitialRuleset, string>();
 
 /** Sent instead of the initial ruleset by a node for which the cluster already exists. Matches no initial ruleset. */
 export const BOOTSTRAP_DISABLED = "founded already";
+
+/** What a node without data found in its backup repository. `restorable` also stands for `restore_from`. */
+export type RepositoryState = "unchecked" | "empty" | "restorable";
+
+const REPOSITORY_SUFFIX = /; repository (unchecked|restorable)$/;
+
+/** Marks the text of an initial ruleset, so that no empty cluster is bootstrapped. Existing data can be adopted. */
+export function withBootstrapHold(text: string, repository: RepositoryState): string {
+  return repository === "empty" ? text : `${text}; repository ${repository}`;
+}
+
+export function withoutBootstrapHold(text: string): string {
+  return text.replace(REPOSITORY_SUFFIX, "");
+}
+
+export function bootstrapHoldOf(text: string): RepositoryState {
+  return (REPOSITORY_SUFFIX.exec(text)?.[1] ?? "empty") as RepositoryState;
+}
 
 /** The canonical text of an initial ruleset. Nodes bootstrap a cluster only if their texts are equal. */
 export function initialRulesetText(initial: InitialRuleset): string {

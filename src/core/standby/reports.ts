@@ -51,6 +51,8 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return;
     case "cluster_settings_observed":
       return ctx.setPostgres({ clusterSettings: report.status });
+    case "repository_observed":
+      return ctx.setPostgres({ repository: report.repository });
     case "problems_observed":
       ctx.setPostgres({ troubles: report.problems });
       return;
@@ -72,12 +74,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
       return;
     case "fenced":
     case "stopped":
-      ctx.setPostgres({
-        ...STOPPED,
-        primaryGone: true,
-        postmasterPid: null,
-      });
-      return;
+      return ctx.setPostgres({ ...STOPPED, primaryGone: true, postmasterPid: null });
     case "gone":
       // If this node has become leader again, the report is about an earlier postmaster.
       if (ctx.volatile.leading === null) ctx.setPostgres({ primaryGone: true });

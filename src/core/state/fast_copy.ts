@@ -89,6 +89,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     room: p.room,
     unreached: p.unreached,
     tlsOffer: p.tlsOffer,
+    repository: p.repository,
     clusterSettings: p.clusterSettings,
     findings: p.findings,
   };

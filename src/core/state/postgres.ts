@@ -11,7 +11,7 @@ import type {
 } from "../messages/postgres_facts.js";
 import type { TlsOffer } from "../messages/replication_tls.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
-import type { NodeId, RulesetRecord } from "../ruleset/ruleset.js";
+import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
@@ -102,6 +102,8 @@ export interface LocalPostgres {
   readonly unreached: readonly NodeId[];
   /** From the running server or an earlier one. */
   readonly tlsOffer: TlsOffer;
+  /** Checked only until the node has data. */
+  readonly repository: RepositoryState;
   /** From this node's last term as leader. */
   readonly findings: Findings;
 }
@@ -182,6 +184,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     room: null,
     unreached: [],
     tlsOffer: "unknown",
+    repository: "unchecked",
     findings: NO_FINDINGS,
   };
 }

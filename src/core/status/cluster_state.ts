@@ -129,6 +129,7 @@ export function headline(input: HealthInput & { readonly blocked: { readonly cod
   const { leader, established, blocked } = input;
   if (blocked?.code === "not_adopted")
     return "not bootstrapped: an existing PostgreSQL server is waiting to be adopted";
+  if (blocked?.code === "restore_required") return "not bootstrapped: waiting for quorate restore";
   if (leader === null) return "no leader: writes are unavailable";
   if (!established) return "not accepting writes yet";
   if (blocked !== null) return "commits are blocked";

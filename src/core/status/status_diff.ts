@@ -3,6 +3,7 @@
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
+import { bootstrapHoldOf } from "../ruleset/ruleset.js";
 
 /**
  * Extracts the values of a status field that are compared with the last published status. A field without extractors
@@ -30,7 +31,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   incarnation: IMMEDIATE,
   sidecarStart: NOT_COMPARED,
   systemIdentifier: IMMEDIATE,
-  initial: NOT_COMPARED,
+  initial: { acted: bootstrapHoldOf },
   promise: DELAYED,
   promises: NOT_COMPARED,
   role: { acted: (role) => role === "leader", shown: identity },

@@ -3,7 +3,7 @@
  */
 
 import type { Sender } from "../messages/nodes.js";
-import { BOOTSTRAP_DISABLED, initialRulesetText } from "../ruleset/ruleset.js";
+import { BOOTSTRAP_DISABLED, initialRulesetText, withBootstrapHold } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isRelocating } from "./relocation.js";
@@ -30,8 +30,11 @@ export function hasLostRulesets({ volatile: { postgres } }: Pick<State, "volatil
 type BootstrapState = Pick<State, "config" | "durable">;
 
 /** The initial ruleset text that this node reports to its peers. */
-export function bootstrapText({ config, durable }: BootstrapState): string {
-  return isBootstrapDisabled({ config, durable }) ? BOOTSTRAP_DISABLED : initialRulesetText(config.initial);
+export function bootstrapText({ config, durable, volatile }: BootstrapState & Pick<State, "volatile">): string {
+  if (isBootstrapDisabled({ config, durable })) return BOOTSTRAP_DISABLED;
+  // A witness has no backup tool. A bootstrap requires all nodes, so the data nodes' checks are enough.
+  const isChecking = config.initial.hasRepository === true && config.witness !== true && !durable.hadData;
+  return withBootstrapHold(initialRulesetText(config.initial), isChecking ? volatile.postgres.repository : "empty");
 }
 
 /**

@@ -2,7 +2,13 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decide } from "../../../src/core/proposal/decide.js";
 import type { InitialRuleset, Ruleset, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
-import { BOOTSTRAP_DISABLED, initialRulesetText, parseBootstrapNodes } from "../../../src/core/ruleset/ruleset.js";
+import {
+  BOOTSTRAP_DISABLED,
+  initialRulesetText,
+  parseBootstrapNodes,
+  type RepositoryState,
+  withBootstrapHold,
+} from "../../../src/core/ruleset/ruleset.js";
 import type { NodeReply } from "../../../src/core/state/election.js";
 import { POSITION_EMPTY } from "../../../src/core/wal/position.js";
 import { everySubset } from "../rulesets.js";
@@ -72,6 +78,21 @@ describe("bootstrap", () => {
       [{ position: { timeline: 2n, lsn: 1n }, rulesets, systemIdentifier: "s" }, "needs_catch_up"],
     ] as const)
       expect(decide(withThirdNode(change), INITIAL, byName)).toMatchObject({ ok: false, blocked: { code } });
+  });
+
+  it("waits until every node has confirmed that the repository is empty, unless there is data to adopt", () => {
+    const held = (id: string, repository: RepositoryState, change: Partial<NodeReply> = {}) =>
+      empty(id, { initial: withBootstrapHold(initialRulesetText(INITIAL), repository), ...change });
+    const outcome = (...replies: NodeReply[]) => {
+      const decision = decide([held("n0", "empty"), ...replies], INITIAL, byName);
+      return decision.ok ? decision.proposal.candidate : decision.blocked.code;
+    };
+    expect(outcome(held("n1", "empty"), held("n2", "empty"))).toBe("n0");
+    expect(outcome(held("n1", "empty"), held("n2", "unchecked"))).toBe("repository_unchecked");
+    expect(outcome(held("n1", "restorable"), held("n2", "unchecked"))).toBe("restore_required");
+    const adopted = { position: { timeline: 1n, lsn: 1n }, systemIdentifier: "s" };
+    expect(outcome(held("n1", "restorable"), held("n2", "unchecked", adopted))).toBe("n2");
+    expect(parseBootstrapNodes(held("n1", "restorable").initial)).toEqual(["n0", "n1", "n2"]);
   });
 });
 
