@@ -75,7 +75,7 @@ export interface TestCluster extends AsyncDisposable {
    */
   switchover(to?: string): Promise<Failover>;
   /**
-   * Restarts killed nodes and resumes frozen ones. Resolves when all followers are streaming. `killLeader`,
+   * Restarts killed nodes and resumes frozen ones. Resolves when all nodes accept clients. `killLeader`,
    * `freezeLeader` and `switchover` do this first.
    */
   heal(): Promise<void>;
