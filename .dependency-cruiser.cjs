@@ -84,6 +84,7 @@ const MAY_IMPORT = {
   sidecar: [
     "api/status_snapshot(_parts)?",
     "backup",
+    "api/backup_schemas",
     "core",
     "runtime",
     "config",

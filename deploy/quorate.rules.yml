@@ -97,3 +97,26 @@ groups:
         annotations:
           summary: "The sidecar of node {{ $labels.node }} in cluster {{ $labels.cluster }} is unresponsive or has high fsync latency"
           action: "A state file write must complete within a quarter of timings.detect, or the node fences itself. Check the disk of data_dir."
+
+      - alert: QuorateBackupOverdue
+        expr: min by (cluster) (quorate_backup_overdue) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "A base backup of cluster {{ $labels.cluster }} is overdue"
+          action: "Run `quorate status` for the cause, the age of the last good backup and the recoverable time range."
+
+      - alert: QuorateBackupFailing
+        expr: quorate_backup_failing == 1 or quorate_backup_repository_up == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node }} of cluster {{ $labels.cluster }} could not take a backup or read the backup repository"
+          action: "Run `quorate status` for the tool's error. After fixing it, `quorate backup now` retries at once."
+
+      - alert: QuorateBackupVerificationFailed
+        expr: quorate_backup_verification_failed == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "A test restore of cluster {{ $labels.cluster }} failed on node {{ $labels.node }}"
+          action: "Run `quorate status` for the failed check, then `quorate backup now --type full` and `quorate backup verify`."

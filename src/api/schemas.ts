@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { isNodeName } from "../core/ruleset/node_names.js";
+import { backupStatusShape } from "./backup_schemas.js";
 
 /**
  * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null
@@ -268,6 +269,8 @@ export const statusShape = z.looseObject({
     .optional(),
   /** The timeline to specify for point-in-time recovery. Null without an established leader. */
   timeline: z.looseObject({ id: count, parent: count.nullable(), switch_lsn: lsn.nullable() }).nullable().optional(),
+  /** Absent without the configuration section `backup`. */
+  backup: backupStatusShape.optional(),
   blocked: z
     .looseObject({
       code: z.string(),

@@ -17,6 +17,7 @@ import { TERM_NONE } from "../core/wal/position.js";
 import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/failover_estimate.js";
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/fault_tolerance.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/voter_status.js";
+import type { BackupStatusJson } from "./backup_schemas.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
 import {
   adminRequestsJson,
@@ -38,6 +39,7 @@ export interface SnapshotOptions {
   readonly cluster: string;
   readonly addresses: readonly KnownNode[];
   readonly superuser: string;
+  readonly backup?: BackupStatusJson | undefined;
 }
 
 export function buildSnapshot(state: State, options: SnapshotOptions, rates: ReplayRates) {
@@ -82,6 +84,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
         : spareFollowers(effective, leader.node, streamingVoters(effective, observed), lowOnDisk),
     nodes: addresses.map((address) => nodeJson(state, address, observed, leader, effective, rates)),
     timeline: timelineJson(state, leader),
+    ...backupJson(options),
     lease: leaseJson(state),
     blocked: blockedJson(state, observed, leader, effective),
     uri:
@@ -95,6 +98,10 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
 }
 
 export type Snapshot = ReturnType<typeof buildSnapshot>;
+
+function backupJson({ backup }: SnapshotOptions): { readonly backup?: BackupStatusJson } {
+  return backup === undefined ? {} : { backup };
+}
 
 /** The configured nodes, plus nodes that joined later and report their own addresses. */
 function knownNodes(state: State, configured: readonly KnownNode[]): KnownNode[] {

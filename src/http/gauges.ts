@@ -250,6 +250,51 @@ function clusterSamples(view: View): readonly Sample[] {
       flag(blocked !== null),
     ],
     ...snapshot.nodes.filter(({ id }) => id !== view.local.id).flatMap(memberSamples),
+    ...backupSamples(snapshot),
+  ];
+}
+
+function backupSamples({ backup }: ReturnType<View["cluster"]>): readonly Sample[] {
+  if (backup === undefined) return [];
+  const { last, last_full, recoverable, repository_up } = backup;
+  return [
+    [
+      "quorate_backup_age_seconds",
+      "Seconds since the end of the newest base backup that the current history contains",
+      seconds(last?.age_ms ?? null),
+    ],
+    [
+      "quorate_backup_full_age_seconds",
+      "Seconds since the end of the newest full backup that the current history contains",
+      seconds(last_full?.age_ms ?? null),
+    ],
+    [
+      "quorate_backup_recoverable_from_timestamp_seconds",
+      "Start of the recoverable time range in seconds since the Unix epoch",
+      recoverable === null ? null : seconds(Date.parse(recoverable.from)),
+    ],
+    [
+      "quorate_backup_recoverable_to_timestamp_seconds",
+      "End of the recoverable time range in seconds since the Unix epoch; does not advance without writes",
+      recoverable === null ? null : seconds(Date.parse(recoverable.to)),
+    ],
+    [
+      "quorate_backup_overdue",
+      "1 if a backup has been due for an hour, and for twice as long as the slowest retained backup took",
+      backup.checked_at === null ? null : flag(backup.overdue),
+    ],
+    ["quorate_backup_running", "1 if this node is taking a base backup", flag(backup.running !== null)],
+    ["quorate_backup_failing", "1 if this node is the leader and its last backup failed", flag(backup.failing)],
+    [
+      "quorate_backup_repository_up",
+      "1 if this node's last attempt to read the backup repository succeeded",
+      repository_up === null ? null : flag(repository_up),
+    ],
+    [
+      "quorate_backup_verification_failed",
+      "1 if the last quorate backup verify on this node failed, until a newer full backup exists",
+      flag(backup.verification_failed),
+    ],
   ];
 }
 

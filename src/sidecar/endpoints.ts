@@ -22,6 +22,7 @@ import type { Callback } from "./callbacks/callback.js";
 import { createCallbacks } from "./callbacks/events.js";
 import type { LocalSettings } from "./cluster_settings/local_settings.js";
 import type { KubernetesNode } from "./kubernetes.js";
+import type { Backups } from "./local_node.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
 import type { RecentHistory } from "./recent_history.js";
 import { LoopSource, snapshotOptions } from "./status_source.js";
@@ -44,6 +45,7 @@ export interface EndpointsOptions {
   /** When PostgreSQL last responded, according to `clock`. */
   readonly observedMs: () => number;
   readonly postgres: PostgresQueries;
+  readonly link?: { readonly backups?: Backups };
   readonly logger: Logger;
   /** Listening sockets opened as root, by port. */
   readonly openPorts: OpenPorts;
@@ -75,7 +77,8 @@ export class Endpoints {
     this.source = new LoopSource({
       ...options,
       turns: scheduler,
-      snapshot: (state) => buildSnapshot(state, snapshotOptions(config), options.loop.replay),
+      snapshot: (state) =>
+        buildSnapshot(state, snapshotOptions(config, options.link?.backups?.status()), options.loop.replay),
     });
     this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });

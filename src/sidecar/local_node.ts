@@ -1,5 +1,6 @@
 /** What a sidecar manages: a PostgreSQL server, or the WAL of a witness. Part of the composition root (sidecar.ts). */
 
+import type { BackupStatusJson } from "../api/backup_schemas.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
 import type { PostgresTimes } from "../http/patroni_metrics.js";
 import type { StartupInspection } from "../postgres/local_options.js";
@@ -24,6 +25,18 @@ export interface Sidecar {
   stop(postgres: ShutdownMode): Promise<void>;
   /** Resolves with the reason if the sidecar stops by itself, after a violated invariant or a disk failure. */
   readonly failed: Promise<string>;
+}
+
+/** Scheduled backups, and the requests of `quorate backup`. */
+export interface Backups {
+  start(): void;
+  afterStep(): void;
+  /** The first step of a shutdown. Never rejects. */
+  stop(mode: ShutdownMode): Promise<void>;
+  /** Undefined without the section `backup`. */
+  status(): BackupStatusJson | undefined;
+  /** Rejects if the request is malformed. */
+  handle(json: string): Promise<string>;
 }
 
 export interface LocalNode {

@@ -38,6 +38,7 @@ import {
   withClusterWideHint,
 } from "./cluster_settings/local_settings.js";
 import type { KubernetesNode } from "./kubernetes.js";
+import type { Backups } from "./local_node.js";
 import type { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { postgresReserve } from "./reserves.js";
 import { buildStartOptions } from "./start_options.js";
@@ -49,6 +50,7 @@ export interface Link {
   transport: Transport | null;
   fencingWatchdog: FencingWatchdog | null;
   settings: { afterStep(): void } | null;
+  backups?: Backups;
   /** Undefined if the cluster has no `tls`. */
   tls?: ReplicationTls;
   readonly kubernetes: KubernetesNode | null;

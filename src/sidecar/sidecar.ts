@@ -28,6 +28,7 @@ import { RecentLines } from "../telemetry/recent_lines.js";
 import type { CertificateReloader } from "../tls/certificate_reloader.js";
 import { DISK_TLS_FILES } from "../tls/files.js";
 import type { Transport } from "../transport/transport.js";
+import { BackupService } from "./backup/service.js";
 import { ClientRouting } from "./client_routing.js";
 import { ReplicatedSettings } from "./cluster_settings/replicated_settings.js";
 import { checkDataDirLocation } from "./data_dir_checks.js";
@@ -164,11 +165,12 @@ async function startSidecar(
   });
   await endpoints.start();
   membership.start(loop, transport);
+  link.backups?.start();
   const reloader = startAutomaticReload({ ...parts, loadStatus, apply, privileged, certificates, loop, problems });
   return {
     failed,
     stop: once(async (how) => {
-      await Promise.all([reloader?.close(how), membership.stop(how)]);
+      await Promise.all([reloader?.close(how), membership.stop(how), link.backups?.stop(how)]);
       await stopAll(
         { loop, local, transport, certificates, endpoints, clock, environment, log, record, kubernetes, settings },
         how,
@@ -195,6 +197,7 @@ async function createLocalNode(
   const local = await (programs === null
     ? createWitnessNode(parts)
     : createDataNode({ ...parts, environment: { ...environment, programs } }, settings.initial));
+  link.backups = new BackupService(parts, certificates, local);
   link.tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
   return local;
 }
@@ -245,8 +248,8 @@ function openLog({ cluster }: ClusterConfig, { id: node, log: { level } }: NodeC
   return { lines, log: createLog({ level, base: { cluster, node }, prefixed, onLine: lines.add }) };
 }
 
-function currentSnapshot({ loop }: Link, config: ClusterConfig) {
-  return loop === null ? null : buildSnapshot(loop.state, snapshotOptions(config), loop.replay);
+function currentSnapshot({ loop, backups }: Link, config: ClusterConfig) {
+  return loop === null ? null : buildSnapshot(loop.state, snapshotOptions(config, backups?.status()), loop.replay);
 }
 
 /** Returns a promise that resolves with the first fatal error that any component reports. */
@@ -270,6 +273,7 @@ function afterStep(link: Link, after: State): void {
   link.kubernetes?.afterStep();
   link.settings?.afterStep();
   link.tls?.afterStep(after);
+  link.backups?.afterStep();
 }
 
 function openRecord(

@@ -65,8 +65,9 @@ export class LoopSource implements StatusSource {
   }
 }
 
-export function snapshotOptions(config: ClusterConfig): SnapshotOptions {
+export function snapshotOptions(config: ClusterConfig, backup?: SnapshotOptions["backup"]): SnapshotOptions {
   return {
+    backup,
     cluster: config.cluster,
     superuser: config.nodes[0]?.postgres.superuser.user ?? "postgres",
     addresses: config.nodes.map((n) => ({

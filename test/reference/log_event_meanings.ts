@@ -17,6 +17,16 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     fuse_burnt: "The fencing watchdog expired because the sidecar died or hung. It stops PostgreSQL.",
     message_dropped: "A message caused an internal error and was discarded. Report this as a bug.",
   },
+  Backups: {
+    backup_repository_created: "The leader has created the stanza, because the repository had none.",
+    backup_started: "The leader has started a base backup, for the reason in `cause`.",
+    backup_completed: "A base backup is complete, and a quorum has the WAL up to its end.",
+    backup_aborted: "A backup was aborted, because the node stepped down or its sidecar stopped.",
+    backup_failed: "The leader could not prepare the repository, take a backup or remove expired ones.",
+    verification_started: "The node has started a test restore for `quorate backup verify`.",
+    verification_passed: "The test restore has passed all checks.",
+    verification_failed: "The test restore has failed a check, or could not be completed. `code` has the reason.",
+  },
   Kubernetes: {
     service_updated: "The leader has pointed the EndpointSlice of `kubernetes.service` at its pod.",
     kubernetes_failed:

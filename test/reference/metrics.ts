@@ -6,6 +6,7 @@ import type { Feed } from "../../src/feed/api.js";
 import { renderGauges } from "../../src/http/gauges.js";
 import { renderPatroniMetrics } from "../../src/http/patroni_metrics.js";
 import { EventMetrics } from "../../src/telemetry/prometheus.js";
+import { BACKUP_STATUS } from "../api/backup_samples.js";
 import { leader, row, STATUS } from "../http/fake_view.js";
 import type { Source } from "../tidy/sources.js";
 import { code, codeBlock, escapeMarkdown, page, paragraph, requireNone, table } from "./markdown.js";
@@ -64,7 +65,7 @@ function sampleView() {
   const clusterSettings = { decided: null, applied: 0 };
   const status = { ...STATUS, clusterSettings, replayLsn: 1n, facts: { ...STATUS.facts, rejoin } };
   const own = row("n1", { replay_lag_bytes: 1, replay_lag_ms: 1, replay_bytes_per_s: 1 });
-  return leader({ status, leaseLeftMs: 1 }, { nodes: [own, row("n2"), row("n3")] });
+  return leader({ status, leaseLeftMs: 1 }, { nodes: [own, row("n2"), row("n3")], backup: BACKUP_STATUS });
 }
 
 /** The body of `/metrics` of a sidecar that has a value for every metric. */

@@ -42,7 +42,9 @@ export class BackrestRepository extends BackrestReader implements Repository {
     const { type, annotations = {}, signal } = request;
     const before = new Set((await this.list(signal))?.backups.map(({ label }) => label));
     const notes = Object.entries(annotations).map(([name, value]) => `--annotation=${name}=${value}`);
-    const args = [...this.serverArgs, ...this.retentionArgs, `--type=${TYPES[type]}`, "--no-expire-auto", ...notes];
+    // An aborted backup is not resumed: a former leader's process may still be writing to its directory.
+    const mode = [`--type=${TYPES[type]}`, "--no-expire-auto", "--no-resume"];
+    const args = [...this.serverArgs, ...this.retentionArgs, ...mode, ...notes];
     await this.cli.transfer("backup", args, request);
     const created = (await this.list(signal))?.backups.findLast(({ label }) => !before.has(label));
     if (created === undefined)

@@ -10,6 +10,7 @@ import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
+import { backupFields } from "./backup_text.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
 
@@ -108,6 +109,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ...(copies === null ? [] : ([["copies of the data", copies]] as const)),
     ...changeFields(status),
     ...timelineFields(status),
+    ...backupFields(status.backup),
     ...settingsFields(status),
     ...poolerFields(status),
     ...(uri === null ? [] : ([["connect", uri]] as const)),

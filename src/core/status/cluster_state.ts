@@ -18,6 +18,8 @@ const WARNING_CODES: readonly unknown[] = [
   ...["membership_pending", "leaving_cluster"],
   ...["settings_ignored", "hba_differs", "ident_differs"],
   "damaged_data_kept",
+  // `automatic.reload` performs the restart only in a healthy cluster.
+  "backup_needs_restart",
   // Any local user can cause it in /tmp, and it affects no failover.
   "socket_dir_unusable",
   // Any role with CREATEDB can cause it.

@@ -1,0 +1,93 @@
+/** `quorate backup now`, `list` and `verify`. A sidecar runs the job, so the command may exit at any time. */
+
+import { randomUUID } from "node:crypto";
+import type { BackupJson, BackupListJson, JobJson } from "../../api/backup_schemas.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import { deadlineAfter } from "../../platform/polling.js";
+import { type AdminContext, type Cluster, writeLines } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { requestOrigin } from "../sidecars/requests.js";
+import { abortableSleep } from "../sidecars/status_polling.js";
+import { findCandidates, firstAccepting, NO_RESPONSE, sendBackupRequest } from "./requests.js";
+
+const POLL_MS = 500;
+/** How long the sidecar that runs the job may be unreachable. */
+const SILENCE_MS = 30_000;
+/** Progress is printed in steps of this many percent. */
+const PROGRESS_STEP = 5;
+
+export interface StartedJob {
+  readonly node: NodeConfig;
+  readonly job: JobJson;
+}
+
+/** @param only the node to ask; by default the leader, whose history is the most current. */
+export async function listBackups(cluster: Cluster, only: NodeConfig | null): Promise<BackupListJson> {
+  const { leader, others } = only === null ? await findCandidates(cluster) : { leader: only, others: [] };
+  return firstAccepting(
+    leader === null ? others : [leader, ...others],
+    async (node) => (await sendBackupRequest(cluster, node, { kind: "list" }, "list")).list,
+  );
+}
+
+export async function startBackup(context: AdminContext, cluster: Cluster, type: BackupJson["type"]) {
+  const { leader } = await findCandidates(cluster);
+  if (leader === null)
+    throw new CommandFailed(
+      EXIT.refused,
+      "no_leader",
+      "could not start a backup: no established leader responded. Hint: run quorate status.",
+    );
+  const request = { kind: "backup", id: randomUUID(), type, cause: requestOrigin(context) } as const;
+  return { node: leader, job: (await sendBackupRequest(cluster, leader, request, "job")).job };
+}
+
+/** @param only the node to restore on; by default a follower, which spares the primary's disk and CPU. */
+export async function startVerification(
+  context: AdminContext,
+  cluster: Cluster,
+  only: NodeConfig | null,
+  label: string | null,
+): Promise<StartedJob> {
+  const { leader, others } = only === null ? await findCandidates(cluster) : { leader: null, others: [only] };
+  const request = { kind: "verify", id: randomUUID(), label, cause: requestOrigin(context) } as const;
+  return firstAccepting(leader === null ? others : [...others, leader], async (node) => ({
+    node,
+    job: (await sendBackupRequest(cluster, node, request, "job")).job,
+  }));
+}
+
+/** Prints the progress, and returns the job when it has ended, or its last state when the signal aborts. */
+export async function awaitJob(
+  context: AdminContext,
+  cluster: Cluster,
+  started: StartedJob,
+  signal: AbortSignal,
+): Promise<JobJson> {
+  let { job } = started;
+  let printed = "";
+  let silence = deadlineAfter(SILENCE_MS);
+  while (job.state === "queued" || job.state === "running") {
+    const progress = formatProgress(job);
+    if (progress !== printed) writeLines(context.stderr, progress);
+    printed = progress;
+    await abortableSleep(POLL_MS, signal);
+    if (signal.aborted) break;
+    try {
+      ({ job } = await sendBackupRequest(cluster, started.node, { kind: "poll", id: job.id }, "job"));
+      silence = deadlineAfter(SILENCE_MS);
+    } catch (error) {
+      if (!(error instanceof CommandFailed)) throw error;
+      if (error.code === NO_RESPONSE && !silence.hasPassed()) continue;
+      const hint = job.kind === "backup" ? "run quorate backup list to see whether it completed" : "run it again";
+      const subject = job.kind === "backup" ? "backup" : "verification";
+      const message = `the outcome of the ${subject} is unknown: ${error.message}. Hint: ${hint}.`;
+      throw new CommandFailed(EXIT.failed, "outcome_unknown", message);
+    }
+  }
+  return job;
+}
+
+function formatProgress({ node, phase, percent }: JobJson): string {
+  return `${node}: ${phase}${percent === null ? "" : `, ${percent - (percent % PROGRESS_STEP)} %`}`;
+}

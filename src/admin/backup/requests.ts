@@ -1,0 +1,85 @@
+/** Selects the sidecar for a request of `quorate backup`, and sends the request. */
+
+import { type BackupRequest, type BackupResponse, backupResponseShape } from "../../api/backup_schemas.js";
+import type { StatusJson } from "../../api/schemas.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
+import type { Cluster } from "../context.js";
+import { CommandFailed, EXIT } from "../errors.js";
+import { requestTarget } from "../sidecars/requests.js";
+import { fetchAllStatuses, mostCurrentStatus, parseResponse } from "../sidecars/status_query.js";
+
+/** A listing waits for the repository. */
+const DEADLINE_MS = 90_000;
+
+/** The sidecar did not respond, so the outcome of the request is unknown. */
+export const NO_RESPONSE = "no_response";
+
+export interface Candidates {
+  /** Null unless the leader is established and responds. */
+  readonly leader: NodeConfig | null;
+  /** The other data nodes that respond, the one with the most free disk space first. */
+  readonly others: readonly NodeConfig[];
+}
+
+/** @throws CommandFailed if no data node responds. */
+export async function findCandidates({ config, tls }: Cluster): Promise<Candidates> {
+  const responses = await fetchAllStatuses(config, tls);
+  const status = mostCurrentStatus(responses);
+  const responding = config.nodes.filter(
+    ({ id, witness }) => !witness && responses.some((response) => response.id === id && response.status !== null),
+  );
+  if (status === null || responding.length === 0) {
+    const reasons = responses.flatMap(({ id, reason }) => (reason === null ? [] : [`${id}: ${reason}`]));
+    throw new CommandFailed(EXIT.unreachable, "unreachable", `no data node responded: ${reasons.join("; ")}`);
+  }
+  const leader = responding.find(({ id }) => status.established && id === status.leader) ?? null;
+  const others = responding.filter((node) => node !== leader);
+  return { leader, others: others.sort((a, b) => freeBytes(status, b) - freeBytes(status, a)) };
+}
+
+function freeBytes({ nodes }: StatusJson, node: NodeConfig): number {
+  return nodes.find(({ id }) => id === node.id)?.free_bytes ?? 0;
+}
+
+/** @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`. */
+export async function sendBackupRequest<Kind extends "list" | "job">(
+  { config, tls }: Cluster,
+  node: NodeConfig,
+  request: BackupRequest,
+  expected: Kind,
+): Promise<Extract<BackupResponse, { kind: Kind }>> {
+  const target = { ...requestTarget(config, node, tls), deadlineMs: DEADLINE_MS };
+  const reply = await sendAdminRequest(target, SIDECAR_CALLS.backup, JSON.stringify(request));
+  if (!reply.ok && reply.unimplemented === true)
+    throw new CommandFailed(
+      EXIT.refused,
+      "old_sidecar",
+      `the sidecar of ${node.id} does not support quorate backup. Hint: upgrade Quorate on ${node.id}.`,
+    );
+  if (!reply.ok)
+    throw new CommandFailed(EXIT.unreachable, NO_RESPONSE, `request to ${node.id} failed: ${reply.reason}`);
+  const response = parseResponse(backupResponseShape, reply.result).data;
+  if (response?.kind === "refused") throw new CommandFailed(EXIT.refused, response.code, response.message);
+  if (response?.kind !== expected)
+    throw new CommandFailed(EXIT.failed, "invalid_response", `unrecognized response format from ${node.id}`);
+  return response as Extract<BackupResponse, { kind: Kind }>;
+}
+
+/** Sends the request to each node in turn, until one accepts it. @throws CommandFailed with every node's reason. */
+export async function firstAccepting<T>(
+  nodes: readonly NodeConfig[],
+  send: (node: NodeConfig) => Promise<T>,
+): Promise<T> {
+  const failures: CommandFailed[] = [];
+  for (const node of nodes) {
+    try {
+      return await send(node);
+    } catch (error) {
+      if (!(error instanceof CommandFailed)) throw error;
+      failures.push(error);
+    }
+  }
+  const [{ exitCode, code } = { exitCode: EXIT.unreachable, code: "unreachable" }] = failures;
+  throw new CommandFailed(exitCode, code, [...new Set(failures.map(({ message }) => message))].join("\n"));
+}

@@ -1,0 +1,112 @@
+/** The JSON output of `quorate backup`, its part of `quorate status`, and the messages of the call `Backup`. */
+import * as z from "zod";
+
+const count = z.number().int().nonnegative();
+const time = z.iso.datetime();
+const backupType = z.enum(["full", "differential", "incremental"]);
+
+const backup = z.looseObject({
+  label: z.string(),
+  type: backupType,
+  started_at: time,
+  finished_at: time,
+  timeline: count,
+  stop_lsn: z.string(),
+  /** The size of the restored data directory. */
+  size_bytes: count.nullable(),
+  /** Whether the cluster's current history contains the backup. Null if the node has no leader. */
+  usable: z.boolean().nullable(),
+  /** The leader that took the backup, and its term. Null for a backup that Quorate did not take. */
+  node: z.string().nullable(),
+  term: count.nullable(),
+  /** The time in the schedule for which the backup was taken, if any. */
+  scheduled_at: time.nullable(),
+});
+
+/**
+ * A restore can reach any time from `from` to `to`, provided that the WAL archive has no gap. `to` is a lower bound,
+ * and does not advance while nothing is written.
+ */
+const recoverable = z.looseObject({ from: time, to: time, to_lsn: z.string() });
+
+const check = z.looseObject({
+  name: z.enum(["backup_checksums", "system_identifier", "consistency", "wal_archive", "page_checksums"]),
+  result: z.enum(["passed", "failed", "skipped"]),
+  detail: z.string(),
+});
+
+/** A backup or a verification that a sidecar runs. */
+const job = z.looseObject({
+  id: z.string(),
+  kind: z.enum(["backup", "verify"]),
+  node: z.string(),
+  state: z.enum(["queued", "running", "succeeded", "failed"]),
+  /** The current step, for display. */
+  phase: z.string(),
+  percent: count.nullable(),
+  took_ms: count,
+  /** The backup that was taken, or that is verified. */
+  backup: backup.nullable(),
+  checks: z.array(check),
+  error: z.looseObject({ code: z.string(), message: z.string() }).nullable(),
+});
+
+/** `backup` in `quorate status -o json`, as of the responding node's last poll of the repository. */
+export const backupStatusShape = z.looseObject({
+  /** When the repository was last read. Null if never, in which case the backups are unknown. */
+  checked_at: time.nullable(),
+  /** Whether the last attempt to read the repository succeeded. Null before the first, and on a witness. */
+  repository_up: z.boolean().nullable(),
+  /** The newest backup, and the newest full backup, that the current history contains. */
+  last: backup.extend({ age_ms: count }).nullable(),
+  last_full: backup.extend({ age_ms: count }).nullable(),
+  recoverable: recoverable.nullable(),
+  next: z.looseObject({ type: backupType, at: time }).nullable(),
+  overdue: z.boolean(),
+  /** Whether the responding node is the leader, and its last backup or expiration failed. */
+  failing: z.boolean(),
+  /** Whether the last verification on the responding node failed, and no full backup has been taken since. */
+  verification_failed: z.boolean(),
+  /** The backup that the responding node is taking. */
+  running: job.nullable(),
+});
+
+/** `quorate backup list -o json` */
+export const backupListShape = z.looseObject({
+  schema: z.literal("quorate.backup_list/1"),
+  /** The node that read the repository. */
+  node: z.string(),
+  /** Oldest first. */
+  backups: z.array(backup),
+  recoverable: recoverable.nullable(),
+});
+
+/** `quorate backup now -o json` and `quorate backup verify -o json` */
+export const backupJobShape = job.extend({ schema: z.literal("quorate.backup_job/1"), ok: z.boolean() });
+
+/** The client chooses the id. Repeating a request starts no second job. */
+const jobId = z.string().min(1).max(64);
+const cause = z.string().max(1024);
+
+export const backupRequestShape = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("list") }),
+  z.object({ kind: z.literal("backup"), id: jobId, type: backupType, cause }),
+  z.object({ kind: z.literal("verify"), id: jobId, label: z.string().max(255).nullable(), cause }),
+  z.object({ kind: z.literal("poll"), id: jobId }),
+]);
+
+export const backupResponseShape = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("list"), list: backupListShape }),
+  z.object({ kind: z.literal("job"), job }),
+  z.object({ kind: z.literal("refused"), code: z.string(), message: z.string() }),
+]);
+
+export type BackupJson = z.infer<typeof backup>;
+export type RecoverableJson = z.infer<typeof recoverable>;
+export type CheckJson = z.infer<typeof check>;
+export type JobJson = z.infer<typeof job>;
+export type BackupStatusJson = z.infer<typeof backupStatusShape>;
+export type BackupListJson = z.infer<typeof backupListShape>;
+export type BackupJobJson = z.infer<typeof backupJobShape>;
+export type BackupRequest = z.infer<typeof backupRequestShape>;
+export type BackupResponse = z.infer<typeof backupResponseShape>;

@@ -1,0 +1,55 @@
+/** The text output of `quorate backup`, and the backup fields of `quorate status`. */
+
+import type { BackupListJson, BackupStatusJson, JobJson, RecoverableJson } from "../../api/backup_schemas.js";
+import { formatBytes, formatDuration } from "../../platform/format.js";
+import { renderFields, renderTable } from "./render.js";
+
+/** In a form that `quorate restore --to` accepts. */
+function formatTime(iso: string): string {
+  return iso.replace(/\.\d+Z$/, "Z");
+}
+
+function formatRange(range: RecoverableJson | null): string {
+  return range === null ? "nothing" : `${formatTime(range.from)} to ${formatTime(range.to)}`;
+}
+
+export function backupFields(backup: BackupStatusJson | undefined): [string, string][] {
+  if (backup === undefined) return [];
+  const { checked_at, last, running, next, recoverable } = backup;
+  if (checked_at === null) return [["last backup", "unknown: the repository has not been read yet"]];
+  const newest = last === null ? "none" : `${last.label}, ${last.type}, ${formatDuration(last.age_ms)} ago`;
+  const percent = running?.percent == null ? "" : `, ${running.percent} %`;
+  const scheduled = next === null ? "" : `; next: ${next.type} at ${formatTime(next.at)}`;
+  return [
+    ["last backup", `${newest}${running === null ? scheduled : `; ${running.phase}${percent}`}`],
+    ["recoverable", formatRange(recoverable)],
+  ];
+}
+
+export function renderBackupList({ backups, recoverable }: BackupListJson): string {
+  if (backups.length === 0) return "the repository contains no backups";
+  const rows = backups.map((backup) => [
+    backup.label,
+    backup.type,
+    formatTime(backup.finished_at),
+    formatDuration(Date.parse(backup.finished_at) - Date.parse(backup.started_at)),
+    backup.size_bytes === null ? "-" : formatBytes(backup.size_bytes),
+    String(backup.timeline),
+    backup.node ?? "-",
+    backup.usable === false ? "not in the current history" : "",
+  ]);
+  const table = renderTable(["label", "type", "finished", "took", "size", "timeline", "node", ""], rows);
+  const isKnown = backups.every(({ usable }) => usable !== null);
+  return `${table}\n\n${renderFields([["recoverable", isKnown ? formatRange(recoverable) : "unknown without a leader"]])}`;
+}
+
+/** The checks of a verification, and the outcome of a job that has succeeded. */
+export function renderJob({ kind, state, node, backup, checks, took_ms }: JobJson): string {
+  const rows = checks.map(({ name, result, detail }) => [name.replaceAll("_", " "), result, detail]);
+  const parts = rows.length === 0 ? [] : [renderTable(["check", "result", ""], rows)];
+  if (state === "succeeded" && backup !== null) {
+    const outcome = kind === "backup" ? "completed" : "verified";
+    parts.push(`${backup.type} backup ${backup.label} ${outcome} on ${node} in ${formatDuration(took_ms)}`);
+  }
+  return parts.join("\n\n");
+}

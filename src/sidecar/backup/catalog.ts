@@ -1,0 +1,49 @@
+/** The last known contents of the repository. Status and metrics read only this, and never wait for the repository. */
+
+import type { ReadOnlyRepository, RepositoryContents } from "../../backup/repository.js";
+import { describeRepository } from "../../backup/settings.js";
+import { CodedError, errorMessage } from "../../platform/errors.js";
+
+const LIST_DEADLINE_MS = 60_000;
+
+export class Catalog {
+  /** Null until the repository has been read. `contents` is null if it has no stanza. */
+  known: { readonly contents: RepositoryContents | null; readonly atMs: number } | null = null;
+  /** The consecutive failures since the last success. */
+  failure: { readonly count: number; readonly message: string } | null = null;
+  private started = 0;
+  private applied = 0;
+
+  constructor(private readonly repository: Pick<ReadOnlyRepository, "list" | "config">) {}
+
+  /** Calls may overlap. The result of the one that started last is kept. */
+  async refresh(signal: AbortSignal): Promise<RepositoryContents | null> {
+    signal.throwIfAborted();
+    const number = ++this.started;
+    const call = new AbortController();
+    const abort = () => call.abort(signal.reason);
+    signal.addEventListener("abort", abort, { once: true });
+    const timer = setTimeout(() => call.abort(this.timeoutError()), LIST_DEADLINE_MS);
+    try {
+      const contents = await this.repository.list(call.signal);
+      if (number > this.applied) {
+        this.applied = number;
+        this.known = { contents, atMs: Date.now() };
+        this.failure = null;
+      }
+      return contents;
+    } catch (error) {
+      if (!signal.aborted && number > this.applied)
+        this.failure = { count: (this.failure?.count ?? 0) + 1, message: errorMessage(error) };
+      throw error;
+    } finally {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", abort);
+    }
+  }
+
+  private timeoutError(): Error {
+    const message = `could not list ${describeRepository(this.repository.config)} within ${LIST_DEADLINE_MS / 1000} s`;
+    return new CodedError("backup_repository_timeout", message);
+  }
+}

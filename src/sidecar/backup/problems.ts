@@ -1,0 +1,62 @@
+/** What `quorate status` reports about backups. */
+
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { formatDuration } from "../../platform/format.js";
+import type { DueBackup } from "./decision.js";
+import { isoTime } from "./summary.js";
+
+/** A hint that is part of the message takes precedence. */
+function problem(code: string, message: string, next: string): Problem {
+  const [text = message, hint = next] = message.split(" Hint: ");
+  return { code, text: text.replace(/\.$/, ""), next: hint.replace(/\.$/, "") };
+}
+
+export function unreachableProblem(message: string): Problem {
+  const next = "check that this node can reach the repository, as it must after a failover and for a restore";
+  return problem("backup_repository_unreachable", `could not read the backup repository: ${message}`, next);
+}
+
+export function failureProblem({ code, message }: { readonly code: string; readonly message: string }): Problem {
+  switch (code) {
+    case "backup_repository_mismatch":
+    case "repository_not_owned":
+      return problem(code, message, "set backup.stanza to an unused name; the existing backups are left unchanged");
+    case "backup_expire_failed":
+      return problem(code, message, "check that the repository permits deletion; the next backup tries again");
+    default:
+      return problem(
+        "backup_failed",
+        `the last backup failed: ${message}`,
+        "fix the cause, then run quorate backup now; a scheduled backup is retried automatically",
+      );
+  }
+}
+
+export const NEEDS_RESTART: Problem = {
+  code: "backup_needs_restart",
+  text: "no backup can be taken, because archive_mode is off until PostgreSQL restarts",
+  next: "run quorate restart --all --pending",
+};
+
+export function overdueProblem(due: DueBackup, graceMs: number, isRunning: boolean): Problem {
+  const text =
+    due.sinceMs === null
+      ? `the current history has had no full backup for more than ${formatDuration(graceMs)}`
+      : `the backup scheduled for ${isoTime(due.sinceMs)} has not completed`;
+  const next = isRunning
+    ? "a backup is running; if its progress has stopped, check the repository"
+    : "run quorate backup now to see why it fails";
+  return { code: "backup_overdue", text, next };
+}
+
+export function verificationProblem(message: string): Problem {
+  return problem("backup_verification_failed", message, "run quorate backup now --type full, and verify that backup");
+}
+
+export function notSharedProblem(label: string): Problem {
+  return {
+    code: "backup_repository_not_shared",
+    text: `this node's repository lacks the leader's backup ${label}, so a failover would split the WAL archive`,
+    next: "give all data nodes the same repository, on shared storage or S3",
+  };
+}

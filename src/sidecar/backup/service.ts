@@ -1,0 +1,159 @@
+/** Wires up the backups of a node. Part of the composition root (sidecar.ts). */
+
+import {
+  type BackupResponse,
+  type BackupStatusJson,
+  backupRequestShape,
+  backupStatusShape,
+} from "../../api/backup_schemas.js";
+import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { lookUp } from "../../core/lookup.js";
+import type { Instance } from "../../postgres/server/instance.js";
+import { oneRow } from "../../postgres/session/runner.js";
+import type { Log } from "../../telemetry/log.js";
+import type { CertificateReloader } from "../../tls/certificate_reloader.js";
+import { fetchStatus } from "../../transport/admin_client.js";
+import type { NodeEnvironment } from "../environment.js";
+import type { Backups, LocalNode, ShutdownMode } from "../local_node.js";
+import type { Link } from "../postgres.js";
+import { repositoriesOf } from "../repositories.js";
+import type { Archiving } from "./leadership.js";
+import { NodeBackups, POLL_MS, RETRY_POLL_MS } from "./node_backups.js";
+import { ledTermOf, nodeViewOf } from "./node_view.js";
+import { withAge } from "./summary.js";
+
+const STATUS_DEADLINE_MS = 3_000;
+
+interface Parts {
+  readonly config: ClusterConfig;
+  readonly node: NodeConfig;
+  readonly environment: NodeEnvironment;
+  readonly link: Link;
+  readonly log: Log;
+}
+
+/** Does nothing without the section `backup`. A witness has no tool, and repeats what the leader reports. */
+export class BackupService implements Backups {
+  private readonly backups: NodeBackups | null;
+  private readonly ended = new AbortController();
+  private fromLeader: BackupStatusJson | null = null;
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly parts: Parts,
+    private readonly certificates: CertificateReloader | null,
+    local: Pick<LocalNode, "instance">,
+  ) {
+    const { config, node, environment, link, log } = parts;
+    const { repository } = repositoriesOf(node, environment.user);
+    this.backups =
+      repository === undefined
+        ? null
+        : new NodeBackups({
+            cluster: config.cluster,
+            self: node.id,
+            dataDir: environment.dataDir,
+            repository,
+            view: () => (link.loop === null ? null : nodeViewOf(link.loop.state)),
+            ledTerm: () => (link.loop === null ? null : ledTermOf(link.loop.state)),
+            archiving: () => readArchiving(local.instance()),
+            wakeArchiver: async () =>
+              local.instance()?.withSession((session) => session.query("select pg_reload_conf()")),
+            leaderStatus: () => this.leaderStatus(),
+            restore: {
+              checkSpace: () => undefined,
+              run: () => Promise.reject(new Error("not available")),
+              remove: async () => undefined,
+            },
+            reportProblems: (problems) => link.problems.report("backup", problems),
+            logger: log.logger,
+          });
+  }
+
+  start(): void {
+    const { config, node } = this.parts;
+    this.backups?.start();
+    if (node.witness && config.nodes.some(({ backup }) => backup !== undefined)) void this.followLeader();
+  }
+
+  afterStep(): void {
+    this.backups?.afterStep();
+  }
+
+  async stop(mode: ShutdownMode): Promise<void> {
+    this.ended.abort();
+    clearTimeout(this.timer);
+    const closed = this.backups?.close();
+    // The next sidecar must not meet this one's tools. Fencing and a switchover must not wait for them.
+    if (mode === "leave" || mode === "reload") await closed;
+  }
+
+  status(): BackupStatusJson | undefined {
+    if (this.fromLeader === null) return this.backups?.status();
+    const { last, last_full } = this.fromLeader;
+    const aged = { last: last && withAge(last, Date.now()), last_full: last_full && withAge(last_full, Date.now()) };
+    return {
+      ...this.fromLeader,
+      ...aged,
+      repository_up: null,
+      failing: false,
+      verification_failed: false,
+      running: null,
+    };
+  }
+
+  async handle(json: string): Promise<string> {
+    const request = backupRequestShape.parse(JSON.parse(json));
+    const message =
+      `backups are not configured on ${this.parts.node.id}. Hint: add the section backup to the configuration, and ` +
+      "reload it.";
+    const refusal: BackupResponse = { kind: "refused", code: "backup_not_configured", message };
+    return JSON.stringify((await this.backups?.handle(request)) ?? refusal);
+  }
+
+  private async followLeader(): Promise<void> {
+    const status = await this.leaderStatus();
+    if (status?.checked_at != null) this.fromLeader = status;
+    if (this.ended.signal.aborted) return;
+    this.timer = setTimeout(() => void this.followLeader(), status?.last == null ? RETRY_POLL_MS : POLL_MS).unref();
+  }
+
+  private async leaderStatus(): Promise<BackupStatusJson | null> {
+    const { config, link } = this.parts;
+    const volatile = link.loop?.state.volatile;
+    const leader = volatile?.following == null ? null : lookUp(volatile.peers, volatile.following.leader)?.status;
+    const address = leader == null ? null : link.transport?.reachedAt(leader.node);
+    if (leader == null || address == null) return null;
+    const reply = await fetchStatus({
+      ...address,
+      node: leader.node,
+      dataDir: leader.facts.dataDir,
+      cluster: config.cluster,
+      deadlineMs: STATUS_DEADLINE_MS,
+      tls: this.certificates?.current() ?? null,
+      signal: this.ended.signal,
+    });
+    return reply.ok ? backupIn(reply.json) : null;
+  }
+}
+
+/** Null if the leader runs an older version or has no `backup`. */
+function backupIn(statusJson: string): BackupStatusJson | null {
+  try {
+    return backupStatusShape.parse((JSON.parse(statusJson) as { readonly backup?: unknown }).backup);
+  } catch {
+    return null;
+  }
+}
+
+/** In its own session, so that the sidecar's operations never wait for it. */
+async function readArchiving(instance: Instance | null): Promise<Archiving> {
+  if (instance === null) return "starting";
+  const { mode, command } = await instance.withSession((session) =>
+    oneRow<{ mode: string; command: string }>(
+      session,
+      "select current_setting('archive_mode') as mode, current_setting('archive_command') as command",
+    ),
+  );
+  return mode === "off" ? "off" : command === "" ? "starting" : "on";
+}
