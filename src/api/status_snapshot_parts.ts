@@ -64,9 +64,10 @@ export function rejoinJson(status: NodeStatus | null) {
 
 function workJson(work: RejoinWork | null) {
   if (work === null) return null;
-  const { source, attempt, reason, phase, bytes, totalBytes, bytesPerS, leftMs } = work;
+  const { source, origin, attempt, reason, phase, bytes, totalBytes, bytesPerS, leftMs } = work;
   return {
     source,
+    origin: origin ?? null,
     attempt,
     reason,
     phase,

@@ -1,3 +1,6 @@
+import type { LogEvent } from "../core/messages/effects.js";
+import type { History } from "../core/wal/history.js";
+import type { LocalCopy } from "./clone/local_copy.js";
 import type { PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
 import type { MigrationStatus, Problem, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
@@ -27,6 +30,8 @@ export interface LocalPostgresOptions {
   readonly rewindFromBytes?: number;
   /** Defaults to an unlimited rate and two concurrent clones. */
   readonly clones?: CloneLimits;
+  /** Returns the directories that may become this node's data under a leader with this history, best first. */
+  readonly localCopies?: (history: History) => Promise<readonly LocalCopy[]>;
   /** Switches `start.binaries` to this major version. @throws if it is not installed. */
   readonly selectBinaries?: (major: number | null) => Promise<void>;
   /** How much of the server log to keep, including rotated files. Defaults to 64 MB. */
@@ -46,6 +51,7 @@ export interface LocalPostgresOptions {
   readonly report: (report: PostgresReport) => void;
   /** Logs a harmless failure of a background step for which the core has no event. */
   readonly warn: (text: string, cause: unknown) => void;
+  readonly logEvent?: (event: Omit<LogEvent, "kind">) => void;
   /** Logs a line about a rejoin, such as each line of pg_rewind's output. */
   readonly logLine: (text: string) => void;
   readonly credentials: Passwords & {

@@ -135,6 +135,7 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     warn: (text, cause) => log.logger.warn({ err: cause }, text),
     reportProblems: (source, problems) =>
       link.problems.report(source, settings.effective === null ? problems : problems.map(withClusterWideHint)),
+    logEvent: ({ level, mark, text, data }) => log.logger[level]({ mark, ...data }, text),
     logLine: (text) => log.logger.info({ mark: "said" }, text),
     onTlsReloaded: () =>
       log.logger.info({ mark: "postgres_tls_reloaded" }, "reloaded PostgreSQL because its TLS files have changed"),

@@ -126,7 +126,9 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     released: "The leader no longer keeps a replication slot for a node.",
   },
   "Clone and rewind": {
-    cloning: "The node starts to take a base backup from another node.",
+    cloning: "The node starts a clone: a base backup from another node, unless `clone_source` follows.",
+    clone_source: "A clone is built without a base backup from another node. `source` is `backup`, `local` or `in_place`.",
+    clone_source_failed: "A clone could not be built from `source`. The node tries the next source, at last the leader.",
     swapped: "The clone is complete and has replaced the old data directory.",
     clone_failed: "A clone failed.",
     clone_unfit: "A completed clone was discarded because it does not cover the node's previous WAL position.",

@@ -254,6 +254,7 @@ const requiredFacts = {
           totalBytes: orNull(fc.nat()),
           bytesPerS: orNull(fc.nat()),
           leftMs: orNull(ms),
+          origin: fc.option(text(40), { nil: undefined }),
         }),
       ),
     }),

@@ -17,6 +17,7 @@ const rejoinSchema = z.looseObject({
   work: z
     .looseObject({
       source: z.string(),
+      origin: z.string().nullish(),
       attempt: z.number().int().positive(),
       reason: z.string(),
       phase: z.string(),
@@ -42,7 +43,7 @@ function formatProgress(method: "stream" | "rewind" | "clone", work: Work): stri
   const { source, attempt, phase, bytes, total_bytes, bytes_per_s, left_ms } = work;
   const total = total_bytes === null ? "" : ` of ${formatBytes(total_bytes)}`;
   const parts = [
-    `${method} from ${source}`,
+    `${method} from ${work.origin ?? source}`,
     ...(attempt > 1 ? [`attempt ${attempt}`] : []),
     phase.replaceAll("_", " "),
     ...(bytes === null || bytes === 0 ? [] : [`${formatBytes(bytes)}${total}`]),

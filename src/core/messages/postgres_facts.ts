@@ -34,6 +34,8 @@ export type CopyPhase = "waiting" | "waiting_for_turn" | "waiting_for_checkpoint
 
 /** Unknown values are null. The total is an estimate and may grow. */
 export interface CopyProgress {
+  /** Set if a clone is built from something other than a node, such as "backup 20260101-020000F". */
+  readonly origin?: string | undefined;
   readonly phase: CopyPhase;
   readonly bytes: number | null;
   readonly totalBytes: number | null;

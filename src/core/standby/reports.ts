@@ -120,8 +120,9 @@ export function resetUnservedTimeout(ctx: StepContext): void {
 function onProgress(ctx: StepContext, { percent, progress }: Extract<ServerReport, { percent: unknown }>): void {
   const { rejoin } = ctx.volatile;
   if (rejoin === null) return;
-  const work = rejoin.work === null || progress === undefined ? rejoin.work : { ...rejoin.work, ...progress };
-  ctx.set({ rejoin: { ...rejoin, percent, work } });
+  if (rejoin.work === null || progress === undefined) return ctx.set({ rejoin: { ...rejoin, percent } });
+  const { source, attempt, reason } = rejoin.work;
+  ctx.set({ rejoin: { ...rejoin, percent, work: { source, attempt, reason, ...progress } } });
 }
 
 function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: unknown; rulesets: unknown }>): void {

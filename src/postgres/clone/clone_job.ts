@@ -5,6 +5,8 @@ import { readControlData } from "../data_directory/control_data.js";
 import { hasData } from "../data_directory/data_dir.js";
 import type { Source } from "../session/sources.js";
 import { baseBackup, CloneFailed, discardClone } from "./base_backup.js";
+import type { BuildContext, BuiltClone } from "./built_clone.js";
+import type { LeaderServer } from "./leader_wal.js";
 import { ProgressTracker } from "./progress_tracker.js";
 
 export interface CloneJobOptions {
@@ -29,6 +31,14 @@ export interface CloneLimits {
   readonly atOnce: number;
 }
 
+export interface ClonePlan {
+  /** The source of a base backup. */
+  readonly source: Source;
+  readonly leader: Omit<LeaderServer, "signal">;
+  /** Tried first. Returns null if a base backup is needed. */
+  readonly buildOtherwise: (context: BuildContext) => Promise<BuiltClone | null>;
+}
+
 export const UNLIMITED: CloneLimits = { maxRateKbPerS: null, atOnce: 2 };
 
 /** Runs one clone into a directory next to the data directory, and reports its progress and outcome to the core. */
@@ -36,6 +46,7 @@ export class CloneJob {
   private readonly options: CloneJobOptions;
   private readonly abort = new AbortController();
   private running: Promise<void> | null = null;
+  private built: BuiltClone | null = null;
   private readonly progressTracker = new ProgressTracker();
 
   constructor(options: CloneJobOptions) {
@@ -43,11 +54,11 @@ export class CloneJob {
   }
 
   /**
-   * @param source called once at the start. If it throws, for example because the source is still unknown, the clone
+   * @param prepare called once at the start. If it throws, for example because the source is still unknown, the clone
    * fails with that error.
    */
-  run(source: () => Promise<Source>): Promise<void> {
-    this.running = this.clone(source);
+  run(prepare: () => Promise<ClonePlan>): Promise<void> {
+    this.running = this.clone(prepare);
     return this.running;
   }
 
@@ -60,39 +71,53 @@ export class CloneJob {
   /** Aborts the clone and removes its files. */
   async cancel(): Promise<void> {
     await this.stop();
+    const built = this.takeResult();
+    if (built?.kind === "local") await built.discard();
     await discardClone(this.options.dir);
   }
 
-  private async clone(source: () => Promise<Source>): Promise<void> {
-    const { dir, op, user, report, limits, dataDir } = this.options;
+  /** Hands the complete clone to the swap, which may be finished after a crash. `cancel` then leaves its WAL alone. */
+  takeResult(): BuiltClone | null {
+    const { built } = this;
+    this.built = null;
+    return built;
+  }
+
+  private readonly onProgress: BuildContext["onProgress"] = (sample) => {
+    const { op, report } = this.options;
+    const update = this.progressTracker.update({ ...sample, nowMs: performance.now() });
+    if (update !== null) report({ kind: "clone_progress", op, ...update });
+  };
+
+  private async takeBaseBackup({ address, credentials, replicationUser, name }: Source): Promise<BuiltClone> {
+    const { dir, user, limits, dataDir } = this.options;
+    const ends = await baseBackup({
+      source: { ...address, user: replicationUser, password: credentials.replicationPassword },
+      dir,
+      user,
+      major: this.options.major(),
+      replaces: dataDir,
+      applicationName: name,
+      atOnce: limits.atOnce,
+      ...(limits.maxRateKbPerS === null ? {} : { maxRateKbPerS: limits.maxRateKbPerS }),
+      signal: this.abort.signal,
+      warn: this.options.warn,
+      onProgress: ({ receivedBytes, totalBytes, phase }) => this.onProgress({ phase, bytes: receivedBytes, totalBytes }),
+    });
+    // A lower bound: the clone replays at least to the end of the backup.
+    return { kind: "clone", dir, position: { timeline: ends.endTimeline, lsn: ends.endLsn } };
+  }
+
+  private async clone(prepare: () => Promise<ClonePlan>): Promise<void> {
+    const { dir, op, user, report, dataDir } = this.options;
     try {
-      const { address, credentials, replicationUser, name } = await source();
+      const { source, leader, buildOtherwise } = await prepare();
       await discardClone(dir);
-      const ends = await baseBackup({
-        source: { ...address, user: replicationUser, password: credentials.replicationPassword },
-        dir,
-        user,
-        major: this.options.major(),
-        replaces: dataDir,
-        applicationName: name,
-        atOnce: limits.atOnce,
-        ...(limits.maxRateKbPerS === null ? {} : { maxRateKbPerS: limits.maxRateKbPerS }),
-        signal: this.abort.signal,
-        warn: this.options.warn,
-        onProgress: ({ receivedBytes, totalBytes, phase }) => {
-          const nowMs = performance.now();
-          const update = this.progressTracker.update({ phase, bytes: receivedBytes, totalBytes, nowMs });
-          if (update !== null) report({ kind: "clone_progress", op, ...update });
-        },
-      });
-      const { systemIdentifier } = await readControlData(dir);
-      // A lower bound: the clone replays at least to the end of the backup.
-      report({
-        kind: "cloned",
-        op,
-        position: { timeline: ends.endTimeline, lsn: ends.endLsn },
-        systemIdentifier: String(systemIdentifier),
-      });
+      const context = { leader: { ...leader, signal: this.abort.signal }, user, onProgress: this.onProgress };
+      const built = (await buildOtherwise(context)) ?? (await this.takeBaseBackup(source));
+      this.built = built;
+      const { systemIdentifier } = await readControlData(built.dir);
+      report({ kind: "cloned", op, position: built.position, systemIdentifier: String(systemIdentifier) });
     } catch (error) {
       if (this.abort.signal.aborted) return;
       if (error instanceof CloneFailed && error.sourceIsCorrupt) this.options.onCorruptSource(error.message);

@@ -4,7 +4,9 @@ import type { CopyPhase, CopyProgress } from "../../core/messages/postgres_facts
 const WINDOW_MS = 10_000;
 const REPORT_INTERVAL_MS = 1_000;
 
-interface ProgressSample {
+export interface ProgressSample {
+  /** Absent for a base backup or a rewind. */
+  readonly origin?: string | undefined;
   readonly phase: CopyPhase;
   readonly bytes: number;
   readonly totalBytes: number | null;
@@ -23,17 +25,20 @@ export class ProgressTracker {
   private lastReport: { readonly percent: number; readonly phase: CopyPhase } | null = null;
 
   /** Returns null if no report is due. */
-  update({ phase, bytes, totalBytes, nowMs }: ProgressSample): ProgressUpdate | null {
-    const percent = phase === "syncing" || phase === "replaying" ? 99 : percentOf(bytes, totalBytes);
+  update({ origin, phase, bytes, totalBytes, nowMs }: ProgressSample): ProgressUpdate | null {
+    const isLastStep = phase === "syncing" || (phase === "replaying" && totalBytes === null);
+    const percent = isLastStep ? 99 : percentOf(bytes, totalBytes);
+    // Each phase counts its own bytes.
+    if (this.lastReport?.phase !== phase || bytes < (this.samples.at(-1)?.bytes ?? 0)) this.samples = [];
     const isDue = nowMs - this.lastReportMs >= REPORT_INTERVAL_MS;
     if (!isDue && this.lastReport?.percent === percent && this.lastReport.phase === phase) return null;
     this.lastReportMs = nowMs;
     this.lastReport = { percent, phase };
-    const bytesPerS = phase === "copying" ? this.rateAt(nowMs, bytes) : null;
+    const bytesPerS = phase === "copying" || (phase === "replaying" && !isLastStep) ? this.rateAt(nowMs, bytes) : null;
     const remainingBytes = totalBytes === null ? null : Math.max(0, totalBytes - bytes);
     const leftMs =
       remainingBytes === null || bytesPerS === null || bytesPerS === 0 ? null : (remainingBytes / bytesPerS) * 1000;
-    return { percent, progress: { phase, bytes, totalBytes, bytesPerS, leftMs } };
+    return { percent, progress: { origin, phase, bytes, totalBytes, bytesPerS, leftMs } };
   }
 
   private rateAt(nowMs: number, bytes: number): number | null {

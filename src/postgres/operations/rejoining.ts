@@ -9,6 +9,7 @@ import { hasData } from "../data_directory/data_dir.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
+import { CloneSources } from "./clone_sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
 import type { ServerLifecycle } from "./lifecycle.js";
 
@@ -24,6 +25,7 @@ export class Rejoining {
   /** Settles when all cancelled clones have been removed. */
   private pendingCleanup: Promise<unknown> = Promise.resolve();
   private clearWarningTimer: NodeJS.Timeout | undefined;
+  private readonly cloneSources: CloneSources;
   readonly paths: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
   readonly damagedData: DamagedDataMonitor;
 
@@ -34,6 +36,7 @@ export class Rejoining {
   ) {
     const { dataDir } = options.start;
     this.paths = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
+    this.cloneSources = new CloneSources(options);
     this.damagedData = new DamagedDataMonitor(options, dataDir, lifecycle.closing.signal);
   }
 
@@ -79,7 +82,12 @@ export class Rejoining {
       await checkOldDirNotOnlyCopy(this.paths);
       // PostgreSQL cannot start on data of another major version.
       await this.options.selectBinaries?.(this.options.versionOf?.(action.leader) ?? null);
-      return this.sources.of(action, "clone");
+      const { leader, term } = action;
+      return {
+        source: this.sources.of(action, "clone"),
+        leader: { source: this.sources.of({ leader, term }, "clone"), term },
+        buildOtherwise: (context) => this.cloneSources.build(context),
+      };
     });
   }
 

@@ -45,6 +45,7 @@ const work = message<RejoinWork, pb.RejoinWork>({
   totalBytes: orNull(bytes),
   bytesPerS: orNull(bytes),
   leftMs: orNull(ms),
+  origin: orAbsent(text),
 });
 
 const rejoin = message<RejoinFacts, pb.RejoinFacts>({

@@ -223,6 +223,7 @@ export interface RejoinWork {
   totalBytes?: number | undefined;
   bytesPerS?: number | undefined;
   leftMs?: number | undefined;
+  origin?: string | undefined;
 }
 
 export interface RejoinFacts {
@@ -1667,6 +1668,7 @@ function createBaseRejoinWork(): RejoinWork {
     totalBytes: undefined,
     bytesPerS: undefined,
     leftMs: undefined,
+    origin: undefined,
   };
 }
 
@@ -1695,6 +1697,9 @@ export const RejoinWork: MessageFns<RejoinWork> = {
     }
     if (message.leftMs !== undefined) {
       writer.uint32(65).double(message.leftMs);
+    }
+    if (message.origin !== undefined) {
+      writer.uint32(74).string(message.origin);
     }
     return writer;
   },
@@ -1774,6 +1779,14 @@ export const RejoinWork: MessageFns<RejoinWork> = {
             }
 
             message.leftMs = reader.double();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.origin = reader.string();
             continue;
           }
         }

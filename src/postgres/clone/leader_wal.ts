@@ -1,0 +1,160 @@
+/**
+ * Appends the leader's WAL to a stopped data directory: docs/development/postgres.md#clones-without-a-base-backup
+ *
+ * The connections use the clone's application name and no slot, so they never count toward a quorum.
+ */
+import type { Client } from "pg";
+import { contains, type History } from "../../core/wal/history.js";
+import { parseLsn } from "../../core/wal/lsn.js";
+import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
+import { CodedError, hasCode } from "../../platform/errors.js";
+import type { OsUser } from "../../platform/os_user.js";
+import { withTimeout } from "../../platform/polling.js";
+import { readControlData } from "../data_directory/control_data.js";
+import { formatHistoryFile, parseHistoryFile, readHistory } from "../data_directory/history_file.js";
+import { normalize } from "../data_directory/normalize.js";
+import { findWalEnd } from "../data_directory/wal_end.js";
+import type { Source } from "../session/sources.js";
+import { connectToLeader, queryReplicationRow } from "../wal_stream/leader_client.js";
+import { PgWalSink, WalNotStored } from "../wal_stream/pg_wal_sink.js";
+import { streamWal, WAL_REMOVED } from "../wal_stream/stream.js";
+import { cleanHistoryFiles, removeRecoverySettings } from "./history_files.js";
+
+const QUERY_TIMEOUT_MS = 30_000;
+/** A lost connection is retried, because the alternative is a base backup. */
+const STREAM_ATTEMPTS = 3;
+
+/** The server of the leader for which a clone is built. */
+export interface LeaderServer {
+  readonly source: Source;
+  readonly term: Term;
+  /** Aborted when the clone is cancelled. */
+  readonly signal: AbortSignal;
+}
+
+export interface LeaderState {
+  readonly systemIdentifier: bigint;
+  readonly history: History;
+  readonly flushed: Position;
+}
+
+/** @throws unless the server is on the timeline of its term. */
+export function inspectLeader(leader: LeaderServer): Promise<LeaderState> {
+  const { term } = leader;
+  const read = async (client: Client): Promise<LeaderState> => {
+    const { systemid, timeline, xlogpos } = await queryReplicationRow(client, "IDENTIFY_SYSTEM");
+    if (BigInt(String(timeline)) !== term) throw new Error(`the leader is on timeline ${timeline}, expected ${term}`);
+    const { content } = await queryReplicationRow(client, `TIMELINE_HISTORY ${term}`);
+    const file = parseHistoryFile(term, Buffer.isBuffer(content) ? content : Buffer.from(String(content)));
+    if (file.kind !== "history") throw new Error(`the leader sent no valid history file for timeline ${term}`);
+    const flushed = { timeline: term, lsn: parseLsn(String(xlogpos)) };
+    return { systemIdentifier: BigInt(String(systemid)), history: file.history, flushed };
+  };
+  return withConnection(leader, (client) =>
+    withTimeout(read(client), QUERY_TIMEOUT_MS, () => {
+      throw new Error(`the leader did not respond within ${QUERY_TIMEOUT_MS} ms`);
+    }),
+  );
+}
+
+async function withConnection<T>({ source, signal }: LeaderServer, use: (client: Client) => Promise<T>): Promise<T> {
+  const { address, credentials, replicationUser, name } = source;
+  const login = { replicationUser, password: () => credentials.replicationPassword, addressOf: () => address };
+  const client = await connectToLeader(address.host, name, login, signal);
+  try {
+    return await use(client);
+  } finally {
+    // After streaming, the connection is closed or unusable.
+    client.end().catch(() => undefined);
+  }
+}
+
+/** The end of the last complete record of a stopped directory. */
+export async function readWalEnd(dataDir: string): Promise<Position> {
+  const control = await readControlData(dataDir);
+  const replayed =
+    control.minRecoveryLsn > control.checkpointLsn
+      ? { timeline: control.minRecoveryTimeline, lsn: control.minRecoveryLsn - 1n }
+      : { timeline: control.checkpointTimeline, lsn: control.checkpointLsn };
+  const end = await findWalEnd(dataDir, replayed);
+  if (end === null || end.lsn <= replayed.lsn) throw new Error(`could not find the end of the WAL in ${dataDir}`);
+  return end;
+}
+
+/**
+ * @throws unless the leader's history has all WAL of the directory up to `position`. The timeline number alone is no
+ * proof, since a server that was promoted by hand may have used the number of a term.
+ */
+export async function checkContained(dataDir: string, position: Position, leader: LeaderState): Promise<void> {
+  const { systemIdentifier } = await readControlData(dataDir);
+  if (systemIdentifier !== leader.systemIdentifier)
+    throw new CodedError(
+      "foreign_data",
+      `${dataDir} has system identifier ${systemIdentifier}, but the leader has ${leader.systemIdentifier}`,
+    );
+  const { timeline } = position;
+  const own = await readHistory(dataDir, timeline);
+  const expected = { timeline, ancestors: leader.history.ancestors.filter((each) => each.timeline < timeline) };
+  // A base backup has no history files.
+  const isSame =
+    own.kind === "missing" || (own.kind === "history" && formatHistoryFile(own.history) === formatHistoryFile(expected));
+  if (!isSame || !contains(leader.history, position) || comparePositions(position, leader.flushed) > 0)
+    throw new CodedError(
+      "not_in_history",
+      `WAL position ${formatPosition(position)} of ${dataDir} is not in the leader's timeline history`,
+    );
+}
+
+export interface AppendOptions {
+  readonly dataDir: string;
+  readonly user: OsUser;
+  /** The end of the directory's last complete record. */
+  readonly end: Position;
+  readonly onProgress: (bytes: number, totalBytes: number) => void;
+}
+
+/**
+ * Streams all WAL that the leader has flushed by now, and returns the position that the files then prove. It is on the
+ * leader's timeline, and thus at or beyond every position that this node has reported (docs/development/protocol.md#h7).
+ * @throws with the code `WAL_REMOVED` if the leader no longer has the WAL after `end`.
+ */
+export async function appendLeaderWal(leader: LeaderServer, options: AppendOptions): Promise<Position> {
+  const { dataDir, user, end } = options;
+  const state = await inspectLeader(leader);
+  await checkContained(dataDir, end, state);
+  await cleanHistoryFiles(dataDir, state.history, user);
+  await normalize(dataDir);
+  await streamUntil(leader, state.flushed, options);
+  const position = await readWalEnd(dataDir);
+  if (position.timeline !== leader.term)
+    throw new Error(`the WAL in ${dataDir} ends at ${formatPosition(position)}, before timeline ${leader.term}`);
+  await removeRecoverySettings(dataDir, user);
+  return position;
+}
+
+async function streamUntil(leader: LeaderServer, target: Position, options: AppendOptions): Promise<void> {
+  const { dataDir, user, end, onProgress } = options;
+  const sink = await PgWalSink.open(dataDir, user, end, leader.term);
+  const isDone = () => sink.timeline === target.timeline && sink.flushedTo >= target.lsn;
+  const done = new AbortController();
+  const signal = AbortSignal.any([leader.signal, done.signal]);
+  const moved = () => {
+    onProgress(Number(sink.flushedTo - end.lsn), Number(target.lsn - end.lsn));
+    if (isDone()) done.abort();
+  };
+  try {
+    for (let attempt = 1; !isDone(); attempt++) {
+      const error: unknown = await withConnection(leader, (client) =>
+        streamWal({ client, log: sink, slot: null, signal, moved }),
+      ).then(
+        () => null,
+        (cause: unknown) => cause,
+      );
+      leader.signal.throwIfAborted();
+      if (error instanceof WalNotStored || hasCode(error, WAL_REMOVED)) throw error;
+      if (!isDone() && attempt === STREAM_ATTEMPTS) throw error ?? new Error("the leader closed the connection");
+    }
+  } finally {
+    await sink.close();
+  }
+}
