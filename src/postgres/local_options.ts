@@ -1,14 +1,14 @@
 import type { LogEvent } from "../core/messages/effects.js";
-import type { History } from "../core/wal/history.js";
-import type { LocalCopy } from "./clone/local_copy.js";
 import type { PostgresAction, PostgresReport, RunningPostgres, ServerReport } from "../core/messages/postgres.js";
 import type { MigrationStatus, Problem, RuleDigests, StartupData } from "../core/messages/postgres_facts.js";
 import type { ProbeReport } from "../core/messages/probes.js";
 import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
+import type { History } from "../core/wal/history.js";
 import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
+import type { LocalCopy } from "./clone/local_copy.js";
 import type { Passwords } from "./roles/role_manager.js";
 import type { LocaleRequirements } from "./server/locale.js";
 import type { LogRotatorOptions } from "./server/log_files.js";

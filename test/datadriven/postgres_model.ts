@@ -77,6 +77,7 @@ export class PostgresModel {
   rewindInterrupted = false;
   /** PostgreSQL fails to start. */
   walDamaged = false;
+  restoredInPlace = false;
   /** The data directory with damaged WAL that a clone replaced still exists. */
   keepsDamaged = false;
   /** The reported data size, or null if pg_rewind is unavailable. */
@@ -338,7 +339,12 @@ export class PostgresModel {
       return { kind: "failed", op, reason: "VIOLATION: partially rewound data was started", data: "present" };
     if (this.walDamaged) {
       const obstacle = this.keepsDamaged ? "earlier data is kept" : null;
-      const walDamage = { detail: "no checkpoint record", systemIdentifier: this.system ?? "?", blocker: obstacle };
+      const walDamage = {
+        detail: "no checkpoint record",
+        systemIdentifier: this.system ?? "?",
+        blocker: obstacle,
+        restored: this.restoredInPlace,
+      };
       return { kind: "failed", op, reason: "PostgreSQL did not start", data: "present", walDamage };
     }
     this.wasAdopted ||= this.foreign !== null;

@@ -63,6 +63,7 @@ import { World } from "./world.js";
  *   standby N NAME gone                        close the connections of this name
  *   data-size BYTES                            set the data size of every node; 2 GiB or more is rewound
  *   damaged-wal N on|off                       while N is down: damage its WAL so that it cannot start; restore it
+ *   damaged-wal N restored                     while N is down: report its data as a backup restored in place
  *   remove-damaged N                           remove the damaged data that a clone has replaced
  *   other-system N                             while N is down: give its data another system identifier
  *   vote N                                     print whether N is a voter, and if not, why
@@ -315,7 +316,8 @@ export class Script {
         for (const { postgres } of world.machines.values()) postgres.bytes = Number(args[0]);
         return;
       case "damaged-wal":
-        first().postgres.walDamaged = args[1] === "on";
+        first().postgres.walDamaged = args[1] !== "off";
+        first().postgres.restoredInPlace = args[1] === "restored";
         return;
       case "remove-damaged":
         first().postgres.keepsDamaged = false;

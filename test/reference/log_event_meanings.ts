@@ -127,9 +127,12 @@ export const LOG_EVENT_MEANINGS: Meanings = {
   },
   "Clone and rewind": {
     cloning: "The node starts a clone: a base backup from another node, unless `clone_source` follows.",
-    clone_source: "A clone is built without a base backup from another node. `source` is `backup`, `local` or `in_place`.",
-    clone_source_failed: "A clone could not be built from `source`. The node tries the next source, at last the leader.",
+    clone_source:
+      "A clone is built without a base backup from another node. `source` is `backup`, `local` or `in_place`.",
+    clone_source_failed:
+      "A clone could not be built from `source`. The node tries the next source, at last the leader.",
     swapped: "The clone is complete and has replaced the old data directory.",
+    restored_in_place: "A backup was restored into the data directory. The node does not vote until it has caught up.",
     clone_failed: "A clone failed.",
     clone_unfit: "A completed clone was discarded because it does not cover the node's previous WAL position.",
     clone_instead_of_rewind: "A diverged node is cloned instead of rewound with `pg_rewind`.",

@@ -131,6 +131,8 @@ export interface WalDamage {
   readonly systemIdentifier: string;
   /** Why a clone cannot replace the data now, with a hint; null if it can. */
   readonly blocker: string | null;
+  /** Someone has restored a backup into the data directory, and PostgreSQL was not started on it. */
+  readonly restored?: boolean;
 }
 
 /** The ways in which a diverged node could rejoin, as determined by the adapter. */

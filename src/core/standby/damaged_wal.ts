@@ -14,7 +14,7 @@ import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { withLiveIncarnations } from "../ruleset/members.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
 import { STOPPED } from "../state/postgres.js";
-import type { Following } from "../state/state.js";
+import type { Following, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
 import { POSITION_EMPTY } from "../wal/position.js";
@@ -23,11 +23,14 @@ import { POSITION_EMPTY } from "../wal/position.js";
 export function recordWalDamage(ctx: StepContext, failed: string | null, damage: WalDamage | undefined): void {
   if (failed !== "revoke" && failed !== "swap") return;
   if (damage === undefined || !isReplaceable(ctx, damage)) return clearWalDamage(ctx);
+  const isRestored = damage.restored === true;
+  // Unlike repaired WAL, a backup whose recovery is completed by hand still lacks acknowledged WAL.
+  if (isRestored && !ctx.durable.nonVoter) ctx.promise({ nonVoter: true });
   if (ctx.postgres.walDamage === null)
     ctx.logEvent(
       "error",
-      "wal_damaged",
-      `WAL is damaged, so this node cannot vote in leader elections: ${damage.detail}`,
+      isRestored ? "restored_in_place" : "wal_damaged",
+      `WAL is ${isRestored ? "missing" : "damaged"}, so this node cannot vote in leader elections: ${damage.detail}`,
       {},
     );
   ctx.setPostgres({
@@ -56,13 +59,12 @@ function isReplaceable({ durable, postgres }: StepContext, { systemIdentifier }:
 export function mayReclone(ctx: StepContext, following: Following): boolean {
   const { clone, walDamage } = ctx.postgres;
   if (following.ready === null || walDamage?.blocker !== null) return false;
-  return clone?.term === following.term || hasQuorumWithoutSelf(ctx, following);
+  return clone?.term === following.term || hasQuorumWithoutSelf(ctx.state(), following);
 }
 
 /** Whether the leader is established, and it and the voters that stream from it satisfy every ruleset in effect. */
-function hasQuorumWithoutSelf(ctx: StepContext, { leader, term }: Following): boolean {
-  const state = ctx.state();
-  const { peers } = ctx.volatile;
+export function hasQuorumWithoutSelf(state: State, { leader, term }: Following): boolean {
+  const { peers } = state.volatile;
   const holders: Record<NodeId, Incarnation> = {};
   for (const [id, peer] of Object.entries(peers)) {
     if (!isFresh(state, peer) || peer.lostPromise || !peer.status.voter || peer.status.term !== term) continue;

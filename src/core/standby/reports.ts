@@ -204,6 +204,7 @@ function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "clone
 function onSwapped(ctx: StepContext): void {
   const ready = ctx.postgres.clone?.ready;
   const until = ctx.postgres.data === "wal_damaged" ? "an operator removes it" : "streaming starts";
+  const isRestored = ctx.postgres.walDamage?.restored === true;
   clearWalDamage(ctx);
   ctx.setPostgres({
     data: "present",
@@ -225,7 +226,9 @@ function onSwapped(ctx: StepContext): void {
   ctx.logEvent(
     "info",
     "swapped",
-    `replaced the data directory with the clone; the old data is kept until ${until}`,
+    isRestored
+      ? "the data directory is now on the leader's timeline"
+      : `replaced the data directory with the clone; the old data is kept until ${until}`,
     {},
   );
 }

@@ -345,7 +345,7 @@ function beginClone(ctx: StepContext, { leader, term }: Following): void {
       : postgres.data === "rewind_incomplete"
         ? ["rewind_incomplete", "an earlier rewind did not finish"]
         : postgres.data === "wal_damaged"
-          ? ["wal_damaged", "the local WAL is damaged"]
+          ? ["wal_damaged", `the local WAL is ${postgres.walDamage?.restored === true ? "missing" : "damaged"}`]
           : postgres.slotLostInTerm === term
             ? ["wal_unavailable", describeUnavailableWal(postgres.finalPosition)]
             : ["diverged", describeDivergence(postgres.finalPosition?.position ?? POSITION_EMPTY)];

@@ -21,6 +21,7 @@ import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
+import { restoredDataProblems } from "../view/restored_data.js";
 import { bootstrapText, hasLostData, hasLostRulesets, hasVote, isBootstrapDisabled } from "../view/self.js";
 import { TERM_NONE } from "../wal/position.js";
 import { configDriftProblems } from "./config_drift.js";
@@ -181,7 +182,12 @@ function configuredFacts(config: State["config"]): Configured {
 }
 
 function collectProblems(state: State): readonly Problem[] {
-  const own = [...healthProblems(state), ...configDriftProblems(state), ...applyDelayProblems(state)];
+  const own = [
+    ...healthProblems(state),
+    ...configDriftProblems(state),
+    ...applyDelayProblems(state),
+    ...restoredDataProblems(state),
+  ];
   const { troubles: problems } = state.volatile.postgres;
   return own.length === 0 ? problems : [...own, ...problems];
 }
@@ -195,6 +201,8 @@ function whyNot(state: State): string | null {
     return `this node was force-removed and no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
+  const [restored] = restoredDataProblems(state);
+  if (restored !== undefined) return `${restored.text}. Hint: ${restored.next}`;
   const { data, unadopted: unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
   if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));

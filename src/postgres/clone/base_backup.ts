@@ -13,6 +13,7 @@ import { exists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { listExternalDirs, listOtherLinks } from "../data_directory/external_dirs.js";
+import { CLONE_LABEL } from "../data_directory/restored_backup.js";
 import { DNS_HINT } from "../session/server_address.js";
 import { isRequiredPath } from "./backup_notices.js";
 import type { BackupProgress, BackupSource, ChildMessage, StartBackup } from "./base_backup_protocol.js";
@@ -71,7 +72,6 @@ const KILL_AFTER_MS = 2_000;
 /** Each fsync occupies a libuv thread, of which there are four by default. */
 const CHILD_THREADS = "16";
 const MODULE_PATH = fileURLToPath(import.meta.url);
-const LABEL = "quorate";
 /** The prefix of the slots that limit concurrent clones. It must not match `quorate_`, the prefix of follower slots. */
 const CLONE_SLOT_PREFIX = "quorateclone_";
 const DEFAULT_CONCURRENT_CLONES = 2;
@@ -166,7 +166,7 @@ async function remove(cloneDir: string, tablespacesDir: string): Promise<void> {
  */
 function backupCommand({ maxRateKbPerS }: BaseBackupOptions, hasLongPaths: boolean): string {
   const rate = maxRateKbPerS === undefined ? "" : `, MAX_RATE ${Math.trunc(maxRateKbPerS)}`;
-  return `BASE_BACKUP (LABEL '${LABEL}', PROGRESS true, CHECKPOINT 'fast', WAL true, WAIT false, TABLESPACE_MAP ${hasLongPaths}, MANIFEST 'yes'${rate})`;
+  return `BASE_BACKUP (LABEL '${CLONE_LABEL}', PROGRESS true, CHECKPOINT 'fast', WAL true, WAIT false, TABLESPACE_MAP ${hasLongPaths}, MANIFEST 'yes'${rate})`;
 }
 
 async function buildStartMessage(

@@ -102,7 +102,8 @@ export class CloneJob {
       ...(limits.maxRateKbPerS === null ? {} : { maxRateKbPerS: limits.maxRateKbPerS }),
       signal: this.abort.signal,
       warn: this.options.warn,
-      onProgress: ({ receivedBytes, totalBytes, phase }) => this.onProgress({ phase, bytes: receivedBytes, totalBytes }),
+      onProgress: ({ receivedBytes, totalBytes, phase }) =>
+        this.onProgress({ phase, bytes: receivedBytes, totalBytes }),
     });
     // A lower bound: the clone replays at least to the end of the backup.
     return { kind: "clone", dir, position: { timeline: ends.endTimeline, lsn: ends.endLsn } };

@@ -97,7 +97,8 @@ export async function checkContained(dataDir: string, position: Position, leader
   const expected = { timeline, ancestors: leader.history.ancestors.filter((each) => each.timeline < timeline) };
   // A base backup has no history files.
   const isSame =
-    own.kind === "missing" || (own.kind === "history" && formatHistoryFile(own.history) === formatHistoryFile(expected));
+    own.kind === "missing" ||
+    (own.kind === "history" && formatHistoryFile(own.history) === formatHistoryFile(expected));
   if (!isSame || !contains(leader.history, position) || comparePositions(position, leader.flushed) > 0)
     throw new CodedError(
       "not_in_history",

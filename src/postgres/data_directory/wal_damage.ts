@@ -9,6 +9,7 @@ import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import { exists } from "../../platform/exists.js";
 import { readControlData } from "./control_data.js";
 import { WAL_LINK } from "./external_dirs.js";
+import { readRestoredLabel } from "./restored_backup.js";
 import { parseSegmentName } from "./segment_name.js";
 import { endOfRecordAt, PAGE_BYTES, pageHeader } from "./wal_records.js";
 
@@ -19,9 +20,19 @@ export class DamagedWal extends Error {
   constructor(
     readonly detail: string,
     cause: Error,
+    /** The WAL is missing because someone has restored a backup into the directory. */
+    readonly restored = false,
   ) {
     super(cause.message, { cause });
   }
+}
+
+/** Without `restore_command`, PostgreSQL would wait for the backup's WAL forever. @throws {DamagedWal} */
+export async function checkNotRestored(dataDir: string): Promise<void> {
+  const label = await readRestoredLabel(dataDir);
+  if (label === null) return;
+  const detail = `the data directory was restored from a backup (${label})`;
+  throw new DamagedWal(detail, new Error(`PostgreSQL was not started: ${detail}`), true);
 }
 
 /**

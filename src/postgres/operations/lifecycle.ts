@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { readDataMajorVersion } from "../binaries/selection.js";
 import { grantRewindPrivileges } from "../clone/rewind_job.js";
+import { checkNotRestored } from "../data_directory/wal_damage.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { startHealthProbes } from "../monitoring/health_probes.js";
 import { type Serializer, SettingsMonitor } from "../monitoring/settings_monitor.js";
@@ -92,6 +93,7 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
   async start(start = this.options.start): Promise<Instance> {
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
     await this.options.selectBinaries?.(readDataMajorVersion(start.dataDir));
+    await checkNotRestored(start.dataDir);
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);
     this.over();
     this.promoted = start.asPrimary === true;

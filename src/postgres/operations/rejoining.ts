@@ -1,9 +1,19 @@
 import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
+import { exists } from "../../platform/exists.js";
+import type { OsUser } from "../../platform/os_user.js";
+import type { BuiltClone } from "../clone/built_clone.js";
 import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
 import { DAMAGED_SUBDIR, DamagedDataMonitor, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
 import { keepingOwnLogs } from "../clone/own_logs.js";
-import { checkOldDirNotOnlyCopy, discardOld, swap } from "../clone/rejoin.js";
+import {
+  checkOldDirNotOnlyCopy,
+  discardOld,
+  type SwapPaths,
+  swap,
+  swapDirectory,
+  swapMarkerPath,
+} from "../clone/rejoin.js";
 import { rewind } from "../clone/rewind_job.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
@@ -47,7 +57,7 @@ export class Rejoining {
   async damageOf(error: unknown): Promise<{ readonly walDamage?: WalDamage }> {
     if (!(error instanceof DamagedWal)) return {};
     try {
-      return { walDamage: await describeDamage(this.paths.dataDir, error.detail) };
+      return { walDamage: { ...(await describeDamage(this.paths.dataDir, error.detail)), restored: error.restored } };
     } catch (cause) {
       this.options.warn("could not inspect the data directory with damaged WAL", cause);
       return {};
@@ -117,7 +127,9 @@ export class Rejoining {
     if (hadData) await this.discardOld();
     const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.paths.dataDir), oldPart: DAMAGED_SUBDIR } : {};
     const { start } = this.options;
-    await keepingOwnLogs(start, () => swap({ ...this.paths, ...kept, user: start.user }));
+    await keepingOwnLogs(start, () =>
+      install(this.job?.takeResult() ?? null, { ...this.paths, ...kept, user: start.user }),
+    );
     this.job = null;
     await this.damagedData.check();
   }
@@ -146,4 +158,16 @@ export class Rejoining {
   async stop(): Promise<void> {
     await Promise.allSettled([this.job?.stop(), this.pendingCleanup]);
   }
+}
+
+async function install(built: BuiltClone | null, paths: SwapPaths & { readonly user: OsUser }): Promise<void> {
+  if (built?.kind !== "local") return swap(paths);
+  try {
+    await swapDirectory({ ...paths, cloneDir: built.dir });
+  } catch (error) {
+    // A swap that has begun is completed later, so nothing else may use the directory.
+    if (!(await exists(swapMarkerPath(paths.dataDir)))) await built.discard();
+    throw error;
+  }
+  await built.release(true);
 }

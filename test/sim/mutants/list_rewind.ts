@@ -79,9 +79,17 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     script: "damaged_wal_reclones.txt",
   },
   {
+    name: "votes-after-restore-in-place",
+    file: DAMAGED_WAL,
+    find: "isRestored && !ctx.durable.nonVoter",
+    replace: "false",
+    why: "A node whose data was restored from a backup persists that it is a non-voter (docs/development/protocol.md#restored-in-place)",
+    script: "restored_in_place.txt",
+  },
+  {
     name: "reclones-without-quorum",
     file: DAMAGED_WAL,
-    find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx, following)",
+    find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx.state(), following)",
     replace: "true",
     why: "Damaged data is replaced only if the leader has a quorum without this node (docs/development/protocol.md#damaged-wal)",
     script: "damaged_wal_waits.txt",

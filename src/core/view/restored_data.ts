@@ -1,0 +1,29 @@
+/** What a node reports if someone has restored a backup into its data directory. */
+
+import type { Problem } from "../messages/postgres_facts.js";
+import type { State } from "../state/state.js";
+import { isBootstrapDisabled } from "./self.js";
+
+export function restoredDataProblems(state: State): readonly Problem[] {
+  const { data, walDamage, unadopted: unmanaged, clone, clonesFailed, fault } = state.volatile.postgres;
+  if (unmanaged?.objections.some(({ code }) => code === "backup") === true && isBootstrapDisabled(state))
+    return [
+      {
+        code: "restored_without_state",
+        text: "the data directory contains a restored backup, but the state file has no record of this data",
+        next:
+          "stop the sidecar, move the data directory away, and start the sidecar. The node is then built from the " +
+          "newest backup if `backup` is configured, and otherwise from the leader",
+      },
+    ];
+  if (data !== "wal_damaged" || walDamage?.restored !== true) return [];
+  const text = `${walDamage.detail}, so this node may lack WAL that it acknowledged`;
+  const code = "restored_in_place";
+  if (clone !== null) return [{ code, text, next: "wait: the node votes again after catching up with the leader" }];
+  if (walDamage.blocker !== null) return [{ code, text, next: walDamage.blocker }];
+  if (clonesFailed.length > 0) return [{ code, text: `${text}; ${fault}`, next: "fix the cause of the failed clone" }];
+  const next =
+    "bring the other nodes online: this node catches up once a leader has a quorum without it. To return the whole " +
+    "cluster to a backup, use `quorate restore`";
+  return [{ code, text, next }];
+}
