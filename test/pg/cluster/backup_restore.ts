@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { type ConnectTarget, connect, disconnect, type Login } from "../../../src/local_cluster/client.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { chooseOsUser, chownToUser, spawnIdentity } from "../../../src/platform/os_user.js";
+import { shellQuote } from "../../../src/platform/shell_quote.js";
 import { HEAL_MS } from "./cluster.js";
 import { waitFor } from "./waiting.js";
 
@@ -60,7 +61,7 @@ export async function queryRestored(
     restore_command: `cp ${archive}/%f %p`,
     ...more,
   };
-  const assignments = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
+  const assignments = Object.entries(settings).map(([name, value]) => `-c ${name}=${shellQuote(value)}`);
   const log = `${socket}/log`;
   const control = (...args: string[]) =>
     run(join(binDir, "pg_ctl"), ["-D", dir, ...args], { ...spawnIdentity(user), cwd: socket });
