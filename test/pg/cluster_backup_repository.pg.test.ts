@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises"
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { guardedRestoreCommand } from "../../src/backup/restore_command.js";
+import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
 import { parseHistoryFile } from "../../src/postgres/data_directory/history_file.js";
 import { addRepository, needsRepository } from "./cluster/backup_repository.js";
@@ -18,7 +19,7 @@ const signal = new AbortController().signal;
 for (const kind of ["directory", "s3"] as const)
   describe(`a repository on ${kind}`, await needsRepository(kind), () => {
     test("stores backups and WAL, and restores them beside the original", async (context) => {
-      const cluster = await dedicatedCluster(context, await TestCluster.create(2, { walSegment: "1MB" }));
+      const cluster = await dedicatedCluster(context, await TestCluster.create(3, { walSegment: "1MB" }, withLastAsWitness));
       const user = await chooseOsUser({});
       const inHome = (name: string) => join(cluster.home.dir, name);
       await writeFile(inHome("passphrase"), "the-passphrase\n", { mode: 0o600 });
@@ -36,10 +37,13 @@ for (const kind of ["directory", "s3"] as const)
       await cluster.queryValue(leader, "select pg_reload_conf()");
       await cluster.untilHealthy();
       expect(await cluster.queryValue(leader, "show archive_timeout")).toBe("1min");
-      // Both nodes are on one host, and could not both use this directory.
-      await cluster.killNodes([]);
+      // Two servers on one host cannot share a tablespace directory.
+      await cluster.killNode(leader === "n1" ? "n2" : "n1");
+      await mkdir(inHome("original"), { mode: 0o700 });
+      await chownToUser(user, inHome("original"));
+      await cluster.queryValue(leader, `create tablespace space location '${inHome("original")}'`);
 
-      await cluster.queryValue(leader, "create table t as select 1 as n");
+      await cluster.queryValue(leader, "create table t tablespace space as select 1 as n");
       const progress: number[] = [];
       const annotations = { note: "a=b c" };
       const full = await repository.backup({ type: "full", annotations, signal, onProgress: (f) => progress.push(f) });
@@ -65,6 +69,8 @@ for (const kind of ["directory", "s3"] as const)
       const restored: number[] = [];
       await repository.restore({ ...request, onProgress: (f) => restored.push(f) });
       expect(restored.at(-1)).toBe(1);
+      const [oid = ""] = await readdir(join(directory, "pg_tblspc"));
+      expect(await readlink(join(directory, "pg_tblspc", oid))).toBe(inHome("space"));
       console.log(await readdir(directory), await readdir(join(directory, "pg_wal")), await readFile(join(directory, "postgresql.auto.conf"), "utf8"));
       await expect(repository.restore(request)).rejects.toMatchObject({ code: "restore_directory_not_empty" });
       const more = {

@@ -28,5 +28,9 @@ runs:
         echo "QUORATE_TEST_POSTGRES=/usr/lib/postgresql/$MAJOR/bin" >> "$GITHUB_ENV"
         # A sidecar that root starts continues as the user postgres, which must reach the checkout.
         chmod o+x "$HOME"
+    - uses: mamba-org/setup-micromamba@v2
+    - name: Install MinIO, the S3 server for the backup tests
+      shell: bash
+      run: micromamba create -y -q -p /tmp/quorate-minio -c conda-forge minio-server
     - shell: bash
       run: npm ci --no-audit --no-fund

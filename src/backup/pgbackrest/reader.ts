@@ -65,8 +65,9 @@ export class BackrestReader implements ReadOnlyRepository {
   async restore(request: RestoreRequest): Promise<void> {
     const { label, directory, signal } = request;
     const { user } = this.host;
-    const info = await this.cli.info(signal, [`--set=${label}`]);
-    if (info?.contents.backups.some((backup) => backup.label === label) !== true)
+    const isListed = (await this.list(signal))?.backups.some((backup) => backup.label === label) === true;
+    const info = isListed ? await this.cli.info(signal, [`--set=${label}`]) : null;
+    if (info === null)
       throw new RepositoryError("backup_not_found", `backup ${label} is not in ${describeRepository(this.config)}.`);
     const tablespaces = info.tablespaces.map((each) => ({ oid: each.oid, path: request.tablespaceDirectory(each) }));
     for (const path of [directory, ...tablespaces.map(({ path }) => path)]) await makeEmptyDirectory(path, user);

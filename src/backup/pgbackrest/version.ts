@@ -6,7 +6,7 @@ import { PROGRAM } from "./cli.js";
 /** The first release 2.N that supports a major version of PostgreSQL. Annotations need 2.41 too. */
 const FIRST_RELEASE: ReadonlyMap<number, number> = new Map([
   [15, 41],
-  [16, 48],
+  [16, 46],
   [17, 54],
   [18, 55],
 ]);

@@ -5,12 +5,12 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { get } from "node:https";
-import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import { issue, newAuthority } from "../../../src/tls/authority.js";
+import { CACHE } from "./binaries.js";
 import { waitFor } from "./waiting.js";
 
 const BUCKET = "backups";
@@ -18,7 +18,7 @@ const START_MS = 120_000;
 
 /** Also searches where .ci/run installs it. */
 export function findMinio(): string | null {
-  const directories = [...(process.env.PATH ?? "").split(delimiter), join(tmpdir(), "quorate-minio", "bin")];
+  const directories = [...(process.env.PATH ?? "").split(delimiter), join(CACHE, "..", "quorate-minio", "bin")];
   return directories.map((directory) => join(directory, "minio")).find((path) => existsSync(path)) ?? null;
 }
 
