@@ -14,6 +14,7 @@ import { onCatchUpResult } from "./coordinator/catching_up.js";
 import { coordinate } from "./coordinator/coordinator.js";
 import { onPromoteResult } from "./coordinator/promoting.js";
 import { onRecruitResult } from "./coordinator/recruiting.js";
+import { advanceRestore } from "./coordinator/restoring.js";
 import { detectFailure, onLocalStall, trackLeader } from "./detector/detector.js";
 import {
   markPeerDisconnected,
@@ -57,12 +58,14 @@ import { concludeLeaderTransfer, onFailover } from "./operations/failover.js";
 import { onSetPause, receivePause } from "./operations/pause.js";
 import { onPrimaryRestarted } from "./operations/primary_restart.js";
 import { advanceRestart, onRestart, onRestartCheckpointed } from "./operations/restart.js";
+import { concludeRestore, onCommitRestore, onPromoteCopyReport } from "./operations/restore.js";
 import { advanceSwitchover, onSwitchover, onSwitchoverPoll, switchOverIfDiskFull } from "./operations/switchover.js";
 import { updatePolling } from "./polling.js";
 import { compact, effectiveRulesetsOf } from "./ruleset/effective_rulesets.js";
 import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
 import { onRunningServer } from "./sidecar_restart/reattach.js";
+import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
 import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
 import type { Durable } from "./state/durable.js";
@@ -102,6 +105,8 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   // Run elections. A leader that steps down for a switchover starts its successor's election in the same step.
   switchOverIfDiskFull,
   advanceSwitchover,
+  advanceRestore,
+  swapPromotedCopy,
   coordinate,
   watchMembers,
   // Start operations. PostgreSQL runs one at a time, so the first function that needs one gets it.
@@ -115,6 +120,7 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   replyToCatchUp,
   replyToPendingRecruits,
   concludeLeaderTransfer,
+  concludeRestore,
   // Publish the status last, so that it reflects the whole step.
   updatePolling,
   logConfigDrift,
@@ -174,6 +180,8 @@ function dispatch(ctx: StepContext, event: Event): void {
       return onFailover(ctx, event.call, event.request);
     case "adopt":
       return onAdopt(ctx, event.call, event.request);
+    case "commit_restore":
+      return onCommitRestore(ctx, event.call, event.request);
     case "restart":
       return onRestart(ctx, event.call, event.request);
     case "set_pause":
@@ -210,6 +218,7 @@ function onPeerStatus(ctx: StepContext, peer: NodeId, status: NodeStatus): void 
 
 const BACKGROUND_REPORTS: ReadonlySet<string> = new Set<PostgresReport["kind"]>([
   ...(["clone_progress", "cloned", "rewind_progress", "checkpointed"] as const),
+  ...(["copy_progress", "copy_promoted", "copy_promotion_failed"] as const),
 ]);
 
 /** A report completes its operation. A report from an older operation is stale and ignored. */
@@ -254,6 +263,12 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     case "primary_restarted":
       onPrimaryRestarted(ctx, report);
       return onReport(ctx, report);
+    case "copy_progress":
+    case "copy_promoted":
+    case "copy_promotion_failed":
+      return onPromoteCopyReport(ctx, report);
+    case "copy_swapped":
+      return onCopySwapped(ctx);
     case "records_observed":
       return onRecordsObserved(ctx, report.records);
     case "unanswered":

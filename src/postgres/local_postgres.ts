@@ -8,6 +8,7 @@
 import { existsSync } from "node:fs";
 import { setImmediate as immediate } from "node:timers/promises";
 import type { OpId, PostgresAction, PostgresReport } from "../core/messages/postgres.js";
+import type { RestoreAction } from "../core/messages/restore.js";
 import type { NodeIdentity } from "../core/ruleset/members.js";
 import type { NodeId } from "../core/ruleset/ruleset.js";
 import type { LeadershipLog } from "../core/status/leaderships.js";
@@ -317,8 +318,13 @@ export class LocalPostgres implements PostgresPort {
       case "rewind":
         return enqueueOperation(() => rejoining.rewind(op, action).then(() => ({ kind: "rewound", op })));
       default:
-        action satisfies never;
+        return this.performRestore(op, action);
     }
+  }
+
+  private performRestore(op: OpId, action: RestoreAction): void {
+    if (action.kind === "promote_copy")
+      this.options.report({ kind: "copy_promotion_failed", op, reason: "this node has no such directory" });
   }
 
   permitPromotion(op: OpId): void {

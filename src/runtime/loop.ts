@@ -51,6 +51,7 @@ const EVENT_ORIGIN: Readonly<Record<Event["kind"], "outside" | "here">> = {
   switchover: "outside",
   failover: "outside",
   adopt: "outside",
+  commit_restore: "outside",
   restart: "outside",
   set_pause: "outside",
   change_ruleset: "outside",

@@ -70,6 +70,7 @@ function isFileState(value: unknown): value is FileState {
     (value.moved === undefined || isRelocation(value.moved)) &&
     (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
+    (value.restoreTerm === undefined || typeof value.restoreTerm === "bigint") &&
     isPause(value.pause)
   );
 }

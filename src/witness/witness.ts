@@ -104,8 +104,11 @@ export class Witness implements PostgresPort {
       case "drain":
       case "restart_primary":
       case "rewind":
+      case "promote_copy":
+      case "swap_copy":
         return operate(() => Promise.reject(new Error(NO_DATABASE)));
       case "cancel_catch_up":
+      case "cancel_promote_copy":
       case "write_wal_heartbeat":
       case "checkpoint":
       case "adopt":

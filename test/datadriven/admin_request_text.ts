@@ -7,6 +7,7 @@ import type {
 } from "../../src/core/messages/admin_requests.js";
 import type { Event } from "../../src/core/messages/events.js";
 import type { Pause } from "../../src/core/messages/nodes.js";
+import type { CommitRestoreResult } from "../../src/core/messages/restore.js";
 import type { State } from "../../src/core/state/state.js";
 import { parsePolicy } from "./craft.js";
 
@@ -77,6 +78,11 @@ export function restartText(result: RestartResult): string {
     case "refused":
       return `refused: ${refusalText(result.refusal)}`;
   }
+}
+
+export function restoreText(result: CommitRestoreResult): string {
+  if (result.kind === "done") return `done, ${result.leader} leads term ${result.term} after ${result.restoreTerm}`;
+  return result.kind === "refused" ? `refused: ${refusalText(result.refusal)}` : result.kind;
 }
 
 export function pauseText({ paused, number, by }: Pause): string {

@@ -7,7 +7,7 @@ import { stateWrites } from "./state_writes.js";
  * reason, because usually it can call the owner instead, or the field belongs to the other module.
  */
 const OWNERS: Readonly<Record<string, string>> = {
-  acceptor: `durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted volatile.catchUp volatile.following
+  acceptor: `durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
     volatile.pending volatile.lastLoggedUnknownNode`,
   coordinator:
     "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
@@ -27,7 +27,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.effectiveRulesets
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
     leading.syncStandbyNames leading.systemIdentifier leading.voidWritten`,
-  operations: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart",
+  operations: "durable.adopting durable.pause volatile.leaderTransfer volatile.restart volatile.restore",
   sidecar_restart: "volatile.backWithinMs volatile.stopping",
   state: "postgres.op volatile.postgres",
   status: "volatile.publishSoon volatile.published volatile.publishedMs",

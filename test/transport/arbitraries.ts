@@ -153,7 +153,14 @@ const listWith = <T>(of: (node: fc.Arbitrary<string>) => fc.Arbitrary<T>) =>
     .map(([plain, newer]) => [...plain, ...newer]);
 
 export const recruit: fc.Arbitrary<RecruitRequest> = fc.record(
-  { term: leaderTerm, attempt, seen: orNull(observationOf(id)), adopts: system, acceptsUnreplayed: fc.boolean() },
+  {
+    term: leaderTerm,
+    attempt,
+    seen: orNull(observationOf(id)),
+    adopts: system,
+    acceptsUnreplayed: fc.boolean(),
+    restores: fc.constant(true),
+  },
   { requiredKeys: ["term", "attempt", "seen"] },
 );
 
@@ -174,7 +181,10 @@ export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
   fc
     .tuple(answer, lsn)
-    .map(([given, replayLsn]) => ({ ok: true as const, answer: { ...given, replayLsn, partialRecord: true } })),
+    .map(([given, replayLsn]) => ({
+      ok: true as const,
+      answer: { ...given, replayLsn, partialRecord: true, restores: true },
+    })),
   refused,
 );
 
@@ -206,6 +216,7 @@ export const follow: fc.Arbitrary<FollowRequest> = fc.record({
   memberIncarnation: token,
   ready: orNull(fc.record({ history, systemIdentifier: system })),
   beginsAt: orNull(position),
+  restoreTerm: fc.option(anyTerm, { nil: undefined }),
 });
 export const credentials: fc.Arbitrary<Credentials | null> = orNull(
   fc.record({
@@ -380,6 +391,25 @@ export const restarted: fc.Arbitrary<RestartResult> = fc.oneof(
   fc.record({ kind: fc.constant("unknown" as const), reason: text(80), nextStep: text(80) }),
 );
 
+export const commitRestore = fc.record({
+  source: fc.oneof(
+    fc.record({ kind: fc.constant("restored" as const), id: token }),
+    fc.record({ kind: fc.constant("previous" as const), term: leaderTerm }),
+  ),
+  bootstrap: fc.boolean(),
+  minTerm: anyTerm,
+  lastRestoreTerm: anyTerm,
+  dryRun: fc.boolean(),
+  deadlineMs: fc.nat(3_600_000),
+  cause: text(50),
+});
+export const restoreCommitted = fc.oneof(
+  fc.record({ kind: fc.constant("done" as const), leader: id, term: leaderTerm, restoreTerm: leaderTerm }),
+  fc.record({ kind: fc.constant("failed" as const), reason: text(80) }),
+  fc.record({ kind: fc.constant("planned" as const) }),
+  restarted.filter((result) => result.kind === "refused" || result.kind === "unknown"),
+);
+
 const settings = fc.record({
   pending: fc.array(fc.record({ name: text(40), from: text(40), to: text(40) }), { minLength: 1, maxLength: 3 }),
   held: fc.array(fc.record({ name: text(40), wanted: text(40), runs: text(40), why: text(80) }), { maxLength: 3 }),
@@ -483,7 +513,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),
-  withoutSettings.map((status) => ({ ...status, receiverBusy: true, lowersParameters: true })),
+  withoutSettings.map((status) => ({ ...status, receiverBusy: true, lowersParameters: true, restoreTerm: 7n })),
   fc
     .tuple(
       withoutSettings,

@@ -15,6 +15,7 @@ import type { Envelope } from "../../src/transport/envelope.js";
 import * as admin from "../../src/transport/wire/admin_requests.js";
 import * as settings from "../../src/transport/wire/cluster_settings.js";
 import type { Codec } from "../../src/transport/wire/codec.js";
+import { commitRestoreRequest, commitRestoreResponse } from "../../src/transport/wire/commit_restore.js";
 import * as nodes from "../../src/transport/wire/nodes.js";
 import * as poolers from "../../src/transport/wire/poolers.js";
 import * as any from "./arbitraries.js";
@@ -45,6 +46,8 @@ const adopt = fc.record({
 const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
   BackupRequest: kind(nodes.backupRequest, any.text(50)),
   BackupResponse: kind(nodes.backupResponse, any.text(50)),
+  CommitRestoreRequest: kind(commitRestoreRequest, any.commitRestore),
+  CommitRestoreResponse: kind(commitRestoreResponse, any.restoreCommitted),
   ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),
   ReadSettingsResponse: kind(settings.readResponse, anySettings.readResult),
   ValidateSettingsRequest: kind(settings.validateRequest, anySettings.document),

@@ -102,11 +102,15 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
       return reply("already_follows", `${ctx.self} is already leader or follower in term ${promise.term}`);
     return enqueue(ctx, call, request);
   }
-  if (refuseIfUntrusted(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;
+  // A cluster that is bootstrapped from a backup continues above the archive's timelines, however high they are.
+  const isAnyTermValid = request.restores === true && !ctx.durable.hadData;
+  if (refuseIfUntrusted(ctx, from, isAnyTermValid ? TERM_NONE : request.term, isMember(ctx.state(), from), reply))
+    return;
   const adoptionBlocker = takeoverBlocker(ctx.state(), from.node, request.adopts);
   if (adoptionBlocker !== null) return reply("not_ready", adoptionBlocker);
   failPendingRecruits(ctx, "stale_term", `${ctx.self} has since promised term ${request.term}`);
   ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
+  if (request.restores === true) ctx.promise({ restoreTerm: request.term });
   stepDown(ctx, "higher_promise", `promised term ${request.term} to coordinator ${request.attempt.node}`);
   takeOverAdoptedData(ctx);
   ctx.set({ following: null });
@@ -161,6 +165,7 @@ export function replyToPendingRecruits(ctx: StepContext): void {
           position: local.position,
           rulesets: local.rulesets ?? [],
           voter: hasVote(ctx),
+          restores: ctx.durable.restoreTerm === pending.term,
           incarnation: ctx.durable.incarnation,
           systemIdentifier: ctx.durable.systemIdentifier,
           initial: bootstrapText(ctx),
@@ -295,6 +300,8 @@ export function onFollow(ctx: StepContext, call: string, from: Sender, request: 
     return reply("not_ready", DUPLICATE_INSTANCE_REASON);
   }
   if (request.term > promise.term) ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
+  const { restoreTerm = TERM_NONE } = request;
+  if (restoreTerm > (ctx.durable.restoreTerm ?? TERM_NONE) && restoreTerm <= request.term) ctx.promise({ restoreTerm });
   acceptLeader(ctx, request);
   ctx.emit({ kind: "answer_follow", call, result: { ok: true, contained: containedIn(ctx, request) } });
 }

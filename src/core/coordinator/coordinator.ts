@@ -11,6 +11,7 @@ import { lookUp } from "../lookup.js";
 import type { Blocked } from "../messages/nodes.js";
 import { findAdoptionBlocker } from "../operations/adopt.js";
 import { candidateRule, requestedElection } from "../operations/failover.js";
+import { electionAfterRestore } from "../operations/restore.js";
 import { decideCached } from "../proposal/decision_cache.js";
 import { predictReplies, rankOf } from "../proposal/pre_vote.js";
 import { hasPassed, leaderlessSinceMs } from "../state/clock.js";
@@ -22,6 +23,7 @@ import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } fro
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
+import { restoringPeer } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import {
   electionDelayFactor,
@@ -59,7 +61,7 @@ export function coordinate(ctx: StepContext): void {
 }
 
 function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "idle" }>): void {
-  const requested = requestedElection(ctx);
+  const requested = requestedElection(ctx) ?? electionAfterRestore(ctx);
   const detected = reasonToElect(ctx);
   if (ctx.durable.pause.paused && requested === null && detected !== null) return reportPausedElection(ctx, detected);
   const reason = requested ?? detected;
@@ -185,6 +187,8 @@ function isOtherCoordinatorActive(ctx: StepContext): boolean {
   const state = ctx.state();
   const highest = highestTerm(ctx);
   if (awaitsStatusOfCoordinator(ctx)) return true;
+  // A restore has its own time limits.
+  if (restoringPeer(state) !== null) return true;
   // The reply is slow because PostgreSQL is replaying, catching up or stopping for adoption. Any coordinator would have
   // to wait for it.
   const isNeeded = isAwaited(ctx) || ctx.durable.adopting != null;

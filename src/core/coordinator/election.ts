@@ -13,17 +13,21 @@ import { knownLeader } from "../view/leaders.js";
 import { isMember, membersWithStatus } from "../view/membership.js";
 import { isFresh, replyShowsLostPromise } from "../view/peers.js";
 
-/** Decides on the `Recruit` replies received so far. */
-export function decideOnReplies(ctx: StepContext, election: Recruiting): Decision {
+/** The `Recruit` replies received so far. */
+export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
   const state = ctx.state();
   const isKnown = (id: NodeId, { incarnation }: RecruitReply) => isMember(state, { node: id, incarnation });
   const memberReplies = Object.fromEntries(Object.entries(election.replies).filter(([id, a]) => isKnown(id, a)));
-  const answers: NodeReply[] = Object.entries(election.replies).map(([id, a]) => ({
+  return Object.entries(election.replies).map(([id, a]) => ({
     id,
     ...a,
     voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),
     unknownNode: !isKnown(id, a),
   }));
+}
+
+export function decideOnReplies(ctx: StepContext, election: Recruiting): Decision {
+  const answers = repliesOf(ctx, election);
   const rule = candidateRule(ctx);
   const { failedCatchUps } = election;
   const preferred = decideCached(ctx.config, answers, rule, failedCatchUps);

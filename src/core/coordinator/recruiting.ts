@@ -11,18 +11,17 @@ import { hasPassed } from "../state/clock.js";
 import type { Recruiting } from "../state/election.js";
 import type { Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
-import { canOutbid, highestTerm } from "../view/leaders.js";
+import { canOutbid, nextTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
 import { isFresh, peerRecordOf } from "../view/peers.js";
-import { comparePositions, TERM_FIRST, TERM_NONE } from "../wal/position.js";
+import { comparePositions, TERM_NONE, type Term } from "../wal/position.js";
 import { acceptsUnreplayed, anyNodeHasReplayLag, hasReplayed, withRecruitDue } from "./awaiting_replay.js";
 import { executeProposal } from "./catching_up.js";
 import { abandonElection, decideOnReplies, electorate, isElectionSuperseded } from "./election.js";
 
-export function startElection(ctx: StepContext, reason: Suspicion, failedAttempts: number): void {
+export function startElection(ctx: StepContext, reason: Suspicion, failedAttempts: number, restoreTerm?: Term): void {
   const { timings } = ctx.config;
-  const next = highestTerm(ctx) + 1n;
-  const term = next < TERM_FIRST ? TERM_FIRST : next;
+  const term = restoreTerm ?? nextTerm(ctx);
   // The sidecar's start ID and the operation number make the attempt unique, even across restarts.
   const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };
   const started = reason.term === TERM_NONE ? ctx.volatile.startedMs : ctx.nowMs;
@@ -31,6 +30,7 @@ export function startElection(ctx: StepContext, reason: Suspicion, failedAttempt
     term,
     attempt,
     cause: reason.cause,
+    restores: restoreTerm !== undefined,
     suspectedMs: reason.sinceMs,
     startedMs: ctx.nowMs,
     resendAtMs: ctx.nowMs + timings.resendIntervalMs,
@@ -77,7 +77,7 @@ export function advanceRecruiting(ctx: StepContext, previous: Recruiting): void 
   }
   election = sendRecruits(ctx, election);
   ctx.set({ election });
-  concludeRecruitment(ctx, election);
+  if (!election.restores) concludeRecruitment(ctx, election);
 }
 
 /**
@@ -105,9 +105,10 @@ function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
       attempt,
       seen: peerRecordOf(state, id),
       acceptsUnreplayed: acceptsUnreplayed(ctx, election, id),
+      restores: election.restores,
       ...adopts,
     };
-    ctx.emit({ kind: "send_recruit", to: id, request });
+    ctx.emit({ kind: "send_recruit", to: id, request: request });
   }
   return contacted.length === election.contacted.length ? election : { ...election, contacted };
 }

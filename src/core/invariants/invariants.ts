@@ -67,6 +67,8 @@ export function checkInvariants(before: State, after: State): void {
     postgres.data !== "rewind_incomplete" || durable.nonVoter,
     "a node is a voter although its rewind is incomplete",
   );
+  if (postgres.op?.what === "swap_copy" && postgres.op !== before.volatile.postgres.op)
+    assert(postgres.op.term === durable.promise.term, "I14: a restore replaced the data after a later promise");
   if (postgres.finalPosition !== null)
     assert(
       postgres.receiver === null && leading === null,
@@ -94,6 +96,7 @@ function checkDurableState(previous: Durable, durable: Durable): void {
     `the system identifier changed from ${previous.systemIdentifier} to ${durable.systemIdentifier}`,
   );
   assert(durable.pause.number >= previous.pause.number, "an older pause or resume request replaced a newer one");
+  assert((durable.restoreTerm ?? 0n) >= (previous.restoreTerm ?? 0n), "I14: the term of the last restore decreased");
   assert(!previous.hadData || durable.hadData, "the record that this node had data was cleared");
   // I3: a node starts at most one promotion per term, and only in the term that it promised.
   assert(durable.promotionStarted >= previous.promotionStarted, "I3: the term of the last started promotion decreased");

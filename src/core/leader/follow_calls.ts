@@ -82,5 +82,6 @@ function followRequest(ctx: StepContext, leading: Leading, memberIncarnation: In
     memberIncarnation,
     ready: history === null || systemIdentifier === null ? null : { history, systemIdentifier },
     beginsAt: earlyConnectPosition(request),
+    restoreTerm: ctx.durable.restoreTerm,
   };
 }

@@ -86,6 +86,10 @@ export type AdminRefusalCode =
   | "starts_anew"
   | "others_away"
   | "reload_under_way"
+  | "restore_under_way"
+  | "restore_outdated"
+  | "source_not_ready"
+  | "migration_under_way"
   | "needs_its_host";
 
 /** The result of a request. `Done` holds the details of a success. */

@@ -12,6 +12,7 @@ import type {
   RecruitResult,
 } from "./nodes.js";
 import type { OpId, PostgresAction } from "./postgres.js";
+import type { CommitRestoreResult } from "./restore.js";
 
 /**
  * An action that the main loop executes for the core. Effects wait until their step's state file is on disk, except
@@ -45,6 +46,7 @@ export type Reply =
   /** Response to a switchover, failover or adoption request. */
   | { readonly kind: "answer_handover"; readonly call: string; readonly result: AdoptResult }
   | { readonly kind: "answer_restart"; readonly call: string; readonly result: RestartResult }
+  | { readonly kind: "answer_restore"; readonly call: string; readonly result: CommitRestoreResult }
   | { readonly kind: "answer_pause"; readonly call: string; readonly result: PauseResult }
   /** Response to a cancel request. */
   | { readonly kind: "answer_cancel"; readonly call: string; readonly result: CancelResult };

@@ -21,6 +21,7 @@ import type {
 import type { Pooler } from "./poolers.js";
 import type { PostgresReport, RunningPostgres } from "./postgres.js";
 import type { ProbeReport } from "./probes.js";
+import type { CommitRestoreRequest } from "./restore.js";
 
 /**
  * The current time and a random number for jitter. The main loop supplies both, so that the core stays deterministic.
@@ -79,6 +80,8 @@ export type Event =
   | { readonly kind: "switchover" | "failover"; readonly call: string; readonly request: HandoverRequest }
   /** An operator requests that an existing, unmanaged PostgreSQL server become the first leader. */
   | { readonly kind: "adopt"; readonly call: string; readonly request: AdoptRequest }
+  /** An operator requests that a directory of this node replace the cluster's state. */
+  | { readonly kind: "commit_restore"; readonly call: string; readonly request: CommitRestoreRequest }
   /** An operator requests a restart of this node's PostgreSQL server. */
   | { readonly kind: "restart"; readonly call: string; readonly request: RestartRequest }
   /** An operator pauses or resumes elections. Any node accepts this request. */

@@ -2,6 +2,33 @@
 
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
+import type { RejoinFacts, RuleDigests } from "./postgres_facts.js";
+
+/** Information about a node, for display only. */
+export interface NodeFacts extends RuleDigests {
+  readonly postgresVersion: string | null;
+  readonly host: string;
+  readonly postgresPort: number;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly sidecarPid: number;
+  readonly postmasterPid: number | null;
+  readonly dataDir: string;
+  /** Phase durations of the last election that this node coordinated or won, in ms. */
+  readonly phases: ElectionPhases | null;
+  readonly rejoin: RejoinFacts | null;
+  /** From the node's configuration. If absent, the node is eligible and has the default priority. */
+  readonly lead?: false;
+  readonly priority?: number;
+  /**
+   * The configured locale for a new cluster. Absent if the host lacks it, the node has data, or the node does not
+   * report it.
+   */
+  readonly locale?: string;
+  /** The version of Quorate that the sidecar runs. Sent since 0.2.0. */
+  readonly quorateVersion?: string;
+  /** The `recovery_min_apply_delay` of a delayed observer. */
+  readonly applyDelayMs?: number;
+}
 
 /** A ruleset change in progress. */
 export interface ChangeSummary {

@@ -8,8 +8,8 @@ import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
-import type { ChangeSummary, ElectionPhases, EnforcedSetting, Findings } from "./informational.js";
-import type { DiskSpace, ObservedSettings, Problem, RejoinFacts, RuleDigests } from "./postgres_facts.js";
+import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
+import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
@@ -110,6 +110,8 @@ export interface RecruitRequest {
    * the coordinator runs an earlier version, which also ignores `partialRecord`.
    */
   readonly acceptsUnreplayed?: boolean;
+  /** The term is that of a restore, which the receiver persists with its promise. */
+  readonly restores?: boolean;
 }
 
 /**
@@ -121,6 +123,8 @@ export interface RecruitReply {
   readonly replayLsn?: Lsn;
   /** A partial record follows the position, and PostgreSQL would forward it to cascading standbys. */
   readonly partialRecord?: boolean;
+  /** This node has persisted that the term is that of a restore. */
+  readonly restores?: boolean;
   /** As of `position`. May be outdated if `replayLsn` is set. */
   readonly rulesets: readonly RulesetRecord[];
   readonly voter: boolean;
@@ -222,6 +226,8 @@ export interface FollowRequest {
    * promotion. If null, the follower keeps replication stopped until the leader is ready.
    */
   readonly beginsAt: Position | null;
+  /** The leader's `Durable.restoreTerm`, for a node that missed that recruitment. */
+  readonly restoreTerm?: Term | undefined;
 }
 
 export type PostgresState = "running" | "starting" | "stopped" | "cloning" | "rewinding" | "failed";
@@ -306,6 +312,8 @@ export interface NodeStatus extends Findings {
   readonly knowsWitnesses?: boolean;
   /** Capability: starts its standby safely after the primary has lowered `max_connections` or a related parameter. */
   readonly lowersParameters?: boolean;
+  /** `Durable.restoreTerm`, or 0. Absent from versions that cannot take part in a restore. */
+  readonly restoreTerm?: Term;
   /** Absent for a witness, and for a version without cluster-wide settings. */
   readonly clusterSettings?: SettingsStatus;
   /** Absent if the cluster has no `tls`, and from older sidecars, which cannot encrypt all replication. */
@@ -342,32 +350,6 @@ export interface Blocked {
   readonly reason: string;
   readonly missing: readonly NodeId[];
   readonly nextStep: string;
-}
-
-/** Information about a node, for display only. */
-export interface NodeFacts extends RuleDigests {
-  readonly postgresVersion: string | null;
-  readonly host: string;
-  readonly postgresPort: number;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly sidecarPid: number;
-  readonly postmasterPid: number | null;
-  readonly dataDir: string;
-  /** Phase durations of the last election that this node coordinated or won, in ms. */
-  readonly phases: ElectionPhases | null;
-  readonly rejoin: RejoinFacts | null;
-  /** From the node's configuration. If absent, the node is eligible and has the default priority. */
-  readonly lead?: false;
-  readonly priority?: number;
-  /**
-   * The configured locale for a new cluster. Absent if the host lacks it, the node has data, or the node does not
-   * report it.
-   */
-  readonly locale?: string;
-  /** The version of Quorate that the sidecar runs. Sent since 0.2.0. */
-  readonly quorateVersion?: string;
-  /** The `recovery_min_apply_delay` of a delayed observer. */
-  readonly applyDelayMs?: number;
 }
 
 /** The version of a sidecar that reports none: every release before 0.2.0 is 0.1.0. */

@@ -15,6 +15,7 @@ import type {
   WalDamage,
 } from "./postgres_facts.js";
 import type { TlsOffer } from "./replication_tls.js";
+import type { KeepPrevious, PromoteCopyReport, RestoreAction } from "./restore.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
 /** Identifies an operation on the local PostgreSQL server. The operation's report carries the same number. */
@@ -124,10 +125,11 @@ export type PostgresAction =
   | { readonly kind: "clone"; readonly leader: NodeId; readonly source?: NodeId; readonly term: Term }
   | { readonly kind: "cancel_clone" }
   /**
-   * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged` is
-   * set.
+   * Replace the data directory with the finished clone, and keep the old one beside it; permanently if `keepDamaged` or
+   * `keepPrevious` is set.
    */
-  | { readonly kind: "swap"; readonly term: Term; readonly keepDamaged?: true }
+  | { readonly kind: "swap"; readonly term: Term; readonly keepDamaged?: true; readonly keepPrevious?: KeepPrevious }
+  | RestoreAction
   | { readonly kind: "discard_old" }
   /**
    * With replication stopped, rewind the data in place to where it diverged from the leader. Until `rewound` is
@@ -163,6 +165,8 @@ export type PostgresAction =
 export type PostgresReport =
   | ServerReport
   | LeaderReport
+  | PromoteCopyReport
+  | { readonly kind: "copy_swapped"; readonly op: OpId }
   | { readonly kind: "observed"; readonly observation: Observation }
   /** Unsolicited: a query has had no response for `ms`. The next `observed` clears this condition. */
   | { readonly kind: "unanswered"; readonly ms: number };

@@ -22,6 +22,7 @@ import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
 import { areForceRemoved, checkForceRemoval, formatRemovedNodes, resolveForceRemoval } from "./force_remove.js";
 import { refuseLeaderTransfer, replyToLeaderTransfer } from "./replies.js";
+import { restoreInProgress } from "./restore.js";
 import { transferInProgress } from "./switchover.js";
 
 /** Handles a failover request. It replaces only failure detection; all other conditions of an election apply. */
@@ -45,7 +46,10 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
     untilMs: ctx.nowMs + request.deadlineMs,
     ...(removal === null ? {} : { forceRemoval: removal.forceRemoval }),
   };
-  const refusal = leaderTransfer !== null ? transferInProgress(leaderTransfer) : checkFailover(ctx, requested);
+  const refusal =
+    leaderTransfer !== null
+      ? transferInProgress(leaderTransfer)
+      : (restoreInProgress(ctx) ?? checkFailover(ctx, requested));
   if (refusal !== null) return refuseLeaderTransfer(ctx, call, refusal);
   ctx.set({ leaderTransfer: requested });
   ctx.logEvent(
@@ -150,8 +154,10 @@ export function requestedElection(ctx: StepContext): Suspicion | null {
 
 /** Which nodes this coordinator may promote, how it breaks ties, and which members it force-removes. */
 export function candidateRule(ctx: StepContext): CandidateRule {
-  const { leaderTransfer } = ctx.volatile;
+  const { leaderTransfer, restore } = ctx.volatile;
   const unrestricted = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), forceRemoval: null };
+  // The other nodes may reply first, and would be sufficient to continue with the replaced state.
+  if (restore?.failure === null) return { ...unrestricted, mayBeCandidate: (id) => id === ctx.self };
   if (leaderTransfer?.stage !== "electing") return unrestricted;
   const { kind, to, from, forceRemoval } = leaderTransfer;
   if (forceRemoval !== undefined) return { ...unrestricted, forceRemoval };

@@ -8,6 +8,7 @@ import type { StepContext } from "../state/step_context.js";
 import { applyDelayMsOf, describeStoppedDelay } from "../view/apply_delay.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import type { History } from "../wal/history.js";
+import { TERM_NONE } from "../wal/position.js";
 
 /** Whether the running server has a delay that it must not have, or the reverse. Stopping replication restarts it. */
 export function hasWrongDelay(ctx: StepContext): boolean {
@@ -17,6 +18,9 @@ export function hasWrongDelay(ctx: StepContext): boolean {
 
 /** Discards the diverged WAL, which succeeds if none of it has been replayed. Otherwise keeps the data and retries. */
 export function discardDivergedWal(ctx: StepContext, following: Following, history: History): void {
+  // This WAL may have acknowledged commits that a restore has replaced.
+  if (ctx.postgres.position.timeline <= (ctx.durable.restoreTerm ?? TERM_NONE))
+    return void keepDelayedData(ctx, following, "diverged");
   if (ctx.postgres.delay === "discarding" || ctx.postgres.delay === "diverged") {
     if (keepDelayedData(ctx, following, "diverged")) return;
     ctx.setPostgres({ retryAtMs: ctx.nowMs + ctx.config.timings.unservedMs });

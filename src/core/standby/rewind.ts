@@ -21,6 +21,7 @@ import { STOPPED } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import { isFresh } from "../view/peers.js";
+import { previousDataToKeep } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import type { Position } from "../wal/position.js";
 import { formatPosition, POSITION_EMPTY } from "../wal/position.js";
@@ -46,6 +47,12 @@ export interface RejoinChoiceFacts {
 export type RejoinMethod =
   | { readonly method: "rewind" | "wait" }
   | { readonly method: "clone"; readonly code: string; readonly why: string };
+
+const KEEP_DATA: RejoinMethod = {
+  method: "clone",
+  code: "previous_data",
+  why: "the data must be kept so that a restore can be undone",
+};
 
 export function chooseRejoinMethod(facts: RejoinChoiceFacts): RejoinMethod {
   const { rejoinOptions, fromBytes, waitedMs } = facts;
@@ -79,7 +86,7 @@ function megabytes(bytes: number): string {
 export function tryRewind(ctx: StepContext, following: Following): boolean {
   const { postgres } = ctx;
   if (postgres.clone !== null || postgres.finalPosition === null) return false;
-  const method = chooseRejoinMethod(rejoinFacts(ctx, following));
+  const method = previousDataToKeep(ctx.state()) === null ? chooseRejoinMethod(rejoinFacts(ctx, following)) : KEEP_DATA;
   if (method.method !== "clone") {
     if (method.method === "rewind") beginRewind(ctx, following);
     else reportRewindWait(ctx, following);

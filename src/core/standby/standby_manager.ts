@@ -22,6 +22,7 @@ import type { StepContext } from "../state/step_context.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import { hasActiveLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
+import { previousDataToKeep } from "../view/restore.js";
 import { hasLostData } from "../view/self.js";
 import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/wal_end.js";
 import { contains } from "../wal/history.js";
@@ -330,7 +331,9 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   if (postgres.data === "wal_damaged") return swapDamaged(ctx, following);
   // After a crash between the swap and its report, the state file must account for the new data.
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
-  ctx.operate({ kind: "swap", term: following.term }, following.term);
+  const swap = { kind: "swap", term: following.term } as const;
+  const keepPrevious = contains(following.ready.history, old) ? null : previousDataToKeep(ctx.state());
+  ctx.operate(keepPrevious === null ? swap : { ...swap, keepPrevious }, following.term);
   ctx.setPostgres({ finalPosition: null });
 }
 

@@ -56,6 +56,11 @@ export interface Durable {
   readonly moved?: Relocation;
   /** The last relocation of each other node, if any. */
   readonly moves?: readonly PeerRelocation[];
+  /**
+   * The term of the latest known attempt to restore, whatever its outcome. It protects this node's data from being
+   * discarded (`view/restore.ts`). Absent before the first attempt.
+   */
+  readonly restoreTerm?: Term;
   /** The latest known pause state of elections. */
   readonly pause: Pause;
 }

@@ -16,6 +16,8 @@ export interface Recruiting {
   readonly term: Term;
   readonly attempt: Attempt;
   readonly cause: string;
+  /** The term is reserved for a restore, so this attempt promotes no candidate. */
+  readonly restores: boolean;
   readonly suspectedMs: number;
   readonly startedMs: number;
   readonly resendAtMs: number;

@@ -45,6 +45,7 @@ export function copyVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
     lastLoggedBlock: v.lastLoggedBlock,
     lastLoggedUnknownNode: v.lastLoggedUnknownNode,
     restart: v.restart,
+    restore: v.restore,
     poolers: v.poolers,
     backWithinMs: v.backWithinMs,
     stepDownReason: v.stepDownReason,

@@ -1,5 +1,6 @@
 import type { CatchUpRequest } from "../messages/nodes.js";
 import type { OpId, PrimaryRestarted } from "../messages/postgres.js";
+import type { CommitRestoreRequest, CopyPromoted, ReplacedState } from "../messages/restore.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
 import type { ForceRemoval } from "./election.js";
@@ -80,4 +81,29 @@ export interface CatchUp {
   readonly calls: readonly string[];
   /** The PostgreSQL operation; null until it has started. */
   readonly op: OpId | null;
+}
+
+/**
+ * A restore, on the node that has the directory. Its stages are:
+ *
+ * - recruiting: until every member has promised the term and reported its position.
+ * - promoting: the directory is promoted privately. The node's data is unchanged.
+ * - swapping: until the node has reported the position of whichever data is in place afterwards.
+ * - electing: until a leader is established, whose history shows the outcome.
+ */
+export interface RestoreOperation {
+  readonly stage: "recruiting" | "promoting" | "swapping" | "electing";
+  readonly call: string;
+  readonly request: CommitRestoreRequest;
+  readonly term: Term;
+  /** The start of the stage, or its last progress. */
+  readonly sinceMs: number;
+  /** The private promotion; null before it starts. */
+  readonly op: OpId | null;
+  readonly replaced: ReplacedState | null;
+  readonly promoted: CopyPromoted | null;
+  /** The swap was started, so the restore may take effect whatever fails later. */
+  readonly swapStarted: boolean;
+  /** Why this node no longer pursues the restore; null while it does. */
+  readonly failure: string | null;
 }

@@ -15,7 +15,7 @@ import type { Leading, Progress } from "./leading.js";
 import { NO_PROGRESS } from "./leading.js";
 import type { LeaseState } from "./lease.js";
 import { initialLeaseState } from "./lease.js";
-import type { CatchUp, LeaderTransfer, RestartOperation } from "./operations.js";
+import type { CatchUp, LeaderTransfer, RestartOperation, RestoreOperation } from "./operations.js";
 import type { LocalPostgres } from "./postgres.js";
 import { initialPostgresState } from "./postgres.js";
 
@@ -98,6 +98,7 @@ export interface Volatile {
   /** The switchover or failover that this node is performing. */
   readonly leaderTransfer: LeaderTransfer | null;
   readonly restart: RestartOperation | null;
+  readonly restore: RestoreOperation | null;
   /** The poolers connected to this node. */
   readonly poolers: readonly Pooler[];
   /** The last time this node observed an established leader, or its own start. Null while it observes one. */
@@ -203,6 +204,7 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: StartupD
       suspicion: null,
       leaderTransfer: null,
       restart: null,
+      restore: null,
       poolers: [],
       leaderSeenMs: nowMs,
       suspendDetectionUntilMs: nowMs,

@@ -1,8 +1,14 @@
 /** Builds the status that a node publishes. Peers act on some fields, and the rest are for display. */
 
 import { lookUp } from "../lookup.js";
-import { type ChangeSummary, type EnforcedSetting, type Findings, NO_FINDINGS } from "../messages/informational.js";
-import type { NodeFacts, NodeStatus } from "../messages/nodes.js";
+import {
+  type ChangeSummary,
+  type EnforcedSetting,
+  type Findings,
+  NO_FINDINGS,
+  type NodeFacts,
+} from "../messages/informational.js";
+import type { NodeStatus } from "../messages/nodes.js";
 import type { Problem, WalDamage } from "../messages/postgres_facts.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
 import { enforcementFor } from "../quorum/enforcement.js";
@@ -110,6 +116,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     knowsGivenUp: true,
     knowsWitnesses: true,
     lowersParameters: true,
+    restoreTerm: durable.restoreTerm ?? TERM_NONE,
     receiverBusy: postgres.streaming && postgres.receiverBusy,
     facts: reuseIfUnchanged(before?.facts, factsOf(state)),
   };

@@ -4,7 +4,7 @@ import { type Change, canRollBack, isRollingBack } from "../state/change.js";
 import type { State } from "../state/state.js";
 
 export interface ActiveAdminRequest {
-  readonly kind: "change" | "switchover" | "failover" | "restart";
+  readonly kind: "change" | "switchover" | "failover" | "restart" | "restore";
   /** Description of the request and its reason. */
   readonly description: string;
   readonly cause: string;
@@ -18,7 +18,9 @@ export interface ActiveAdminRequest {
 
 /** Excludes operations that the node initiated itself. */
 export function activeAdminRequests(state: State): readonly ActiveAdminRequest[] {
-  return [activeChange(state), activeRestart(state), activeTransfer(state)].filter((request) => request !== null);
+  return [activeChange(state), activeRestart(state), activeTransfer(state), activeRestore(state)].filter(
+    (request) => request !== null,
+  );
 }
 
 function activeChange({ volatile }: State): ActiveAdminRequest | null {
@@ -75,6 +77,31 @@ function activeRestart({ config, volatile: { leaderTransfer, restart } }: State)
         ? "a checkpoint, which shortens the shutdown"
         : (restart.rerouteRequest?.waitsFor ?? "another PostgreSQL operation");
   return { ...description, waitsFor, untilMs: leaderTransfer?.untilMs ?? untilMs, tooLate: null };
+}
+
+const RESTORE_WAITS_FOR = {
+  recruiting: "all members to stop replication",
+  promoting: "the promotion of the restored data",
+  swapping: "PostgreSQL to start on the restored data",
+  electing: "a leader to be established",
+} as const;
+
+function activeRestore({ config, volatile: { restore } }: State): ActiveAdminRequest | null {
+  if (restore === null) return null;
+  const { stage, request, sinceMs, swapStarted } = restore;
+  const tooLate = swapStarted
+    ? `${config.self} is already replacing its data`
+    : stage === "electing"
+      ? "the restore has already been abandoned"
+      : null;
+  return {
+    kind: "restore",
+    description: `restore on ${config.self}: ${request.cause}`,
+    cause: request.cause,
+    waitsFor: RESTORE_WAITS_FOR[stage],
+    untilMs: tooLate === null ? sinceMs + request.deadlineMs : null,
+    tooLate,
+  };
 }
 
 /** The reason and hint for a request that conflicts with a running ruleset change. */

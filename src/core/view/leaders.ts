@@ -10,7 +10,7 @@ import { memoizeByState } from "../state/memoize.js";
 import type { State, Suspicion } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import type { Term } from "../wal/position.js";
-import { TERM_NONE } from "../wal/position.js";
+import { TERM_FIRST, TERM_NONE } from "../wal/position.js";
 import { mayLeadTerm, membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
 
@@ -18,6 +18,11 @@ import { isFresh } from "./peers.js";
 export function highestTerm(ctx: StepContext): Term {
   const { settled, shown } = reportedTerms(ctx);
   return max([settled, ...shown.filter((term) => term <= settled + TERM_LEAP_MAX)]);
+}
+
+/** The term of this node's next attempt. */
+export function nextTerm(ctx: StepContext): Term {
+  return max([highestTerm(ctx) + 1n, TERM_FIRST]);
 }
 
 /**

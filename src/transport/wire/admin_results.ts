@@ -54,6 +54,10 @@ const CODES: Readonly<Record<AdminRefusalCode, true>> = {
   starts_anew: true,
   others_away: true,
   reload_under_way: true,
+  restore_under_way: true,
+  restore_outdated: true,
+  source_not_ready: true,
+  migration_under_way: true,
   needs_its_host: true,
 };
 

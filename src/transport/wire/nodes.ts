@@ -91,6 +91,7 @@ export const recruitRequest = codec(
     seen: orNull(seen),
     adopts: orAbsent(systemIdentifier),
     acceptsUnreplayed: orAbsent(flag),
+    restores: trueOrAbsent,
   }),
 );
 
@@ -98,6 +99,7 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   walFrom: orAbsent(lsn),
   replayLsn: orAbsent(lsn),
   partialRecord: trueOrAbsent,
+  restores: trueOrAbsent,
   position,
   rulesets: records,
   voter: flag,
@@ -188,6 +190,7 @@ export const followRequest = codec(
       attempt,
       leader: nodeId,
       leaderIncarnation: token,
+      restoreTerm: orAbsent(term),
       ready: orNull(ready),
       credentials: orNull(credentials),
       memberIncarnation: token,

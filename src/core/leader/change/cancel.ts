@@ -7,6 +7,7 @@
 
 import type { CancelOutcome, CancelRequest } from "../../messages/admin_requests.js";
 import { refuseLeaderTransfer, refuseRestart } from "../../operations/replies.js";
+import { abandonRestore } from "../../operations/restore.js";
 import { canRollBack } from "../../state/change.js";
 import type { StepContext } from "../../state/step_context.js";
 import { updateLeading } from "../../state/step_context.js";
@@ -27,13 +28,14 @@ export function onCancelRequest(ctx: StepContext, call: string, { cause }: Cance
 }
 
 function cancelRequest(ctx: StepContext, { kind, waitsFor }: ActiveAdminRequest): void {
-  const { leading, leaderTransfer, restart } = ctx.volatile;
+  const { leading, leaderTransfer, restart, restore } = ctx.volatile;
   const refusal = {
     code: "cancelled" as const,
     reason: `an operator cancelled the request${waitsFor === "" ? "" : ` while it was waiting: ${waitsFor}`}`,
     missing: [],
     nextStep: "repeat the request if it is still needed",
   };
+  if (kind === "restore" && restore !== null) return abandonRestore(ctx, restore, refusal.reason);
   if (kind === "change") {
     const change = leading?.change ?? null;
     if (canRollBack(change)) return updateLeading(ctx, { change: { ...change, aborted: true } });

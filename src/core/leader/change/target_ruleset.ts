@@ -2,7 +2,7 @@
 
 import { MEMBERS_MAX } from "../../limits.js";
 import type { AdminRefusal } from "../../messages/admin_requests.js";
-import type { NodeFacts } from "../../messages/nodes.js";
+import type { NodeFacts } from "../../messages/informational.js";
 import { validateRuleset } from "../../quorum/validate_ruleset.js";
 import type { Incarnation, Member, NodeId, Ruleset } from "../../ruleset/ruleset.js";
 import { memberOf, PRIORITY_DEFAULT, sameRuleset } from "../../ruleset/ruleset.js";

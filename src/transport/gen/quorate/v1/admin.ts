@@ -258,6 +258,45 @@ export interface ChangeUnknown {
   nextStep: string;
 }
 
+export interface CommitRestoreRequest {
+  envelope: Envelope | undefined;
+  source: CommitRestoreSource | undefined;
+  bootstrap: boolean;
+  minTerm: bigint;
+  lastRestoreTerm: bigint;
+  dryRun: boolean;
+  deadlineMs: number;
+  cause: string;
+}
+
+export interface CommitRestoreSource {
+  directory: { $case: "restored"; value: string } | { $case: "previous"; value: bigint } | undefined;
+}
+
+export interface CommitRestoreResponse {
+  envelope: Envelope | undefined;
+  result:
+    | { $case: "done"; value: CommitRestoreDone }
+    | { $case: "refused"; value: HandoverRefused }
+    | { $case: "failed"; value: CommitRestoreFailed }
+    | { $case: "unknown"; value: HandoverUnknown }
+    | { $case: "planned"; value: CommitRestorePlanned }
+    | undefined;
+}
+
+export interface CommitRestoreDone {
+  leader: string;
+  term: bigint;
+  restoreTerm: bigint;
+}
+
+export interface CommitRestoreFailed {
+  reason: string;
+}
+
+export interface CommitRestorePlanned {
+}
+
 export interface RestartRequest {
   envelope: Envelope | undefined;
   force: boolean;
@@ -3077,6 +3116,464 @@ export const ChangeUnknown: MessageFns<ChangeUnknown> = {
   },
 };
 
+function createBaseCommitRestoreRequest(): CommitRestoreRequest {
+  return {
+    envelope: undefined,
+    source: undefined,
+    bootstrap: false,
+    minTerm: 0n,
+    lastRestoreTerm: 0n,
+    dryRun: false,
+    deadlineMs: 0,
+    cause: "",
+  };
+}
+
+export const CommitRestoreRequest: MessageFns<CommitRestoreRequest> = {
+  encode(message: CommitRestoreRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.source !== undefined) {
+      CommitRestoreSource.encode(message.source, writer.uint32(18).fork()).join();
+    }
+    if (message.bootstrap !== false) {
+      writer.uint32(24).bool(message.bootstrap);
+    }
+    if (message.minTerm !== 0n) {
+      if (BigInt.asUintN(64, message.minTerm) !== message.minTerm) {
+        throw new globalThis.Error("value provided for field message.minTerm of type uint64 too large");
+      }
+      writer.uint32(32).uint64(message.minTerm);
+    }
+    if (message.lastRestoreTerm !== 0n) {
+      if (BigInt.asUintN(64, message.lastRestoreTerm) !== message.lastRestoreTerm) {
+        throw new globalThis.Error("value provided for field message.lastRestoreTerm of type uint64 too large");
+      }
+      writer.uint32(40).uint64(message.lastRestoreTerm);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(48).bool(message.dryRun);
+    }
+    if (message.deadlineMs !== 0) {
+      writer.uint32(57).double(message.deadlineMs);
+    }
+    if (message.cause !== "") {
+      writer.uint32(66).string(message.cause);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommitRestoreRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommitRestoreRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.source = CommitRestoreSource.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.bootstrap = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.minTerm = reader.uint64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.lastRestoreTerm = reader.uint64() as bigint;
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 57) {
+              break;
+            }
+
+            message.deadlineMs = reader.double();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.cause = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommitRestoreSource(): CommitRestoreSource {
+  return { directory: undefined };
+}
+
+export const CommitRestoreSource: MessageFns<CommitRestoreSource> = {
+  encode(message: CommitRestoreSource, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    switch (message.directory?.$case) {
+      case "restored":
+        writer.uint32(10).string(message.directory.value);
+        break;
+      case "previous":
+        if (BigInt.asUintN(64, message.directory.value) !== message.directory.value) {
+          throw new globalThis.Error("value provided for field message.directory.value of type uint64 too large");
+        }
+        writer.uint32(16).uint64(message.directory.value);
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommitRestoreSource {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommitRestoreSource();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.directory = { $case: "restored", value: reader.string() };
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.directory = { $case: "previous", value: reader.uint64() as bigint };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommitRestoreResponse(): CommitRestoreResponse {
+  return { envelope: undefined, result: undefined };
+}
+
+export const CommitRestoreResponse: MessageFns<CommitRestoreResponse> = {
+  encode(message: CommitRestoreResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    switch (message.result?.$case) {
+      case "done":
+        CommitRestoreDone.encode(message.result.value, writer.uint32(18).fork()).join();
+        break;
+      case "refused":
+        HandoverRefused.encode(message.result.value, writer.uint32(26).fork()).join();
+        break;
+      case "failed":
+        CommitRestoreFailed.encode(message.result.value, writer.uint32(34).fork()).join();
+        break;
+      case "unknown":
+        HandoverUnknown.encode(message.result.value, writer.uint32(42).fork()).join();
+        break;
+      case "planned":
+        CommitRestorePlanned.encode(message.result.value, writer.uint32(50).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommitRestoreResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommitRestoreResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.result = { $case: "done", value: CommitRestoreDone.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.result = { $case: "refused", value: HandoverRefused.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.result = { $case: "failed", value: CommitRestoreFailed.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.result = { $case: "unknown", value: HandoverUnknown.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.result = { $case: "planned", value: CommitRestorePlanned.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommitRestoreDone(): CommitRestoreDone {
+  return { leader: "", term: 0n, restoreTerm: 0n };
+}
+
+export const CommitRestoreDone: MessageFns<CommitRestoreDone> = {
+  encode(message: CommitRestoreDone, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.leader !== "") {
+      writer.uint32(10).string(message.leader);
+    }
+    if (message.term !== 0n) {
+      if (BigInt.asUintN(64, message.term) !== message.term) {
+        throw new globalThis.Error("value provided for field message.term of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.term);
+    }
+    if (message.restoreTerm !== 0n) {
+      if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
+        throw new globalThis.Error("value provided for field message.restoreTerm of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.restoreTerm);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommitRestoreDone {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommitRestoreDone();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.leader = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.term = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.restoreTerm = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommitRestoreFailed(): CommitRestoreFailed {
+  return { reason: "" };
+}
+
+export const CommitRestoreFailed: MessageFns<CommitRestoreFailed> = {
+  encode(message: CommitRestoreFailed, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(10).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommitRestoreFailed {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommitRestoreFailed();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCommitRestorePlanned(): CommitRestorePlanned {
+  return {};
+}
+
+export const CommitRestorePlanned: MessageFns<CommitRestorePlanned> = {
+  encode(_: CommitRestorePlanned, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CommitRestorePlanned {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCommitRestorePlanned();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseRestartRequest(): RestartRequest {
   return { envelope: undefined, force: false, pendingOnly: false, deadlineMs: 0, cause: "" };
 }
@@ -5107,6 +5604,16 @@ export const AdminService = {
     responseSerialize: (value: HandoverResponse): Buffer => Buffer.from(HandoverResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): HandoverResponse => HandoverResponse.decode(value),
   },
+  commitRestore: {
+    path: "/quorate.v1.Admin/CommitRestore" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CommitRestoreRequest): Buffer => Buffer.from(CommitRestoreRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CommitRestoreRequest => CommitRestoreRequest.decode(value),
+    responseSerialize: (value: CommitRestoreResponse): Buffer =>
+      Buffer.from(CommitRestoreResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CommitRestoreResponse => CommitRestoreResponse.decode(value),
+  },
   restart: {
     path: "/quorate.v1.Admin/Restart" as const,
     requestStream: false as const,
@@ -5225,6 +5732,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;
   adopt: handleUnaryCall<AdoptRequest, HandoverResponse>;
+  commitRestore: handleUnaryCall<CommitRestoreRequest, CommitRestoreResponse>;
   restart: handleUnaryCall<RestartRequest, RestartResponse>;
   reload: handleUnaryCall<ReloadRequest, ReloadResponse>;
   setPause: handleUnaryCall<SetPauseRequest, SetPauseResponse>;

@@ -419,6 +419,7 @@ export interface NodeStatus {
   receiverBusy: boolean;
   knowsWitnesses: boolean;
   lowersParameters: boolean;
+  restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
   unadopted: Unadopted | undefined;
@@ -3532,6 +3533,7 @@ function createBaseNodeStatus(): NodeStatus {
     receiverBusy: false,
     knowsWitnesses: false,
     lowersParameters: false,
+    restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
     unadopted: undefined,
@@ -3715,6 +3717,12 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.lowersParameters !== false) {
       writer.uint32(544).bool(message.lowersParameters);
+    }
+    if (message.restoreTerm !== undefined) {
+      if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
+        throw new globalThis.Error("value provided for field message.restoreTerm of type uint64 too large");
+      }
+      writer.uint32(552).uint64(message.restoreTerm);
     }
     if (message.cannotConnect !== false) {
       writer.uint32(528).bool(message.cannotConnect);
@@ -4138,6 +4146,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.lowersParameters = reader.bool();
+            continue;
+          }
+          case 69: {
+            if (tag !== 552) {
+              break;
+            }
+
+            message.restoreTerm = reader.uint64() as bigint;
             continue;
           }
           case 66: {

@@ -72,6 +72,7 @@ export interface RecruitRequest {
   seen: Seen | undefined;
   adopts?: string | undefined;
   acceptsUnreplayed?: boolean | undefined;
+  restores: boolean;
 }
 
 export interface RecruitAnswer {
@@ -88,6 +89,7 @@ export interface RecruitAnswer {
   walFrom?: bigint | undefined;
   replayLsn?: bigint | undefined;
   partialRecord: boolean;
+  restores: boolean;
 }
 
 export interface RecruitResponse {
@@ -156,6 +158,7 @@ export interface FollowRequest {
   credentials: Credentials | undefined;
   memberIncarnation: string;
   beginsAt: Position | undefined;
+  restoreTerm?: bigint | undefined;
 }
 
 export interface Following {
@@ -268,6 +271,7 @@ function createBaseRecruitRequest(): RecruitRequest {
     seen: undefined,
     adopts: undefined,
     acceptsUnreplayed: undefined,
+    restores: false,
   };
 }
 
@@ -293,6 +297,9 @@ export const RecruitRequest: MessageFns<RecruitRequest> = {
     }
     if (message.acceptsUnreplayed !== undefined) {
       writer.uint32(48).bool(message.acceptsUnreplayed);
+    }
+    if (message.restores !== false) {
+      writer.uint32(56).bool(message.restores);
     }
     return writer;
   },
@@ -358,6 +365,14 @@ export const RecruitRequest: MessageFns<RecruitRequest> = {
             message.acceptsUnreplayed = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.restores = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -386,6 +401,7 @@ function createBaseRecruitAnswer(): RecruitAnswer {
     walFrom: undefined,
     replayLsn: undefined,
     partialRecord: false,
+    restores: false,
   };
 }
 
@@ -435,6 +451,9 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
     }
     if (message.partialRecord !== false) {
       writer.uint32(112).bool(message.partialRecord);
+    }
+    if (message.restores !== false) {
+      writer.uint32(120).bool(message.restores);
     }
     return writer;
   },
@@ -554,6 +573,14 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
             }
 
             message.partialRecord = reader.bool();
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.restores = reader.bool();
             continue;
           }
         }
@@ -1274,6 +1301,7 @@ function createBaseFollowRequest(): FollowRequest {
     credentials: undefined,
     memberIncarnation: "",
     beginsAt: undefined,
+    restoreTerm: undefined,
   };
 }
 
@@ -1308,6 +1336,12 @@ export const FollowRequest: MessageFns<FollowRequest> = {
     }
     if (message.beginsAt !== undefined) {
       Position.encode(message.beginsAt, writer.uint32(74).fork()).join();
+    }
+    if (message.restoreTerm !== undefined) {
+      if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
+        throw new globalThis.Error("value provided for field message.restoreTerm of type uint64 too large");
+      }
+      writer.uint32(80).uint64(message.restoreTerm);
     }
     return writer;
   },
@@ -1395,6 +1429,14 @@ export const FollowRequest: MessageFns<FollowRequest> = {
             }
 
             message.beginsAt = Position.decode(reader, reader.uint32());
+            continue;
+          }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.restoreTerm = reader.uint64() as bigint;
             continue;
           }
         }
