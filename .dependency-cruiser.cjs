@@ -163,6 +163,7 @@ const POSTGRES_LAYERS = [
   ["clone"],
   ["local_options"],
   ["monitoring"],
+  ["restore_commit"],
   ["adoption", "operations"],
   ["uninstall", "local_postgres"],
 ];

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { restoreRecordShape } from "./restore_commit_schemas.js";
 import { parts, statusShape } from "./schemas.js";
 import { settingsDocumentShape } from "./settings_schemas.js";
 
@@ -57,6 +58,8 @@ export const historyShape = z.looseObject({
       ),
     }),
   ),
+  /** Each `quorate restore --commit` and `--undo`, oldest first. Absent if there was none. */
+  restores: z.array(restoreRecordShape).optional(),
 });
 
 /** The result of `quorate explain --without …`. */

@@ -7,7 +7,12 @@ import { parts, pendingSetting, policy } from "./schemas.js";
 const id = z.string().refine(isNodeName);
 const count = z.number().int().nonnegative();
 
-const refusal = z.looseObject({ code: z.string(), reason: z.string(), missing: z.array(id), next_step: z.string() });
+export const refusal = z.looseObject({
+  code: z.string(),
+  reason: z.string(),
+  missing: z.array(id),
+  next_step: z.string(),
+});
 
 /** `quorate switchover|failover -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
 export const handoverShape = z.looseObject({

@@ -1,9 +1,10 @@
 /** Builds the output of `quorate history`: each term known to this node, with its leader, time and cause. */
 
 import type { State } from "../core/state/state.js";
-import type { LeadershipLog, LoggedRecord } from "../core/status/leaderships.js";
+import type { LeadershipLog, LoggedRecord, RestoreRecord } from "../core/status/leaderships.js";
 import { type Leadership, leaderships } from "../core/status/leaderships.js";
 import { formatLsn } from "../core/wal/lsn.js";
+import type { Position } from "../core/wal/position.js";
 
 export function buildHistoryJson(state: State, log: LeadershipLog, cluster: string) {
   const { leading, following } = state.volatile;
@@ -13,6 +14,26 @@ export function buildHistoryJson(state: State, log: LeadershipLog, cluster: stri
     cluster,
     node: state.config.self,
     terms: leaderships(log, timelines).map(termJson),
+    restores: log.restores?.map(restoreJson),
+  };
+}
+
+export function positionJson({ timeline, lsn }: Position) {
+  return { timeline: Number(timeline), lsn: formatLsn(lsn) };
+}
+
+export function restoreJson({ term, kind, node, at, cause, target, ...record }: RestoreRecord) {
+  return {
+    term: Number(term),
+    kind,
+    node,
+    at,
+    cause,
+    target,
+    position: positionJson(record.position),
+    previous: record.previous === null ? null : positionJson(record.previous),
+    abandoned_timelines: record.abandoned.map(Number),
+    disabled_subscriptions: [...record.subscriptions],
   };
 }
 

@@ -48,6 +48,8 @@ const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
   BackupResponse: kind(nodes.backupResponse, any.text(50)),
   CommitRestoreRequest: kind(commitRestoreRequest, any.commitRestore),
   CommitRestoreResponse: kind(commitRestoreResponse, any.restoreCommitted),
+  RestoreStateRequest: kind(nodes.restoreStateRequest, any.text(50)),
+  RestoreStateResponse: kind(nodes.restoreStateResponse, any.text(50)),
   ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),
   ReadSettingsResponse: kind(settings.readResponse, anySettings.readResult),
   ValidateSettingsRequest: kind(settings.validateRequest, anySettings.document),

@@ -41,7 +41,9 @@ export function registerHistory(program: Command, context: CliContext): void {
     const only = options.node === undefined ? null : requireNode(context, config, options.node).id;
     const tls = await requireClientTls(context, config, options.node);
     const history = await fetchClusterHistory(config, only, tls);
-    const recent = { ...history, terms: history.terms.slice(-last) };
+    const omitted = history.terms.at(-last - 1)?.term ?? 0;
+    const restores = history.restores?.filter(({ term }) => term > omitted);
+    const recent = { ...history, terms: history.terms.slice(-last), restores };
     if (options.output === "json") writeJson(context.stdout, recent);
     else writeLines(context.stdout, renderHistory(recent));
   });

@@ -2,6 +2,7 @@
 
 import { describeSets } from "../../admin/analysis/what_if.js";
 import type { ExplainJson, HistoryJson } from "../../api/inspection_schemas.js";
+import type { RestoreRecordJson } from "../../api/restore_commit_schemas.js";
 import { operatorReason } from "../../core/messages/admin_requests.js";
 import { renderFields, renderTable } from "./render.js";
 import type { Paint } from "./terminal.js";
@@ -19,9 +20,9 @@ const HEAD = [
   "cause",
 ];
 
-export function renderHistory({ terms }: HistoryJson): string {
+export function renderHistory({ terms, restores = [] }: HistoryJson): string {
   if (terms.length === 0) return "no leader yet: the cluster has not been bootstrapped";
-  const rows = terms.flatMap((entry) => {
+  const rows = terms.flatMap((entry, index) => {
     const { phases } = entry;
     const row = [
       String(entry.term),
@@ -37,9 +38,17 @@ export function renderHistory({ terms }: HistoryJson): string {
       const what = `ruleset ${number.join(".")} ${state}: ${cause}`;
       return ["", "", formatTimestamp(at), "", "", "", "", "", "", what];
     });
-    return [row, ...changes];
+    // A restore has a term of its own, which has no leader. After a bootstrap from a backup, it has the first ruleset.
+    const before = restores.filter(({ term }) => term <= entry.term && term > (terms[index - 1]?.term ?? 0));
+    return [...before.map(restoreRow), ...(before.at(-1)?.term === entry.term ? [] : [row]), ...changes];
   });
   return renderTable(HEAD, rows);
+}
+
+function restoreRow({ term, node, at, cause, target, position, previous }: RestoreRecordJson): string[] {
+  const replaced = previous === null ? "" : `; replaced timeline ${previous.timeline} at ${previous.lsn}`;
+  const what = `${cause}; data of ${node} from ${target}, on timeline ${position.timeline}${replaced}`;
+  return [String(term), "-", formatTimestamp(at), position.lsn, "-", "-", "-", "-", "-", what];
 }
 
 function describeCause({ adopted, founding, cause }: HistoryJson["terms"][number]): string {

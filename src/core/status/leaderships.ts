@@ -50,6 +50,8 @@ export interface RestoreRecord {
   readonly position: Position;
   /** The end of the state that was replaced; null if all nodes were empty. */
   readonly previous: Position | null;
+  /** A node that has that state up to its end, and archives its last WAL. */
+  readonly previousOn: NodeId | null;
   /** The timelines of the replaced state that are not ancestors of the new one. */
   readonly abandoned: readonly Term[];
   /** The subscriptions that were disabled. */

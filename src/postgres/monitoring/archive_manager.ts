@@ -11,8 +11,9 @@ import { parseLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
-import { type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
+import { historyFileName, type TimelineFile, timelineFiles } from "../data_directory/history_file.js";
 import { maintainArchiveSlot } from "../replication/slots.js";
+import { readRestores } from "../rulesets/restore_table.js";
 import {
   changeStatus,
   filesWithStatus,
@@ -40,6 +41,7 @@ const PAUSE_MS = 60_000;
 const KEEP_KB_DEFAULT = 4 * 1024 * 1024;
 /** A backlog is reported once it exceeds `rejoin.keep_wal` divided by this. */
 const BACKLOG_DIVISOR = 4;
+const LIST_DEADLINE_MS = 60_000;
 const STAGING_DIR = "quorate_timelines";
 
 /**
@@ -84,7 +86,7 @@ export class ArchiveManager {
     await maintainArchiveSlot(session, from < end ? from : end);
     const problems = await this.backlog(logFile, failing, ready.length, end - from);
     if (problems.length === 0 && this.completed !== history && performance.now() >= this.notBeforeMs)
-      this.failure = await this.archiveHistoryFiles(history);
+      this.failure = await this.archiveHistoryFiles(session, history);
     if (this.failure !== null) problems.push(historyFileProblem(this.failure));
     reportProblems("archive", problems);
   }
@@ -137,16 +139,38 @@ export class ArchiveManager {
   }
 
   /** Archives any history files that may be missing. Returns null on success, otherwise the error. */
-  private async archiveHistoryFiles(history: History): Promise<string | null> {
+  private async archiveHistoryFiles(session: SqlRunner, history: History): Promise<string | null> {
     const wal = join(this.options.start.dataDir, "pg_wal");
     const present = new Set(await readdir(wal));
-    for (const file of timelineFiles(history, (name) => present.has(name))) {
+    const files = timelineFiles(history, (name) => present.has(name));
+    const taken = files.length === 0 ? new Set() : await this.takenHistoryFiles(session, history);
+    if (typeof taken === "string") return taken;
+    for (const file of files.filter(({ name }) => !taken.has(name))) {
       const failure = await this.archiveGeneratedFile(join(wal, STAGING_DIR), file);
       if (failure !== null) return `${file.name}: ${failure}`;
     }
     await rm(join(wal, STAGING_DIR), { recursive: true, force: true });
     this.completed = history;
     return null;
+  }
+
+  /**
+   * After a restore, a number that this history skips may belong to a real, abandoned timeline. A generated file would
+   * make its WAL unreachable. Returns the names that must not be archived, or the error.
+   */
+  private async takenHistoryFiles(session: SqlRunner, history: History): Promise<ReadonlySet<string> | string> {
+    const { start, shutdownSignal } = this.options;
+    const abandoned = (await readRestores(session))
+      .flatMap((restore) => restore.abandoned)
+      .filter((timeline) => !history.ancestors.some((ancestor) => ancestor.timeline === timeline));
+    try {
+      const signal = AbortSignal.any([shutdownSignal, AbortSignal.timeout(LIST_DEADLINE_MS)]);
+      const archived = await start.repository?.timelines(signal);
+      return new Set([...abandoned, ...(archived?.withHistory ?? [])].map(historyFileName));
+    } catch (error) {
+      this.notBeforeMs = performance.now() + PAUSE_MS;
+      return errorMessage(error);
+    }
   }
 
   /** Also creates a `.ready` file, which some archive commands expect. */

@@ -8,6 +8,7 @@ import type { TermEvidence } from "../../core/status/term_evidence.js";
 import { hasCode } from "../../platform/errors.js";
 import { oneRow, type SqlRunner } from "../session/runner.js";
 import { SCHEMA_CREATE } from "../sql/ruleset_schema.js";
+import { readRestores } from "./restore_table.js";
 import { localTransaction } from "./ruleset_table.js";
 import { mayReadSchema, schemaState } from "./schema_owner.js";
 
@@ -31,7 +32,7 @@ const EVIDENCE = z.object({
 });
 
 /** `evidence` is JSON, so that new fields need no new column. */
-const LEADERSHIP_CREATE = `
+export const LEADERSHIP_CREATE = `
   create table if not exists quorate.leadership_history (
     term bigint primary key,
     leader text not null,
@@ -112,7 +113,9 @@ export async function readLeadershipLog(session: SqlRunner): Promise<LeadershipL
   if (!(await mayReadSchema(session))) return { records: [], evidence: [] };
   const records = await selectRows<RulesetLogRow>(session, RULESET_LOG);
   const evidenceRows = await selectRows<LeadershipSelectRow>(session, LEADERSHIP_SELECT);
-  return { records: records.reverse().flatMap(parseRecord), evidence: evidenceRows.flatMap(parseEvidence) };
+  const log = { records: records.reverse().flatMap(parseRecord), evidence: evidenceRows.flatMap(parseEvidence) };
+  const restores = await readRestores(session);
+  return restores.length === 0 ? log : { ...log, restores };
 }
 
 async function selectRows<Row extends Record<string, unknown>>(session: SqlRunner, statement: string): Promise<Row[]> {

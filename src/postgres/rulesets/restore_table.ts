@@ -4,7 +4,7 @@ import type { RestoreRecord } from "../../core/status/leaderships.js";
 import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { hasCode } from "../../platform/errors.js";
-import type { SqlRunner } from "../session/runner.js";
+import { oneRow, type SqlRunner } from "../session/runner.js";
 import { mayReadSchema } from "./schema_owner.js";
 
 /** `record` is JSON, so that new fields need no new column. */
@@ -19,6 +19,7 @@ const ROWS_MAX = 200;
 const SELECT = `
   select term::text, record::text from quorate.restore_history order by quorate.restore_history.term desc
    limit ${ROWS_MAX}`;
+const PRESENT = "select to_regclass('quorate.restore_history') is not null as present";
 const INSERT = "insert into quorate.restore_history (term, record) values ($1::bigint, $2::jsonb)";
 
 const POSITION = z.object({
@@ -37,6 +38,7 @@ const STORED = z.object({
   target: z.string(),
   position: POSITION,
   previous: POSITION.nullable(),
+  previousOn: z.string().nullable(),
   abandoned: z.array(z.int().nonnegative().transform(BigInt)),
   subscriptions: z.array(z.string()),
 });
@@ -58,7 +60,9 @@ export async function insertRestore(session: SqlRunner, { term, ...record }: Res
 
 /** Returns the records, oldest first. Works on a standby. Ignores rows that do not match the schema. */
 export async function readRestores(session: SqlRunner): Promise<RestoreRecord[]> {
-  if (!(await mayReadSchema(session))) return [];
+  // A missing table would log an error at every poll of a cluster that was never restored.
+  const { present } = await oneRow<{ present: boolean }>(session, PRESENT);
+  if (!present || !(await mayReadSchema(session))) return [];
   const rows = await session.query<{ term: string; record: string }>(SELECT).catch((error: unknown) => {
     if (hasCode(error, "42P01", "3F000")) return [];
     throw error;

@@ -156,7 +156,7 @@ const RULESET_HISTORY_CREATE = `
   )`;
 
 /** Creates the table if it is missing, and blocks other writers until the transaction ends. */
-async function lockTable(session: SqlRunner): Promise<void> {
+export async function lockTable(session: SqlRunner): Promise<void> {
   if (!(await ensureSchema(session))) {
     for (const part of [RULESET_HISTORY_CREATE, RULESET_CURRENT_CREATE]) await session.query(part);
   }
@@ -185,7 +185,7 @@ const RULESET_INSERT = `
   insert into quorate.ruleset_history (seq, term, subterm, state, ruleset, written_by, cause)
   select coalesce(max(seq), 0) + 1, $1::bigint, $2::integer, $3, $4::jsonb, $5, $6 from quorate.ruleset_history`;
 
-async function insertRow(session: SqlRunner, row: RulesetRow): Promise<void> {
+export async function insertRow(session: SqlRunner, row: RulesetRow): Promise<void> {
   const { number, state, ruleset, writtenBy, cause, givenUp: forceRemoved } = row;
   const json = ruleset === null ? null : formatRuleset(ruleset);
   await session.query(RULESET_INSERT, [String(number.term), number.subterm, state, json, writtenBy, cause]);

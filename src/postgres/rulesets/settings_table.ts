@@ -59,7 +59,7 @@ export function fromStored(value: unknown): SettingsVersion | null {
  * A confirmation repeats the version without `confirm_by`. The constraint stops members of pg_write_all_data, who could
  * otherwise add a `trust` line. Row-level security would make their pg_dump fail.
  */
-const CREATE = `
+export const SETTINGS_CREATE = `
   create table quorate.settings_history (
     seq bigint primary key,
     system_identifier bigint not null,
@@ -137,7 +137,7 @@ export async function appendSettings(
   let committing = false;
   try {
     const lsn = await localTransaction(session, async () => {
-      if (!(await tableExists(session))) await session.query(CREATE);
+      if (!(await tableExists(session))) await session.query(SETTINGS_CREATE);
       const { seq, newest } = await selectNewest(session, term);
       if (!sameStamp(stampOf(newest), after)) throw new Error("quorate.settings_history was changed concurrently");
       await session.query(INSERT, [seq, JSON.stringify(toStored(entry))]);

@@ -268,5 +268,7 @@ export const configurationRequest = codec("Configuration", admin.ConfigurationRe
 export const configurationResponse = codec("Configuration response", admin.ConfigurationResponse, jsonBody);
 export const backupRequest = codec("Backup", admin.BackupRequest, jsonBody);
 export const backupResponse = codec("Backup response", admin.BackupResponse, jsonBody);
+export const restoreStateRequest = codec("RestoreState", admin.RestoreStateRequest, jsonBody);
+export const restoreStateResponse = codec("RestoreState response", admin.RestoreStateResponse, jsonBody);
 export const reportRequest = codec("Report", admin.ReportRequest, emptyBody());
 export const reportResponse = codec("Report response", admin.ReportResponse, jsonBody);

@@ -72,6 +72,16 @@ export interface BackupResponse {
   json: string;
 }
 
+export interface RestoreStateRequest {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
+export interface RestoreStateResponse {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
 export interface StatusRequest {
   envelope: Envelope | undefined;
 }
@@ -995,6 +1005,120 @@ export const BackupResponse: MessageFns<BackupResponse> = {
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
       const message = createBaseBackupResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRestoreStateRequest(): RestoreStateRequest {
+  return { envelope: undefined, json: "" };
+}
+
+export const RestoreStateRequest: MessageFns<RestoreStateRequest> = {
+  encode(message: RestoreStateRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreStateRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreStateRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRestoreStateResponse(): RestoreStateResponse {
+  return { envelope: undefined, json: "" };
+}
+
+export const RestoreStateResponse: MessageFns<RestoreStateResponse> = {
+  encode(message: RestoreStateResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoreStateResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoreStateResponse();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -5568,6 +5692,16 @@ export const AdminService = {
     responseSerialize: (value: BackupResponse): Buffer => Buffer.from(BackupResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): BackupResponse => BackupResponse.decode(value),
   },
+  restoreState: {
+    path: "/quorate.v1.Admin/RestoreState" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RestoreStateRequest): Buffer => Buffer.from(RestoreStateRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RestoreStateRequest => RestoreStateRequest.decode(value),
+    responseSerialize: (value: RestoreStateResponse): Buffer =>
+      Buffer.from(RestoreStateResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RestoreStateResponse => RestoreStateResponse.decode(value),
+  },
   switchover: {
     path: "/quorate.v1.Admin/Switchover" as const,
     requestStream: false as const,
@@ -5728,6 +5862,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   configuration: handleUnaryCall<ConfigurationRequest, ConfigurationResponse>;
   report: handleUnaryCall<ReportRequest, ReportResponse>;
   backup: handleUnaryCall<BackupRequest, BackupResponse>;
+  restoreState: handleUnaryCall<RestoreStateRequest, RestoreStateResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;
