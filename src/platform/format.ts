@@ -23,3 +23,9 @@ export function formatDuration(ms: number): string {
   if (s < 120) return `${s} s`;
   return s < 7200 ? `${Math.round(s / 60)} min` : `${(s / 3600).toFixed(1)} h`;
 }
+
+/** `2026-03-01T14:05:09.123456Z`, from microseconds of Unix time. */
+export function formatMicros(micros: bigint): string {
+  const seconds = new Date(Number(micros / 1000n)).toISOString().slice(0, -5);
+  return `${seconds}.${String(micros % 1_000_000n).padStart(6, "0")}Z`;
+}

@@ -98,6 +98,8 @@ describe("starting PostgreSQL", () => {
       walSegmentBytes: init?.segment,
       dataChecksums: init?.checksums === 1,
       walLevelMinimal: false,
+      walLevelLogical: false,
+      tracksCommitTimestamps: false,
     });
   });
 

@@ -33,6 +33,8 @@ export interface ControlData {
   readonly dataChecksums: boolean;
   /** True for wal_level = minimal, which a standby cannot replay. */
   readonly walLevelMinimal: boolean;
+  readonly walLevelLogical: boolean;
+  readonly tracksCommitTimestamps: boolean;
   /** Parameters of the primary that wrote the WAL. A standby with a lower value for any of them refuses to start. */
   readonly primarySettings: Readonly<Record<string, number>>;
 }
@@ -51,6 +53,7 @@ const OFFSET = {
   minRecoveryLsn: 136,
   minRecoveryTimeline: 144,
   walLevel: 172,
+  tracksCommitTimestamps: 200,
   walSegmentBytes: 228,
   dataChecksums: 252,
 } as const;
@@ -112,6 +115,8 @@ export function parseControlData(bytes: Buffer): ControlData {
     minRecoveryTimeline: BigInt(bytes.readUInt32LE(OFFSET.minRecoveryTimeline)),
     walSegmentBytes: bytes.readUInt32LE(OFFSET.walSegmentBytes),
     walLevelMinimal: bytes.readUInt32LE(OFFSET.walLevel) === 0,
+    walLevelLogical: bytes.readUInt32LE(OFFSET.walLevel) === 2,
+    tracksCommitTimestamps: bytes.readUInt8(OFFSET.tracksCommitTimestamps) !== 0,
     dataChecksums: bytes.readUInt32LE(OFFSET.dataChecksums) !== 0,
     primarySettings: Object.fromEntries(
       Object.entries(PRIMARY_SETTINGS).map(([name, offset]) => [name, bytes.readUInt32LE(offset)]),

@@ -32,6 +32,17 @@ export type WalEvent =
   | { readonly kind: "restore_point" | "message"; readonly xid: number; readonly end: Lsn; readonly body: Buffer }
   | { readonly kind: "commit" | "abort" | "timeline_begins"; readonly xid: number; readonly end: Lsn };
 
+/** Any complete record. */
+export interface WalkedRecord {
+  readonly start: Lsn;
+  readonly end: Lsn;
+  readonly xid: number;
+  readonly rmgr: number;
+  readonly info: number;
+  /** The main data of a transaction record, a restore point or a message. Otherwise null. */
+  readonly data: Buffer | null;
+}
+
 export interface WalkOptions {
   /** The start of a record, or the start of a segment, which may be in the middle of a record. */
   readonly from: Lsn;
@@ -44,6 +55,8 @@ export interface WalkOptions {
    */
   readonly chained?: boolean;
   readonly onEvent: (record: WalEvent) => void;
+  /** Replaces `onEvent`. Slower, so it is not for WAL that commits wait for. */
+  readonly onRecord?: (record: WalkedRecord) => void;
 }
 
 type Step = "page" | "skip" | "length" | "record" | "switch" | "broken";
@@ -194,7 +207,7 @@ export class WalWalk {
     this.remainingBytes -= taken;
     if (headerBytes > 0) {
       this.headBytes += copy(bytes, from, headerBytes, this.head, this.headBytes);
-      this.isKept = this.headBytes === RECORD_HEADER_BYTES && this.length <= KEPT_BYTES_MAX && this.isRelevant();
+      this.isKept = this.headBytes === RECORD_HEADER_BYTES && this.isRelevant();
       if (this.isKept) this.body = [];
     }
     if (taken > headerBytes && (this.options.checked || this.isKept)) {
@@ -209,6 +222,8 @@ export class WalWalk {
 
   private isRelevant(): boolean {
     const rmgr = this.head.readUInt8(17);
+    if (rmgr === RMGR_XACT) return this.options.onRecord !== undefined;
+    if (this.length > KEPT_BYTES_MAX) return false;
     return (
       rmgr === RMGR_MESSAGE || (rmgr === RMGR_XLOG && (this.head.readUInt8(16) & INFO_MASK) === INFO_RESTORE_POINT)
     );
@@ -232,7 +247,11 @@ export class WalWalk {
     this.endsAt = end;
     this.remainingBytes = end - this.at;
     this.step = this.remainingBytes === 0 ? "length" : isSwitch ? "switch" : "skip";
-    if (this.isKept || rmgr === RMGR_XACT || rmgr === RMGR_XLOG)
+    if (this.options.onRecord !== undefined) {
+      const data = this.isKept ? mainData(Buffer.concat(this.body)) : null;
+      const [start, xid] = [this.base + BigInt(this.startsAt), head.readUInt32LE(4)];
+      this.options.onRecord({ start, end: this.base + BigInt(end), xid, rmgr, info, data });
+    } else if (this.isKept || rmgr === RMGR_XACT || rmgr === RMGR_XLOG)
       this.emitEvent(head.readUInt32LE(4), info, rmgr, this.base + BigInt(end));
   }
 

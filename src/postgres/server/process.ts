@@ -32,7 +32,7 @@ export interface PostgresChild {
   exitStatus(): ExitStatus | null;
 }
 
-/** Starts the postmaster, detached. Only `safeStart` may call this. */
+/** Starts the postmaster, detached. Only `safeStart` and a private server may call this. */
 export async function spawnPostgres(options: SpawnPostgresOptions): Promise<PostgresChild> {
   const log = await open(options.logFile, "a", 0o600);
   try {

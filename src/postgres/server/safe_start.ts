@@ -1,4 +1,4 @@
-/** The only code that starts PostgreSQL: docs/development/postgres.md#safe-start */
+/** The only code that starts the node's server: docs/development/postgres.md#safe-start */
 
 import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
