@@ -20,7 +20,7 @@ Architecture: ${arch}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${sizeKb}
 Depends: ${[`libc6 (>= ${runtime.glibc})`, ...runtime.requires.map(({ deb }) => deb)].join(", ")}
-Suggests: postgresql, pgbouncer
+Suggests: postgresql, pgbouncer, pgbackrest
 Section: database
 Priority: optional
 Description: ${SUMMARY}

@@ -1,4 +1,4 @@
-# One node: a sidecar and PostgreSQL. PgBouncer (1 MB) is included for `quorate pooler`. See docs/installation/docker.md
+# One node: a sidecar, PostgreSQL and pgBackRest. PgBouncer is included for `quorate pooler`. See docs/installation/docker.md
 #
 #   docker build -f deploy/docker/Dockerfile -t quorate .
 #

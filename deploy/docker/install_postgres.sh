@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs PgBouncer and the given major version of PostgreSQL into the image, or fails. It never substitutes another version,
-# because the major version determines which volumes the image can use.
+# Installs PgBouncer, pgBackRest and the given major version of PostgreSQL into the image, or fails. It never substitutes
+# another version, because the major version determines which volumes the image can use.
 set -eu
 major=$1
 export DEBIAN_FRONTEND=noninteractive
@@ -39,6 +39,7 @@ Hint: check the network, or set the build argument POSTGRES to Debian's version 
 fi
 # The package would otherwise create its own cluster.
 echo 'create_main_cluster = false' >> /etc/postgresql-common/createcluster.conf
-apt_install "postgresql-$major" pgbouncer
+# pgBackRest must be newer than PostgreSQL. The repository that has this major version also has such a release.
+apt_install "postgresql-$major" pgbouncer pgbackrest
 apt-get clean
 rm -rf /var/lib/apt/lists/*

@@ -20,6 +20,7 @@ Packager: @MAINTAINER@
 # Otherwise the package would offer its private libssl and libstdc++ to other packages.
 AutoReqProv: no
 Requires: @REQUIRES@, bash, coreutils, findutils, grep, util-linux
+Suggests: pgbackrest
 Requires(preun): coreutils, grep
 Requires(postun): coreutils, grep
 
