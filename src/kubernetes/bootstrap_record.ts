@@ -60,11 +60,14 @@ export async function lookUpRecord(context: AdapterContext): Promise<RecordLooku
 export function dataLostProblem({ api, objects, config }: AdapterContext): Problem {
   const kubectl = `kubectl -n ${api.namespace}`;
   const podsAndVolumes = config.nodes.map(({ id }) => `pvc/data-${id} pod/${id}`).join(" ");
+  const hasRepository = config.nodes.some((node) => (node.backup ?? node.restore_from) !== undefined);
+  const pod = config.nodes.find(({ witness }) => !witness)?.id;
+  const fromBackup = `, or run \`${kubectl} exec -it ${pod} -- quorate restore --to latest --commit\``;
   return {
     code: "all_volumes_lost",
     text: "all volumes are lost: the cluster was bootstrapped before, but none of the configured nodes has its data",
     next:
-      "restore the volumes. To start an empty cluster instead, run " +
+      `restore the volumes${hasRepository ? fromBackup : ""}. To start an empty cluster instead, run ` +
       `\`${kubectl} delete ${podsAndVolumes}\`, then ` +
       `\`${kubectl} patch configmap ${objects.bootstrap_config_map} --type merge -p '{"data":null}'\``,
   };

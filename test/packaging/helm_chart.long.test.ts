@@ -40,6 +40,8 @@ test("the chart has the version and the alerting rules of the package", () => {
   expect(read(`${CHART}/files/quorate.rules.yml`)).toBe(read("deploy/quorate.rules.yml"));
 });
 
+const S3 = { bucket: "b", region: "r" };
+
 describe("the Helm chart", needsPrograms("helm"), () => {
   test("renders the same manifests each time, and no Secret", () => {
     expect(template({}).stdout).toBe(template({}).stdout);
@@ -152,6 +154,87 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(objects["Role/pg-secrets"].rules[0].resourceNames).toEqual(["pg-superuser", "pg-pooler-auth", "pg-app"]);
   });
 
+  test("mounts the files that the backup sections name, on the data nodes only", async () => {
+    const objects = render({
+      witness: { enabled: true },
+      backup: {
+        s3: { ...S3, endpoint: "s3:9000", uriStyle: "path", existingSecret: "keys", caConfigMap: "ca" },
+        passphraseSecret: "cipher",
+        schedule: { full: "0 3 * * 0", incremental: false },
+        retention: { full: 2 },
+        options: { "buffer-size": 1_048_576, "archive-async": true },
+        replicas: false,
+      },
+      restoreFrom: { stanza: "shop", configSecret: "theirs" },
+    });
+    const { backup, restore_from } = (await configOf(objects)).nodes[0]!;
+    const files = "/run/quorate/backup";
+    expect(backup).toEqual({
+      tool: "pgbackrest",
+      stanza: "pg",
+      repository: {
+        ...S3,
+        kind: "s3",
+        endpoint: "s3:9000",
+        path: "/",
+        uri_style: "path",
+        ca_file: `${files}/ca.crt`,
+        key_file: `${files}/AWS_ACCESS_KEY_ID`,
+        secret_file: `${files}/AWS_SECRET_ACCESS_KEY`,
+      },
+      passphrase_file: `${files}/passphrase`,
+      schedule: { full: "0 3 * * 0", incremental: null },
+      retention: { full: 2 },
+      options: { "buffer-size": "1048576", "archive-async": "y" },
+      replicas: false,
+    });
+    expect(restore_from?.repository.path).toBe("/run/quorate/restore-from/pgbackrest.conf");
+    const { containers, volumes } = objects["StatefulSet/pg"].spec.template.spec;
+    expect(containers[0].volumeMounts.slice(-2)).toEqual([
+      { name: "backup-files", mountPath: files },
+      { name: "restore-from-files", mountPath: "/run/quorate/restore-from" },
+    ]);
+    const source = (name: string, ...keys: string[]) => ({
+      name,
+      optional: true,
+      items: keys.map((key) => ({ key, path: key })),
+    });
+    expect(volumes.at(-2).projected).toEqual({
+      defaultMode: 0o440,
+      sources: [
+        { secret: source("keys", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY") },
+        { configMap: source("ca", "ca.crt") },
+        { secret: source("cipher", "passphrase") },
+      ],
+    });
+    expect(volumes.at(-1).projected.sources).toEqual([{ secret: { name: "theirs", optional: true } }]);
+    expect(JSON.stringify(objects["StatefulSet/pg-witness"])).not.toContain("projected");
+  });
+
+  test.each([
+    ["theirs", [false, true]],
+    ["mine", [false]],
+  ])("mounts each claim once, and read-only unless it receives backups: %s", async (existingClaim, readOnly) => {
+    const objects = render({ backup: { existingClaim: "mine" }, restoreFrom: { existingClaim, stanza: "shop" } });
+    const { backup, restore_from } = (await configOf(objects)).nodes[0]!;
+    const paths = [backup?.repository.path, restore_from?.repository.path];
+    expect(objects["StatefulSet/pg"].spec.template.spec.containers[0].volumeMounts.slice(6)).toMatchObject(
+      readOnly.map((readOnly, index) => ({ mountPath: paths[index], readOnly })),
+    );
+    expect(new Set(paths).size).toBe(readOnly.length);
+  });
+
+  test("neither bootstraps nor blocks Helm while it waits for a restore", async () => {
+    const jobs = (objects: ReturnType<typeof render>) => Object.values(objects).filter(({ kind }) => kind === "Job");
+    const lost = render({ backup: { s3: S3 }, waitForRestore: true });
+    expect((await configOf(lost)).founded).toBe(true);
+    for (const objects of [lost, render({ restoreFrom: { s3: S3, stanza: "shop" } })])
+      expect(jobs(objects).map(({ metadata, spec }) => metadata.annotations ?? spec.activeDeadlineSeconds)).toEqual(
+        jobs(render({})).map(() => undefined),
+      );
+    expect(lost["StatefulSet/pg"]).toEqual(render({ backup: { s3: S3, schedule: "off" } })["StatefulSet/pg"]);
+  });
+
   test("limits every alert to the metrics of its release", () => {
     const { spec } = render({ monitoring: { podMonitor: true, prometheusRule: true } })["PrometheusRule/pg"];
     const expressions: string[] = spec.groups[0].rules.map(({ expr }: { expr: string }) => expr);
@@ -170,6 +253,14 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     ["zones.report", { policy: { zones: 2 }, zones: { report: false } }],
     ["pooler.existingTlsSecret", { tls: { existingSecret: "mine" } }],
     ["username", { app: { username: "postgres" } }],
+    ["existingClaim", { backup: { retention: { full: 2 } } }],
+    ["existingClaim", { backup: { s3: S3, existingClaim: "mine" } }],
+    ["region", { backup: { s3: { bucket: "b" } } }],
+    ["repo1-s3-key-secret", { backup: { s3: S3, options: { "repo1-s3-key-secret": "x" } } }],
+    ["configSecret", { backup: { configSecret: "mine", passphraseSecret: "mine" } }],
+    ["stanza", { restoreFrom: { s3: S3 } }],
+    ["schedule", { restoreFrom: { s3: S3, stanza: "shop", schedule: "off" } }],
+    ["waitForRestore", { waitForRestore: true }],
     ["data_dir", { config: { data_dir: "/tmp/elsewhere" } }],
   ])("rejects a wrong value and names it: %s in %j", (name, values) => {
     expect(template(values)).toMatchObject({ status: 1, stdout: "", stderr: expect.stringContaining(name) });

@@ -28,9 +28,53 @@ config: {}
 
 # Kubernetes does not allow changing these after the installation. To grow the volumes, edit their claims.
 storage:
+  # A restore keeps a second copy of the data on each volume, and so does quorate backup verify on one.
   size: 10Gi
   # Default: the cluster's default storage class.
   className: ""
+
+# WAL archiving and scheduled backups with pgBackRest. See docs/operations/backup.md. Set one of s3, existingClaim and
+# configSecret. Adding or changing a Secret name or the claim replaces the pods.
+backup: {}
+  # s3:
+  #   bucket: backups
+  #   region: eu-central-1
+  #   path: /production
+  #   # For a service other than AWS. It must offer TLS.
+  #   endpoint: s3.example.com:9000
+  #   uriStyle: path
+  #   # Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Omit it for an IAM role with web identity.
+  #   existingSecret: backup-keys
+  #   # Secret with the key ca.crt, or caConfigMap. Default: the public CAs.
+  #   caSecret: backup-ca
+  #
+  # # A ReadWriteMany claim. A pod cannot start while this volume is unavailable.
+  # existingClaim: backups
+  #
+  # # Secret with the key pgbackrest.conf, for other storage. All its keys are files in /run/quorate/backup.
+  # configSecret: backup-config
+  #
+  # # Secret with the key passphrase, which encrypts the repository. Keep a copy outside the Kubernetes cluster.
+  # passphraseSecret: backup-passphrase
+  # # Default: the release name. Releases that share a repository need different stanzas.
+  # stanza: shop
+  # # Cron expressions in UTC, or off.
+  # schedule: { full: "0 2 * * 0", incremental: "0 2 * * 1-6" }
+  # retention: { full: 4 }
+  # # Options of pgbackrest.conf. They are stored in a ConfigMap, so secrets are rejected.
+  # options: { compress-type: zst, process-max: 2 }
+  # # Builds new and lagging replicas from the repository.
+  # replicas: true
+
+# Another cluster's repository, which is only read. The new pods wait for quorate restore to copy that cluster.
+# The keys are those of backup, without schedule, retention and replicas. stanza is required.
+restoreFrom: {}
+
+# Set it to reinstall a lost release from backup: the new pods wait for quorate restore. Remove it afterwards.
+waitForRestore: false
+
+# For the data nodes, such as { eks.amazonaws.com/role-arn: ARN }.
+serviceAccountAnnotations: {}
 
 superuser:
   # Secret with the key password. Default: RELEASE-superuser is generated.

@@ -21,5 +21,8 @@
   "automatic" (dict "reload" true "membership" true "zone" .Values.zones.report)
   "kubernetes" (dict "service" (print $name "-rw") "config_map" $name "bootstrap_config_map" (print $name "-bootstrap"))
 }}
+{{- with .Values.backup }}{{ $_ := set $config "backup" (include "quorate.repository" (list . "backup") | fromJson) }}{{ end }}
+{{- with .Values.restoreFrom }}{{ $_ := set $config "restore_from" (include "quorate.repository" (list . "restore-from") | fromJson) }}{{ end }}
+{{- if .Values.waitForRestore }}{{ $_ := set $config "founded" true }}{{ end }}
 {{- mergeOverwrite $config (dict "postgres" (deepCopy .Values.postgres)) (deepCopy .Values.config) | toYaml }}
 {{- end }}

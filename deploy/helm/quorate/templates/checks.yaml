@@ -23,3 +23,22 @@
 {{- if and (contains "zone" (toJson .Values.policy)) (not .Values.zones.report) }}
   {{- fail (printf "policy %s needs zones.report: true" (toJson .Values.policy)) }}
 {{- end }}
+{{- range $name, $values := pick .Values "backup" "restoreFrom" }}
+  {{- with $values }}
+    {{- if ne (pick . "s3" "existingClaim" "configSecret" | len) 1 }}
+      {{- fail (printf "%s needs exactly one of s3, existingClaim and configSecret" $name) }}
+    {{- end }}
+    {{- if and .configSecret (pick . "options" "passphraseSecret") }}
+      {{- fail (printf "%s.configSecret cannot be combined with options or passphraseSecret. Hint: move them into its pgbackrest.conf." $name) }}
+    {{- end }}
+    {{- if and .s3 .s3.caSecret .s3.caConfigMap }}
+      {{- fail (printf "%s.s3 has both caSecret and caConfigMap. Hint: remove one." $name) }}
+    {{- end }}
+    {{- if and (eq $name "restoreFrom") (not .stanza) }}
+      {{- fail "restoreFrom.stanza is required. Hint: by default, it is the name of the release that took the backups." }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.waitForRestore (not .Values.backup) (not .Values.restoreFrom) }}
+  {{- fail "waitForRestore needs the repository to restore from. Hint: set backup as in the lost release." }}
+{{- end }}

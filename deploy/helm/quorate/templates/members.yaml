@@ -3,6 +3,7 @@
 {{- if .Values.witness.enabled }}
   {{- $sets = append $sets (dict "component" "witness" "name" (print .Release.Name "-witness") "replicas" 1 "size" .Values.witness.storageSize "tls" $secrets.witnessTls "values" .Values.witness) }}
 {{- end }}
+{{- $repositories := include "quorate.repositoryVolumes" . | fromJson }}
 {{- range $sets }}
 {{- $hasData := eq .component "database" }}
 ---
@@ -21,7 +22,7 @@ spec:
   {{- end }}
   selector:
     matchLabels: {{- include "quorate.selector" (list $ .component) | nindent 6 }}
-  # Nothing here depends on replicas or on the configuration, so changing those replaces no pod.
+  # Nothing here depends on replicas, settings or the backup schedule, so changing those replaces no pod.
   template:
     metadata: {{- include "quorate.podMetadata" (list $ .component dict) | nindent 6 }}
     spec:
@@ -69,6 +70,9 @@ spec:
             {{- if $hasData }}
             - { name: superuser, mountPath: /run/quorate/superuser }
             - { name: shm, mountPath: /dev/shm }
+            {{- range $repositories.mounts }}
+            - {{ toJson . }}
+            {{- end }}
             {{- end }}
             {{- range .values.extraVolumeMounts }}
             - {{ toJson . }}
@@ -81,6 +85,9 @@ spec:
         - { name: superuser, secret: { secretName: {{ $secrets.superuser }}, defaultMode: 288 } }
         # Parallel queries need more than the default of 64 MB.
         - { name: shm, emptyDir: { medium: Memory } }
+        {{- range $repositories.volumes }}
+        - {{ toJson . }}
+        {{- end }}
         {{- end }}
         {{- range .values.extraVolumes }}
         - {{ toJson . }}

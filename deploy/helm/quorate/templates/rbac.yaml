@@ -9,6 +9,9 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- $metadata }}
+  {{- if and (eq $component "database") $.Values.serviceAccountAnnotations }}
+  annotations: {{ toJson $.Values.serviceAccountAnnotations }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,17 +1,6 @@
 # Stores postgres.settings, hba and ident as the cluster-wide settings. If PostgreSQL rejects one, the upgrade fails.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "quorate.metadata" (list . (print .Release.Name "-settings") "settings") | nindent 2 }}
-  annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
-    # After the setup Job, which waits for a leader.
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  # Without Helm, this lets the manifest be applied again.
-  ttlSecondsAfterFinished: 300
-  activeDeadlineSeconds: 1800
+# The weight puts it after the setup Job, which waits for a leader.
+{{ include "quorate.leaderJob" (list . "settings" (dict "helm.sh/hook" "post-install,post-upgrade,post-rollback" "helm.sh/hook-weight" "1")) }}
   # Invalid settings are not retried.
   podFailurePolicy:
     rules:
@@ -28,6 +17,15 @@ spec:
       {{- include "quorate.scheduling" (pick .Values "tolerations") | indent 6 }}
       restartPolicy: Never
       automountServiceAccountToken: false
+      {{- if include "quorate.waitsForRestore" . }}
+      terminationGracePeriodSeconds: 1
+      initContainers:
+        - name: wait-for-restore
+          {{- include "quorate.container" . | nindent 10 }}
+          {{- include "quorate.jobResources" . | nindent 10 }}
+          command: [sh, -c, 'until /usr/lib/postgresql/*/bin/pg_isready -q -U postgres -h "$0"; do sleep 2; done']
+          args: [{{ .Release.Name }}-rw.{{ .Release.Namespace }}.svc]
+      {{- end }}
       containers:
         - name: settings
           {{- include "quorate.container" . | nindent 10 }}

@@ -5,17 +5,7 @@ kind: ConfigMap
 metadata: {{- include "quorate.metadata" (list . $name "setup") | nindent 2 }}
 data: {{- (.Files.Glob "files/*.sql").AsConfig | nindent 2 }}
 ---
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "quorate.metadata" (list . $name "setup") | nindent 2 }}
-  annotations:
-    helm.sh/hook: post-install,post-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  # Without Helm, this lets the manifest be applied again.
-  ttlSecondsAfterFinished: 300
-  activeDeadlineSeconds: 1800
+{{ include "quorate.leaderJob" (list . "setup" (dict "helm.sh/hook" "post-install,post-upgrade")) }}
   template:
     metadata:
       labels: {{- include "quorate.selector" (list . "setup") | nindent 8 }}
@@ -34,6 +24,9 @@ spec:
             - --file=/run/quorate/setup/setup.sql
             - --set=username={{ .Values.app.username }}
             - --set=database={{ .Values.app.database }}
+            {{- if include "quorate.waitsForRestore" . }}
+            - --set=restored=on
+            {{- end }}
           env:
             - { name: PGHOST, value: {{ .Release.Name }}-rw.{{ .Release.Namespace }}.svc }
             - { name: PGUSER, value: postgres }

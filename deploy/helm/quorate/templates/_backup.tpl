@@ -1,0 +1,93 @@
+{{/* A section of quorate.yaml for the values backup or restoreFrom. Argument: list VALUES DIRECTORY. */}}
+{{- define "quorate.repository" -}}
+{{- $values := first . }}
+{{- $files := print "/run/quorate/" (last .) }}
+{{- $section := set (pick $values "stanza" "options" "schedule" "retention" "replicas") "tool" "pgbackrest" }}
+{{- with $values.s3 }}
+  {{- $s3 := pick . "bucket" "region" "endpoint" "path" }}
+  {{- with .uriStyle }}{{ $_ := set $s3 "uri_style" . }}{{ end }}
+  {{- if or .caSecret .caConfigMap }}{{ $_ := set $s3 "ca_file" (print $files "/ca.crt") }}{{ end }}
+  {{- if .existingSecret }}
+    {{- $_ := set $s3 "key_file" (print $files "/AWS_ACCESS_KEY_ID") }}
+    {{- $_ := set $s3 "secret_file" (print $files "/AWS_SECRET_ACCESS_KEY") }}
+  {{- end }}
+  {{- $_ := set $section "repository" (dict "s3" $s3) }}
+{{- end }}
+{{- with $values.existingClaim }}{{ $_ := set $section "repository" (dict "path" (print "/mnt/" .)) }}{{ end }}
+{{- if $values.configSecret }}{{ $_ := set $section "config_file" (print $files "/pgbackrest.conf") }}{{ end }}
+{{- if $values.passphraseSecret }}{{ $_ := set $section "passphrase_file" (print $files "/passphrase") }}{{ end }}
+{{- toJson $section }}
+{{- end }}
+
+{{/*
+The volumes and mounts of a data node for backup and restoreFrom, as JSON. Secrets are optional, because a missing one
+must not keep PostgreSQL from starting. The sidecar reports it.
+*/}}
+{{- define "quorate.repositoryVolumes" -}}
+{{- $volumes := list }}
+{{- $mounts := list }}
+{{- $claims := list }}
+{{- range $name, $values := dict "backup" .Values.backup "restore-from" .Values.restoreFrom }}
+  {{- with $values }}
+    {{- $s3 := .s3 | default dict }}
+    {{- $sources := list }}
+    {{- range list
+      (list "secret" $s3.existingSecret "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY")
+      (list "secret" $s3.caSecret "ca.crt")
+      (list "configMap" $s3.caConfigMap "ca.crt")
+      (list "secret" .passphraseSecret "passphrase")
+      (list "secret" .configSecret) }}
+      {{- if index . 1 }}
+        {{- $source := dict "name" (index . 1) "optional" true }}
+        {{- range slice . 2 }}{{ $_ := set $source "items" (append ($source.items | default list) (dict "key" . "path" .)) }}{{ end }}
+        {{- $sources = append $sources (dict (first .) $source) }}
+      {{- end }}
+    {{- end }}
+    {{- if $sources }}
+      {{- $volumes = append $volumes (dict "name" (print $name "-files") "projected" (dict "sources" $sources "defaultMode" 0440)) }}
+      {{- $mounts = append $mounts (dict "name" (print $name "-files") "mountPath" (print "/run/quorate/" $name)) }}
+    {{- end }}
+    {{- /* The kubelet cannot mount one claim as two volumes. */}}
+    {{- if and .existingClaim (not (has .existingClaim $claims)) }}
+      {{- $claims = append $claims .existingClaim }}
+      {{- $claim := dict "claimName" .existingClaim "readOnly" (ne $name "backup") }}
+      {{- $volumes = append $volumes (dict "name" (print $name "-repository") "persistentVolumeClaim" $claim) }}
+      {{- $mounts = append $mounts (dict "name" (print $name "-repository") "mountPath" (print "/mnt/" .existingClaim) "readOnly" $claim.readOnly) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- dict "volumes" $volumes "mounts" $mounts | toJson }}
+{{- end }}
+
+{{/* Not empty if the cluster has no leader until quorate restore has run. */}}
+{{- define "quorate.waitsForRestore" -}}
+{{- if .Values.waitForRestore }}true
+{{- else if .Values.restoreFrom }}
+  {{- if not (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-bootstrap") | dig "data" "system_identifier" "") }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{/*
+The metadata and deadlines of a Job that needs a leader. Argument: list ROOT COMPONENT HOOK_ANNOTATIONS.
+Helm waits for a hook, so before a restore this is an ordinary Job, which waits for any length of time.
+*/}}
+{{- define "quorate.leaderJob" -}}
+{{- $ := first . }}
+{{- $name := print $.Release.Name "-" (index . 1) -}}
+apiVersion: batch/v1
+kind: Job
+{{- if include "quorate.waitsForRestore" $ }}
+{{- /* A Job cannot be changed, so its name depends on everything that it is rendered from. */}}
+{{- $digest := list $.Values $.Chart.Version $.Release.Revision | toJson | sha256sum | trunc 8 }}
+metadata: {{- include "quorate.metadata" (list $ (print $name "-" $digest) (index . 1)) | nindent 2 }}
+spec:
+{{- else }}
+metadata:
+  {{- include "quorate.metadata" (list $ $name (index . 1)) | nindent 2 }}
+  annotations: {{- set (last .) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" | toYaml | nindent 4 }}
+spec:
+  # Without Helm, this lets the manifest be applied again.
+  ttlSecondsAfterFinished: 300
+  activeDeadlineSeconds: 1800
+{{- end }}
+{{- end }}
