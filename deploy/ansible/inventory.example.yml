@@ -10,6 +10,10 @@ all:
       postgres:
         settings:
           shared_buffers: 256MB
+    #   backup:
+    #     tool: pgbackrest
+    #     repository: { s3: { bucket: backups, region: eu-central-1 } }
+    # quorate_backup_secrets: { s3_key: "{{ vault_s3_key }}", s3_secret: "{{ vault_s3_secret }}" }
 
 quorate_nodes:
   hosts:

@@ -27,6 +27,9 @@ const SYSTEMD_OPTIONS = [
 const CAPABILITIES = ["SYS_ADMIN", "NET_ADMIN"].map((name) => `--cap-add=${name}`);
 const UNCONFINED = ["seccomp=unconfined", "apparmor=unconfined"].map((option) => `--security-opt=${option}`);
 
+/** A directory that all hosts with systemd share, like an NFS mount. It outlives them. */
+export const SHARED_DIR = "/mnt/shared";
+
 /** A Docker network and its hosts. */
 export class Engine {
   readonly #hosts = new Set<string>();
@@ -46,7 +49,8 @@ export class Engine {
 
   /** Starts a host, and waits until systemd has finished booting. */
   async boot(id: string, ip: string, image: string = this.image): Promise<Host> {
-    const host = await this.start(id, ip, image, [...SYSTEMD_OPTIONS, ...CAPABILITIES, ...UNCONFINED]);
+    const shared = `--volume=${this.name}:${SHARED_DIR}`;
+    const host = await this.start(id, ip, image, [shared, ...SYSTEMD_OPTIONS, ...CAPABILITIES, ...UNCONFINED]);
     await host.waitForBoot();
     return host;
   }
@@ -69,6 +73,7 @@ export class Engine {
   async remove(): Promise<void> {
     if (this.#hosts.size > 0) await docker("rm", "--force", "--volumes", ...this.#hosts);
     await docker("network", "rm", this.name);
+    await docker("volume", "rm", "--force", this.name);
   }
 }
 

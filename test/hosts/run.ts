@@ -14,6 +14,7 @@ import { Ledger } from "../../src/local_cluster/ledger.js";
 import { isClean, verifyRows } from "../../src/local_cluster/verify.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../../src/local_cluster/writer.js";
+import { allHostsLost, backupEnabled, installForBackup } from "./backup_scenarios.js";
 import { HostCluster, type Packages, PORT } from "./cluster.js";
 import { Controller } from "./controller.js";
 import { Engine } from "./engine.js";
@@ -54,6 +55,11 @@ const PLANS: readonly Plan[] = [
     name: "two data nodes and a witness",
     install: installWithWitness,
     parts: { witness: [playbook.secondRun, leaderLosesPower] },
+  },
+  {
+    name: "two data nodes and a witness, with a shared directory",
+    install: installForBackup,
+    parts: { backup: [backupEnabled, allHostsLost] },
   },
 ];
 
@@ -149,7 +155,7 @@ async function runPlan({ name, install, parts }: Plan): Promise<void> {
     throw error;
   } finally {
     process.off("SIGINT", interrupted).off("SIGTERM", interrupted);
-    if (keep) log(`the containers and the network ${engine.name} are kept`);
+    if (keep) log(`the containers, and the network and volume ${engine.name} are kept`);
     else await engine.remove();
   }
 }

@@ -6,6 +6,9 @@ quorate_package_checksum: ""
 quorate_postgresql_extra_packages: []
 quorate_config: {}
 quorate_node_config: {}
+quorate_backup_secrets: {}
+quorate_restore_from_secrets: {}
+quorate_restore_to: ""
 quorate_cluster_settings: true
 quorate_config_diff: true
 quorate_discard_config_keys: false

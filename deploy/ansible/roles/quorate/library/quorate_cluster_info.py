@@ -13,8 +13,10 @@ short_description: Read the status of a Quorate cluster on one of its nodes
 description: Changes nothing. Without I(wait_for), a cluster that cannot be reached has no leader and no members.
 options:
   wait_for:
-    description: C(streaming) needs a leader from which all other members stream. C(healthy) also needs exit code 0.
-    choices: [nothing, leader, streaming, healthy]
+    description:
+      - C(nodes) needs only that all sidecars are reachable.
+      - C(streaming) needs a leader from which all other members stream. C(healthy) also needs exit code 0.
+    choices: [nothing, nodes, leader, streaming, healthy]
     default: nothing
   poolers:
     description: Names of the pooler agents that must be connected.
@@ -57,6 +59,9 @@ def missing(params, code, status):
     """Describes what the wanted state still lacks."""
     if params["wait_for"] == "nothing":
         return []
+    if params["wait_for"] == "nodes":
+        nodes = status.get("nodes") or [{"id": "this node", "reachable": False}]
+        return ["%s is not reachable" % node["id"] for node in nodes if not node["reachable"]]
     if not status.get("established"):
         return ["there is no leader that accepts writes"]
     if params["wait_for"] == "leader":
@@ -92,7 +97,7 @@ def notes_of(status):
 def main():
     module = AnsibleModule(
         argument_spec={
-            "wait_for": {"choices": ["nothing", "leader", "streaming", "healthy"], "default": "nothing"},
+            "wait_for": {"choices": ["nothing", "nodes", "leader", "streaming", "healthy"], "default": "nothing"},
             "poolers": {"type": "list", "elements": "str", "default": []},
             "timeout": {"type": "int", "default": 120},
             "clone_timeout": {"type": "int", "default": 14400},

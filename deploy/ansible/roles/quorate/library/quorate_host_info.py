@@ -34,6 +34,7 @@ options:
       postgresql_data_dir: {description: The node's postgres.data_dir. Empty for the default., required: true}
       postgresql_port: {description: The node's postgres.port., type: int, required: true}
       postgresql_packages: {description: Packages of a data node., type: list, elements: str, required: true}
+      repository_paths: {description: Directories of backup repositories., type: list, elements: str, required: true}
   require_current: {description: Fail if a package is outdated or a process is stale., type: bool, default: false}
 """
 
@@ -253,6 +254,18 @@ class Host:
         if not self.has_state() and not self.is_running(SIDECAR):
             self.check_port()
 
+    def check_repositories(self):
+        """The role creates no directory, which would give each host a repository of its own."""
+        # A repository that is in use is not accessed, so that its outage does not block other changes.
+        configured = re.findall(r"^ +path: (.*)", read(CONFIG), re.M)
+        for path in self.params["repository_paths"]:
+            if path not in configured and not os.path.isdir(self.path(path)):
+                self.refuse(
+                    "repository_missing",
+                    "the backup repository %s does not exist. Hint: mount the same directory on all data nodes, with "
+                    "access for the user postgres." % path,
+                )
+
     def check_pgbouncer(self):
         """The role would change the pool mode and the user list of a PgBouncer that serves other clients."""
         lines = extract("/etc/pgbouncer/pgbouncer.ini", r"(?m)^[ \t]*[^;#\s].*")
@@ -291,7 +304,8 @@ def main():
     spec = {name: {"required": True} for name in strings.split()}
     spec["witness"] = {"type": "bool", "required": True}
     spec["postgresql_port"] = {"type": "int", "required": True}
-    spec["postgresql_packages"] = {"type": "list", "elements": "str", "required": True}
+    for name in ("postgresql_packages", "repository_paths"):
+        spec[name] = {"type": "list", "elements": "str", "required": True}
     module = AnsibleModule(
         argument_spec={
             "inventory": {"type": "dict", "required": True, "options": spec},
@@ -304,6 +318,8 @@ def main():
         host.refuse("wrong_package_format", "this host cannot install quorate_package. Hint: use a .deb with apt, an .rpm with dnf.")
     if host.name:
         host.check_node()
+    if host.name and not host.is_witness:
+        host.check_repositories()
     if host.params["pooler_dir"]:
         host.check_pgbouncer()
     result = host.describe()

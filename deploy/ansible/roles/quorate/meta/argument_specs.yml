@@ -32,6 +32,7 @@ argument_specs:
         description:
           - Top-level keys of quorate.yaml; see docs/reference/configuration.md. C(policy) defaults to C(majority).
           - The role sets C(cluster), C(nodes), C(tls) and C(founded). C(--diff) and C(-v) print values of the file.
+          - With C(backup) or C(restore_from), the data nodes get pgBackRest. Mount a C(repository.path) on them first.
         type: dict
         default: {}
       quorate_node_config:
@@ -40,6 +41,23 @@ argument_specs:
           - C(host) defaults to C(ansible_host), or else to the inventory name.
         type: dict
         default: {}
+      quorate_backup_secrets:
+        description:
+          - Contents of the files that C(backup) in I(quorate_config) needs. Encrypt them with Ansible Vault.
+          - The keys are C(s3_key), C(s3_secret), C(s3_ca), C(passphrase), and C(config) for your own pgbackrest.conf.
+          - The role writes them to /etc/quorate/secrets on the data nodes, and sets their paths in quorate.yaml.
+        type: dict
+        default: {}
+      quorate_restore_from_secrets:
+        description: The same for C(restore_from).
+        type: dict
+        default: {}
+      quorate_restore_to:
+        description:
+          - If no node has data, restores the cluster to this target, which is C(latest), a time with its zone, or an LSN.
+          - It has no effect otherwise. Pass it with C(-e), because disks that are not mounted also look empty.
+        type: str
+        default: ""
       quorate_cluster_settings:
         description:
           - Store C(postgres.settings), C(hba) and C(ident) of I(quorate_config) as the cluster-wide settings.
@@ -101,6 +119,6 @@ argument_specs:
         type: int
         default: 120
       quorate_clone_timeout:
-        description: Time to wait while a node is cloning, in seconds.
+        description: Time to wait while a node is cloning, and for a restore, in seconds.
         type: int
         default: 14400

@@ -20,6 +20,10 @@
   ansible.builtin.include_tasks: certificate.yml
   when: not quorate_host.sidecar.running and not quorate_started | default(false)
 
+- name: Install the secrets of a new node's repositories
+  ansible.builtin.include_tasks: backup_files.yml
+  when: quorate_has_postgresql and quorate_secret_files | length > 0 and not quorate_host.sidecar.running
+
 - name: Validate and write quorate.yaml
   ansible.builtin.copy:
     content: "{{ quorate_config_text }}"

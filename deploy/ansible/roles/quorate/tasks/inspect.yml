@@ -12,6 +12,10 @@
       - quorate_postgresql_version is not float
       - quorate_postgresql_version | string is match('[0-9]+([.][0-9]+)?$')
       - quorate_config.keys() | intersect(['cluster', 'nodes', 'tls', 'founded', 'insecure']) | length == 0
+      - (quorate_backup_secrets | list + quorate_restore_from_secrets | list) | reject('in', quorate_secret_keys) | list | length == 0
+      - quorate_backup_secrets | length == 0 or 'backup' in quorate_config
+      - quorate_restore_from_secrets | length == 0 or 'restore_from' in quorate_config
+      - quorate_restore_to == '' or quorate_repositories | length > 0
       - quorate_tls_days | int > quorate_tls_renew_days | int
       - quorate_pooler_options | select('search', '[ "]') | list | length == 0
       - ansible_play_batch | length == ansible_play_hosts_all | length
@@ -52,6 +56,9 @@
     quorate_founded: >-
       {{ quorate_before.members | length > 0 or quorate_hosts | map(attribute='founded') is any
          or ((quorate_tls_dir | expandvars | expanduser) ~ '/founded') is exists }}
+    quorate_restoring: >-
+      {{ quorate_restore_to != '' and quorate_play_nodes == quorate_node_hosts and not quorate_before.leader
+         and quorate_hosts | map(attribute='has_data') is not any }}
   run_once: true # noqa: run-once[task]
 
 - name: Check that the inventory matches the cluster
@@ -66,6 +73,8 @@
       {{ 'duplicate_node' if quorate_members | length != quorate_node_hosts | length
          else 'member_not_in_inventory' if quorate_unlisted
          else 'bootstrap_needs_all_nodes' if not quorate_founded and not quorate_all_in_play
+         else '' if quorate_restoring
+         else 'restore_target_missing' if not quorate_founded and 'restore_from' in quorate_config
          else 'no_node_has_data' if quorate_founded and quorate_all_in_play and quorate_hosts | map(attribute='has_data') is not any
          else '' }}
     quorate_refusals:
@@ -75,10 +84,11 @@
         Hint: list them, or run quorate remove first.
       bootstrap_needs_all_nodes: >-
         could not confirm that the cluster is bootstrapped, and a bootstrap needs all nodes. Hint: run without --limit.
+      restore_target_missing: "a new cluster with restore_from needs a recovery target. Hint: add -e quorate_restore_to=latest."
       no_node_has_data: >-
         cluster {{ quorate_cluster }} was bootstrapped before, but no node has data. Hint: mount the disks, or restore a
-        backup. To bootstrap an empty cluster instead, stop the sidecars, and delete {{ quorate_tls_dir }}/founded on the
-        controller, and /etc/quorate/quorate.yaml and the data_dir on each host.
+        backup with -e quorate_restore_to=latest. To bootstrap an empty cluster instead, stop the sidecars, and delete
+        {{ quorate_tls_dir }}/founded on the controller, and /etc/quorate/quorate.yaml and the data_dir on each host.
 
 - name: Check that no key of a hand-written configuration is lost
   when: quorate_is_node and quorate_host.has_config and not quorate_host.managed and not quorate_discard_config_keys

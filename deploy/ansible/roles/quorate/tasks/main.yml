@@ -8,12 +8,20 @@
     - name: Prepare the certificates and the package
       ansible.builtin.import_tasks: prepare.yml
 
-    # Sidecars that could not bootstrap are restarted, because the inventory may have been corrected.
+    # Sidecars that could not bootstrap or restore are restarted, because the inventory may have been corrected.
     - name: Set up the nodes that are not in service
       ansible.builtin.include_tasks: start.yml
       when:
         - quorate_is_node
-        - not quorate_host.sidecar.running or not (quorate_founded or quorate_hosts | map(attribute='has_data') is any)
+        - not quorate_host.sidecar.running or quorate_restoring
+          or not (quorate_founded or quorate_hosts | map(attribute='has_data') is any)
+
+    # A witness's certificate does not permit this.
+    - name: Restore a cluster that has no data
+      ansible.builtin.include_tasks: restore.yml
+      when:
+        - quorate_restoring and not ansible_check_mode
+        - quorate_is_node and quorate_name == quorate_first_data_node
 
     - name: Complete the bootstrap and add new members
       ansible.builtin.import_tasks: members.yml

@@ -44,6 +44,34 @@ quorate_pooler_arguments: >-
       '--console', quorate_pgbouncer_all_settings.unix_socket_dir,
       '--port', quorate_pgbouncer_all_settings.listen_port | default(6432) | string] + quorate_pooler_options }}
 
+quorate_repositories: "{{ ['backup', 'restore_from'] | select('in', quorate_config) | list }}"
+quorate_extra_packages: "{{ quorate_postgresql_extra_packages + (['pgbackrest'] if quorate_repositories else []) }}"
+quorate_secrets:
+  backup: "{{ quorate_backup_secrets }}"
+  restore_from: "{{ quorate_restore_from_secrets }}"
+# The key in a repository's section that names the file of each secret.
+quorate_secret_keys:
+  s3_key: repository.s3.key_file
+  s3_secret: repository.s3.secret_file
+  s3_ca: repository.s3.ca_file
+  passphrase: passphrase_file
+  config: config_file
+# File names such as backup.passphrase.
+quorate_secret_files: >-
+  {{ (['backup'] | product(quorate_backup_secrets) | list + ['restore_from'] | product(quorate_restore_from_secrets) | list)
+     | map('join', '.') | list }}
+quorate_secret_paths: >-
+  {%- set sections = {} -%}
+  {%- for file in quorate_secret_files -%}
+  {%- set section, name = file.split('.') -%}
+  {%- set entry = namespace(value='/etc/quorate/secrets/' ~ file) -%}
+  {%- for key in (section ~ '.' ~ quorate_secret_keys[name]).split('.') | reverse -%}
+  {%- set entry.value = {key: entry.value} -%}
+  {%- endfor -%}
+  {%- set _ = sections.update(sections | combine(entry.value, recursive=true)) -%}
+  {%- endfor -%}
+  {{ sections }}
+
 # The arguments of the module quorate_host_info. They are logged, so they omit keys that may contain a password.
 quorate_merged_config: "{{ quorate_config | combine(quorate_node_config, recursive=true) }}"
 quorate_host_query:
@@ -57,14 +85,16 @@ quorate_host_query:
   postgresql_bin_dir: "{{ quorate_merged_config.postgres.bin_dir | default(quorate_platform.bin_dir) }}"
   postgresql_data_dir: "{{ quorate_merged_config.postgres.data_dir | default('') }}"
   postgresql_port: "{{ quorate_merged_config.postgres.port | default(5432) }}"
-  postgresql_packages: "{{ quorate_platform.packages + quorate_postgresql_extra_packages }}"
+  postgresql_packages: "{{ quorate_platform.packages + quorate_extra_packages }}"
+  repository_paths: "{{ quorate_repositories | map('extract', quorate_config) | map(attribute='repository.path', default='') | select | list }}"
 
 # The text of quorate.yaml in the directory quorate_dir. Converting to JSON first decrypts values from Ansible Vault.
 quorate_dir: /etc/quorate
 quorate_config_text: |
   # Managed by Ansible. The next run of the role quorate overwrites changes.
   {{ {'policy': 'majority', 'postgres': {'bin_dir': quorate_platform.bin_dir}}
-     | combine(quorate_config, quorate_config_keys, {'founded': true} if quorate_founded else {}, recursive=true)
+     | combine(quorate_config, quorate_secret_paths, quorate_config_keys,
+               {'founded': true} if quorate_founded or quorate_restoring else {}, recursive=true)
      | to_json | from_json | to_nice_yaml(indent=2, width=1000) | trim }}
 quorate_config_keys:
   cluster: "{{ quorate_cluster }}"
@@ -76,6 +106,9 @@ quorate_config_keys:
 
 # Values that depend on what the tasks have found.
 quorate_host_of: "{{ dict(quorate_members | list | zip(quorate_node_hosts)) }}"
+quorate_witnesses: >-
+  {{ quorate_members | dict2items | selectattr('value.witness', 'defined') | selectattr('value.witness') | map(attribute='key') | list }}
+quorate_first_data_node: "{{ quorate_members | reject('in', quorate_witnesses) | first }}"
 quorate_must_join: >-
   {{ quorate_is_node and quorate_status.members | length > 0 and quorate_name not in quorate_status.members
      and not quorate_node_config.observer | default(false) | bool }}
@@ -86,7 +119,7 @@ quorate_packages_pending: >-
   {{ quorate_package_pending or quorate_host.postgresql.outdated or (quorate_host.npm.links + quorate_host.npm.units) | length > 0 }}
 quorate_postgresql_wanted: >-
   {{ quorate_platform.packages | product([quorate_platform.version_suffix if '.' in quorate_postgresql_version | string else ''])
-     | map('join') | list + quorate_postgresql_extra_packages }}
+     | map('join') | list + quorate_extra_packages }}
 
 quorate_restart: /usr/bin/quorate restart {{ quorate_name }} --reason Ansible --config /etc/quorate/quorate.yaml --json
 quorate_reload: /usr/bin/quorate reload --config /etc/quorate/quorate.yaml --json --node {{ quorate_name }}
