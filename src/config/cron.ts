@@ -3,9 +3,14 @@
 import { Cron } from "croner";
 import { errorMessage } from "../platform/errors.js";
 
+/** Contains only the expressions of the configuration, which are evaluated every second. */
+const parsed = new Map<string, Cron>();
+
 /** Without a function, the library starts no timer. */
 function parse(expression: string): Cron {
-  return new Cron(expression, { utcOffset: 0, mode: "5-or-6-parts" });
+  const cron = parsed.get(expression) ?? new Cron(expression, { utcOffset: 0, mode: "5-or-6-parts" });
+  parsed.set(expression, cron);
+  return cron;
 }
 
 /** Returns why the expression is not a recurring schedule, or null. A sixth field, in front, gives the second. */

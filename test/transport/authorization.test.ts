@@ -51,6 +51,7 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     tls: source(await certificate(node(id))),
     membership: (each) => roles[each] ?? "none",
     report: async () => "{}",
+    backup: async () => "{}",
     settings: {
       read: async () => ({ versions: [] }),
       validate: async () => ({ node: id, refusals: [], needsRestart: [], overridden: [], lockedOut: [] }),
@@ -98,14 +99,15 @@ test.each([
   ["an observer", node("n3"), true, false],
   ["a witness", node("w"), true, false],
   ["a pooler", POOLER, false, false],
-])("access of %s to the cluster-wide settings", async (_, identity, reads, changes) => {
+])("access of %s to the cluster-wide settings and to backups", async (_, identity, reads, changes) => {
   const to = await (await sidecar("n1")).target(identity);
   const replies = [
     await sendAdminRequest(to, SIDECAR_CALLS.readSettings, { limit: 1, upTo: null }),
     await sendAdminRequest(to, SIDECAR_CALLS.validateSettings, { settings: {}, hba: null, ident: null }),
     await sendAdminRequest(to, SIDECAR_CALLS.changeSettings, { kind: "confirm", version: 1, author: "" }),
+    await sendAdminRequest(to, SIDECAR_CALLS.backup, "{}"),
   ];
-  expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes]);
+  expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes, changes]);
 });
 
 test("only poolers, members and administrators can register as a pooler", async () => {

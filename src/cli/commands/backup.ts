@@ -38,7 +38,7 @@ Examples:
   quorate backup verify
   quorate backup verify --backup 20260301-020000F --on n3
 
-Restores the backup into a scratch directory in the node's data_dir, replays the WAL archive to its end, checks the
+Restores the backup into a scratch directory next to the data directory, replays the WAL archive to its end, checks the
 result, and removes the directory. The node needs free disk space for a copy of the data. Verify the oldest backup to
 check the whole archive. The verification continues if this command is interrupted.`;
 

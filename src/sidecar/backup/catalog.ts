@@ -3,6 +3,7 @@
 import type { ReadOnlyRepository, RepositoryContents } from "../../backup/repository.js";
 import { describeRepository } from "../../backup/settings.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
+import { codeOf } from "./job.js";
 
 const LIST_DEADLINE_MS = 60_000;
 
@@ -10,7 +11,7 @@ export class Catalog {
   /** Null until the repository has been read. `contents` is null if it has no stanza. */
   known: { readonly contents: RepositoryContents | null; readonly atMs: number } | null = null;
   /** The consecutive failures since the last success. */
-  failure: { readonly count: number; readonly message: string } | null = null;
+  failure: { readonly count: number; readonly code: string; readonly message: string } | null = null;
   private started = 0;
   private applied = 0;
 
@@ -34,7 +35,11 @@ export class Catalog {
       return contents;
     } catch (error) {
       if (!signal.aborted && number > this.applied)
-        this.failure = { count: (this.failure?.count ?? 0) + 1, message: errorMessage(error) };
+        this.failure = {
+          count: (this.failure?.count ?? 0) + 1,
+          code: codeOf(error, "backup_tool_failed"),
+          message: errorMessage(error),
+        };
       throw error;
     } finally {
       clearTimeout(timer);

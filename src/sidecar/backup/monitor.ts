@@ -87,7 +87,7 @@ export class RepositoryMonitor {
   }
 
   /** Null until the repository has been read and a leader has been established. */
-  situation(): Situation | null {
+  situation(): (Situation & NodeView) | null {
     const { known } = this.catalog;
     const view = this.options.view() ?? this.lastView;
     if (known === null || view === null) return null;
@@ -123,7 +123,7 @@ export class RepositoryMonitor {
 
   problems(): Problem[] {
     const { failure } = this.catalog;
-    if (failure !== null && failure.count >= FAILURES_REPORTED) return [unreachableProblem(failure.message)];
+    if (failure !== null && failure.count >= FAILURES_REPORTED) return [unreachableProblem(failure)];
     return this.missingLabel === null ? [] : [notSharedProblem(this.missingLabel)];
   }
 

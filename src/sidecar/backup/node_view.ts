@@ -26,7 +26,7 @@ export function ledTermOf({ volatile: { leading, stopping } }: State): Term | nu
 /** Null without an established leader. */
 export function nodeViewOf(state: State): NodeView | null {
   const { leading, following, peers } = state.volatile;
-  const restoreTerm = TERM_NONE;
+  const restoreTerm = state.durable.restoreTerm ?? TERM_NONE;
   if (leading !== null) {
     const { history, systemIdentifier, flushLsn, quorumLsn } = leading;
     if (ledTermOf(state) === null || history === null || systemIdentifier === null) return null;

@@ -11,12 +11,18 @@ function problem(code: string, message: string, next: string): Problem {
   return { code, text: text.replace(/\.$/, ""), next: hint.replace(/\.$/, "") };
 }
 
-export function unreachableProblem(message: string): Problem {
+interface Failure {
+  readonly code: string;
+  readonly message: string;
+}
+
+export function unreachableProblem({ code, message }: Failure): Problem {
+  if (code === "repository_not_owned") return failureProblem({ code, message });
   const next = "check that this node can reach the repository, as it must after a failover and for a restore";
   return problem("backup_repository_unreachable", `could not read the backup repository: ${message}`, next);
 }
 
-export function failureProblem({ code, message }: { readonly code: string; readonly message: string }): Problem {
+export function failureProblem({ code, message }: Failure): Problem {
   switch (code) {
     case "backup_repository_mismatch":
     case "repository_not_owned":

@@ -21,6 +21,7 @@ import type { Archiving } from "./leadership.js";
 import { NodeBackups, POLL_MS, RETRY_POLL_MS } from "./node_backups.js";
 import { ledTermOf, nodeViewOf } from "./node_view.js";
 import { withAge } from "./summary.js";
+import { ScratchRestore } from "./test_restore.js";
 
 const STATUS_DEADLINE_MS = 3_000;
 
@@ -46,8 +47,9 @@ export class BackupService implements Backups {
   ) {
     const { config, node, environment, link, log } = parts;
     const { repository } = repositoriesOf(node, environment.user);
+    const { programs } = environment;
     this.backups =
-      repository === undefined
+      repository === undefined || programs === null
         ? null
         : new NodeBackups({
             cluster: config.cluster,
@@ -60,11 +62,12 @@ export class BackupService implements Backups {
             wakeArchiver: async () =>
               local.instance()?.withSession((session) => session.query("select pg_reload_conf()")),
             leaderStatus: () => this.leaderStatus(),
-            restore: {
-              checkSpace: () => undefined,
-              run: () => Promise.reject(new Error("not available")),
-              remove: async () => undefined,
-            },
+            restore: new ScratchRestore({
+              ...environment,
+              repository,
+              superuser: node.postgres.superuser.user,
+              binaries: () => programs.binaries,
+            }),
             reportProblems: (problems) => link.problems.report("backup", problems),
             logger: log.logger,
           });

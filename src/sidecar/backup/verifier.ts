@@ -15,11 +15,19 @@ import { backupJson } from "./summary.js";
 /** Removing the scratch directory takes longer with more data, so a stopping sidecar leaves the rest to the next. */
 const CLOSE_MS = 15_000;
 
+export interface Verification {
+  readonly job: Job;
+  readonly backup: BaseBackup;
+  readonly history: History;
+  readonly systemIdentifier: string;
+  readonly signal: AbortSignal;
+}
+
 export interface TestRestore {
   /** @throws CodedError if the node lacks the disk space. */
   checkSpace(backup: BaseBackup): void;
   /** Adds its checks to the job, and rejects if one has failed. */
-  run(job: Job, backup: BaseBackup, history: History, signal: AbortSignal): Promise<void>;
+  run(verification: Verification): Promise<void>;
   /** Stops the server and removes the files of any test restore, also one of an earlier sidecar. */
   remove(): Promise<void>;
 }
@@ -50,11 +58,12 @@ export class Verifier {
     this.isBusy = true;
     try {
       await Promise.all([monitor.poll(this.closed.signal), this.work]);
-      const { backup, history } = this.choose(label);
+      const chosen = this.choose(label);
+      const { backup } = chosen;
       restore.checkSpace(backup);
       job.backup = backupJson(backup, true);
       logger.info({ mark: "verification_started", label: backup.label, cause }, `verifying backup ${backup.label}`);
-      this.work = this.run(job, backup, history);
+      this.work = this.run({ ...chosen, job, signal: this.closed.signal });
     } catch (error) {
       this.isBusy = false;
       throw error;
@@ -77,12 +86,13 @@ export class Verifier {
     return isRetained && !isReplaced ? verificationProblem(failure.message) : null;
   }
 
-  private choose(label: string | null): { readonly backup: BaseBackup; readonly history: History } {
+  private choose(label: string | null): Omit<Verification, "job" | "signal"> {
     const situation = this.options.monitor.situation();
     if (situation === null)
       throw new CodedError("no_leader", "could not determine the current history: this node follows no leader");
     const backup = usable(situation).find((each) => label === null || each.label === label);
-    if (backup !== undefined) return { backup, history: situation.history };
+    if (backup !== undefined)
+      return { backup, history: situation.history, systemIdentifier: situation.systemIdentifier };
     if (label === null)
       throw new CodedError("no_backup", "the current history has no backup. Hint: run quorate backup now.");
     const hint = "Hint: run quorate backup list.";
@@ -91,10 +101,11 @@ export class Verifier {
       : new CodedError("backup_not_found", `the repository has no backup ${label}. ${hint}`);
   }
 
-  private async run(job: Job, backup: BaseBackup, history: History): Promise<void> {
+  private async run(verification: Verification): Promise<void> {
+    const { job, backup } = verification;
     const { restore, logger } = this.options;
     const { label } = backup;
-    const error = await restore.run(job, backup, history, this.closed.signal).then(
+    const error = await restore.run(verification).then(
       () => null,
       (cause: unknown) => this.classify(job, label, cause),
     );
