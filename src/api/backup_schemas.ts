@@ -84,12 +84,24 @@ export const backupListShape = z.looseObject({
 /** `quorate backup now -o json` and `quorate backup verify -o json` */
 export const backupJobShape = job.extend({ schema: z.literal("quorate.backup_job/1"), ok: z.boolean() });
 
+/** `quorate backup config -o json` */
+export const backupConfigurationShape = z.looseObject({
+  schema: z.literal("quorate.backup_configuration/1"),
+  /** The backup that has this configuration. */
+  label: z.string(),
+  /** The keys of quorate.yaml, with the cluster-wide settings in `postgres`. */
+  configuration: z.record(z.string(), z.unknown()),
+  /** Keys that were set, but are not stored because they may contain a secret. */
+  withheld: z.array(z.string()),
+});
+
 /** The client chooses the id. Repeating a request starts no second job. */
 const jobId = z.string().min(1).max(64);
 const cause = z.string().max(1024);
 
 export const backupRequestShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list") }),
+  z.object({ kind: z.literal("configuration"), label: z.string().max(255).nullable() }),
   z.object({ kind: z.literal("backup"), id: jobId, type: backupType, cause }),
   z.object({ kind: z.literal("verify"), id: jobId, label: z.string().max(255).nullable(), cause }),
   z.object({ kind: z.literal("poll"), id: jobId }),
@@ -97,6 +109,7 @@ export const backupRequestShape = z.discriminatedUnion("kind", [
 
 export const backupResponseShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list"), list: backupListShape }),
+  z.object({ kind: z.literal("configuration"), stored: backupConfigurationShape }),
   z.object({ kind: z.literal("job"), job }),
   z.object({ kind: z.literal("refused"), code: z.string(), message: z.string() }),
 ]);
@@ -107,6 +120,7 @@ export type CheckJson = z.infer<typeof check>;
 export type JobJson = z.infer<typeof job>;
 export type BackupStatusJson = z.infer<typeof backupStatusShape>;
 export type BackupListJson = z.infer<typeof backupListShape>;
+export type BackupConfigurationJson = z.infer<typeof backupConfigurationShape>;
 export type BackupJobJson = z.infer<typeof backupJobShape>;
 export type BackupRequest = z.infer<typeof backupRequestShape>;
 export type BackupResponse = z.infer<typeof backupResponseShape>;

@@ -105,6 +105,8 @@ export interface Repository extends ReadOnlyRepository {
   initialize(signal: AbortSignal): Promise<void>;
   /** Backs up the local server, which must be a primary that archives. Expires nothing. */
   backup(request: BackupRequest): Promise<BaseBackup>;
+  /** Adds or replaces annotations of a backup. Fails while a backup or an expiration runs on this node. */
+  annotate(label: string, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void>;
   /** Removes the backups and the WAL that the retention no longer requires. */
   expire(signal: AbortSignal): Promise<void>;
 }
@@ -132,6 +134,8 @@ export type RepositoryErrorCode =
   | "backup_repository_mismatch"
   /** Another backup or expiration is running on this node. */
   | "backup_tool_busy"
+  /** The stanza has the backups of another cluster, which may have the same system identifier. */
+  | "repository_not_owned"
   | "backup_not_found"
   | "restore_directory_not_empty"
   | "backup_tool_failed";

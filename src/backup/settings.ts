@@ -35,6 +35,8 @@ export interface RepositoryConfig {
 }
 
 export interface BackupConfig extends RepositoryConfig {
+  /** The name of the cluster, which its backups record. */
+  readonly owner: string;
   /** Cron expressions in UTC. Null is `off`. */
   readonly schedule: { readonly full: string | null; readonly incremental: string | null };
   /** The number of full backups to keep. Null leaves it to `config_file`. */

@@ -1,6 +1,6 @@
 /** Checks of `backup` and `restore_from` that involve more than one value. */
 import { sep } from "node:path";
-import { describeRepository } from "../backup/settings.js";
+import { describeRepository, type RepositoryConfig } from "../backup/settings.js";
 import { lookUp } from "../core/lookup.js";
 import type { FileRepository } from "./backup_schema.js";
 import { type CheckInput, isRejected } from "./check_input.js";
@@ -74,12 +74,12 @@ function invalidOptions({ options = {} }: FileRepository): readonly Finding[] {
 function unsafeLocations({ nodes }: CheckInput): readonly Finding[] {
   const { backup, restore_from } = nodes.find(({ witness }) => !witness) ?? {};
   if (backup === undefined) return [];
-  if (restore_from !== undefined && describeRepository(restore_from) === describeRepository(backup))
+  if (restore_from !== undefined && locationOf(restore_from) === locationOf(backup))
     return [
       [
         ["restore_from"],
-        "backup would write to this stanza; use another backup.stanza for a copy, or remove restore_from to recover " +
-          "the original cluster",
+        "backup would write to this repository; give a copy another directory, S3 path or config_file, or remove " +
+          "restore_from to recover the original cluster",
       ],
     ];
   const { kind, path } = backup.repository;
@@ -89,8 +89,13 @@ function unsafeLocations({ nodes }: CheckInput): readonly Finding[] {
   return [[["backup", "repository", "path"], message]];
 }
 
+function locationOf(config: RepositoryConfig): string {
+  return describeRepository({ ...config, stanza: "" });
+}
+
 function ownArchiveCommands({ file, nodes }: CheckInput): readonly Finding[] {
-  if (file.backup === undefined) return [];
+  if (file.backup === undefined && file.restore_from === undefined) return [];
+  const message = file.backup === undefined ? ARCHIVE_COMMAND_IN_COPY : ARCHIVE_COMMAND_IS_DERIVED;
   const blocks = [
     { at: [], postgres: file.postgres },
     ...nodes.map(({ id }) => ({ at: ["nodes", id], postgres: lookUp(file.nodes, id)?.postgres })),
@@ -98,8 +103,11 @@ function ownArchiveCommands({ file, nodes }: CheckInput): readonly Finding[] {
   return blocks.flatMap(({ at, postgres }) =>
     Object.keys(postgres?.settings ?? {})
       .filter((name) => name.toLowerCase() === "archive_command")
-      .map((name): Finding => [[...at, "postgres", "settings", name], ARCHIVE_COMMAND_IS_DERIVED]),
+      .map((name): Finding => [[...at, "postgres", "settings", name], message]),
   );
 }
 
 export const ARCHIVE_COMMAND_IS_DERIVED = "the section backup sets archive_command; remove one of the two";
+const ARCHIVE_COMMAND_IN_COPY =
+  "cannot be combined with restore_from, because the original's archive would accept the copy's WAL; remove it, or " +
+  "use the section backup";

@@ -15,5 +15,6 @@ export function initialRuleset(config: ClusterConfig): InitialRuleset {
   // Until the zones are reported, only `all` is known to imply the policy. The leader then changes it.
   const awaitsZones = config.automatic?.zone === true && validateRuleset(bootstrapRuleset(config.policy, config.nodes));
   const { founded, kubernetes } = config;
-  return { policy: awaitsZones ? "all" : config.policy, nodes, founded, kubernetes: kubernetes && true };
+  const hasRepository = config.nodes.some((node) => (node.backup ?? node.restore_from) !== undefined) || undefined;
+  return { policy: awaitsZones ? "all" : config.policy, nodes, founded, kubernetes: kubernetes && true, hasRepository };
 }

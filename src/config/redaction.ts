@@ -93,7 +93,7 @@ const NODE: Allowlist = {
   http: { host: "all", port: "all" },
   tls: { ca: "all", cert: "all", key: "all" },
   rejoin: { max_rate_kb_per_s: "all", at_once: "all", keep_wal_kb: "all" },
-  backup: { ...REPOSITORY, schedule: "all", retention: "all", replicas: "all" },
+  backup: { ...REPOSITORY, owner: "all", schedule: "all", retention: "all", replicas: "all" },
   restore_from: REPOSITORY,
   // Shows which events have a callback, but not the commands.
   callbacks: {},

@@ -20,6 +20,7 @@ export function resolveBackup(section: FileBackup, cluster: string, absolute: Ab
   const { full = DEFAULT_SCHEDULE.full, incremental = DEFAULT_SCHEDULE.incremental } = section.schedule ?? {};
   return {
     ...resolveRepository(section, cluster, absolute),
+    owner: cluster,
     schedule: { full: full === "off" ? null : full, incremental: incremental === "off" ? null : incremental },
     retention: { full: section.retention?.full ?? (section.config_file === undefined ? DEFAULT_FULL_BACKUPS : null) },
     replicas: section.replicas ?? true,

@@ -49,7 +49,7 @@ export interface Link {
   loop: Loop | null;
   transport: Transport | null;
   fencingWatchdog: FencingWatchdog | null;
-  settings: { afterStep(): void } | null;
+  settings: { afterStep(): void; readonly decided: SettingsVersion | null } | null;
   backups?: Backups;
   /** Undefined if the cluster has no `tls`. */
   tls?: ReplicationTls;

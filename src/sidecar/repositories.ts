@@ -1,6 +1,7 @@
 /** Opens a node's backup repositories, and derives the PostgreSQL parameters that archive to one. */
 import { join } from "node:path";
 import { openReadOnly, openRepository } from "../backup/open.js";
+import { withOwnershipCheck } from "../backup/ownership.js";
 import type { Repository } from "../backup/repository.js";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { OsUser } from "../platform/os_user.js";
@@ -20,8 +21,10 @@ export function repositoriesOf(node: NodeConfig, user: OsUser): Pick<SafeStartOp
     port: postgres.port,
     superuser: postgres.superuser.user,
   };
+  const claimant = { ...host, dataDir: server.dataDir, hasRestoreFrom: restore_from !== undefined };
   return {
-    repository: backup && openRepository(backup, host, server),
+    repository:
+      backup && withOwnershipCheck(openRepository(backup, host, server), { ...claimant, cluster: backup.owner }),
     restoreFrom: restore_from && openReadOnly(restore_from, host),
   };
 }

@@ -30,6 +30,16 @@ export async function listBackups(cluster: Cluster, only: NodeConfig | null): Pr
   );
 }
 
+/** @param label null for the newest configuration. */
+export async function fetchStoredConfiguration(cluster: Cluster, label: string | null) {
+  const { leader, others } = await findCandidates(cluster);
+  const request = { kind: "configuration", label } as const;
+  return firstAccepting(
+    leader === null ? others : [leader, ...others],
+    async (node) => (await sendBackupRequest(cluster, node, request, "configuration")).stored,
+  );
+}
+
 export async function startBackup(context: AdminContext, cluster: Cluster, type: BackupJson["type"]) {
   const { leader } = await findCandidates(cluster);
   if (leader === null)

@@ -43,7 +43,7 @@ function freeBytes({ nodes }: StatusJson, node: NodeConfig): number {
 }
 
 /** @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`. */
-export async function sendBackupRequest<Kind extends "list" | "job">(
+export async function sendBackupRequest<Kind extends "list" | "job" | "configuration">(
   { config, tls }: Cluster,
   node: NodeConfig,
   request: BackupRequest,

@@ -41,7 +41,7 @@ export class BackrestRepository extends BackrestReader implements Repository {
   async backup(request: BackupRequest): Promise<BaseBackup> {
     const { type, annotations = {}, signal } = request;
     const before = new Set((await this.list(signal))?.backups.map(({ label }) => label));
-    const notes = Object.entries(annotations).map(([name, value]) => `--annotation=${name}=${value}`);
+    const notes = annotationArgs(annotations);
     // An aborted backup is not resumed: a former leader's process may still be writing to its directory.
     const mode = [`--type=${TYPES[type]}`, "--no-expire-auto", "--no-resume"];
     const args = [...this.serverArgs, ...this.retentionArgs, ...mode, ...notes];
@@ -55,6 +55,10 @@ export class BackrestRepository extends BackrestReader implements Repository {
     // Every time after this call must be a valid recovery target, although the stop time is rounded up.
     await sleep(Math.min(1000, Math.max(0, created.stoppedAtMs - Date.now())));
     return created;
+  }
+
+  async annotate(label: string, annotations: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> {
+    await this.cli.run("annotate", [`--set=${label}`, ...annotationArgs(annotations)], signal);
   }
 
   async expire(signal: AbortSignal): Promise<void> {
@@ -71,4 +75,8 @@ export class BackrestRepository extends BackrestReader implements Repository {
     const { full } = this.config.retention;
     return full === null ? [] : [`--repo1-retention-full=${full}`, "--repo1-retention-full-type=count"];
   }
+}
+
+function annotationArgs(annotations: Readonly<Record<string, string>>): readonly string[] {
+  return Object.entries(annotations).map(([name, value]) => `--annotation=${name}=${value}`);
 }

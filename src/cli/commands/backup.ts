@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import {
   awaitJob,
+  fetchStoredConfiguration,
   listBackups,
   type StartedJob,
   startBackup,
@@ -13,7 +14,7 @@ import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { BackupJobJson, BackupJson } from "../../api/backup_schemas.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
-import { renderBackupList, renderJob } from "../output/backup_text.js";
+import { renderBackupList, renderJob, renderStoredConfiguration } from "../output/backup_text.js";
 import { writeJson } from "../output/render.js";
 
 const EXIT_CODES = `
@@ -42,6 +43,15 @@ Restores the backup into a scratch directory next to the data directory, replays
 result, and removes the directory. The node needs free disk space for a copy of the data. Verify the oldest backup to
 check the whole archive. The verification continues if this command is interrupted.`;
 
+const CONFIG_HELP = `
+Examples:
+  quorate backup config
+  quorate backup config --backup 20260301-020000F
+
+Prints the nodes, policy, parameters, and hba and ident lines that are stored with the backups, in the syntax of
+quorate.yaml and without secrets. It also works on nodes without data, which read restore_from if they have no backups
+of their own.`;
+
 const CERTIFICATE_HELP = "node whose certificate to use";
 
 export function registerBackup(interrupts: Interrupts) {
@@ -65,6 +75,17 @@ export function registerBackup(interrupts: Interrupts) {
       const json = await listBackups(cluster, dataNode(context, cluster, options.node));
       if (options.output === "json") writeJson(context.stdout, json);
       else writeLines(context.stdout, renderBackupList(json));
+    });
+
+    const config = group
+      .command("config")
+      .description("print the configuration that is stored with the backups")
+      .option("--backup <label>", "backup whose configuration to print (default: the newest)");
+    addCommonOptions(config.addHelpText("after", CONFIG_HELP + EXIT_CODES), CERTIFICATE_HELP).action(async () => {
+      const options = config.opts<CommonOptions & { backup?: string }>();
+      const json = await fetchStoredConfiguration(await openCluster(context, options), options.backup ?? null);
+      if (options.output === "json") writeJson(context.stdout, json);
+      else writeLines(context.stdout, renderStoredConfiguration(json));
     });
 
     const verify = group

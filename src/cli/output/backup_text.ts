@@ -1,6 +1,13 @@
 /** The text output of `quorate backup`, and the backup fields of `quorate status`. */
 
-import type { BackupListJson, BackupStatusJson, JobJson, RecoverableJson } from "../../api/backup_schemas.js";
+import { stringify } from "yaml";
+import type {
+  BackupConfigurationJson,
+  BackupListJson,
+  BackupStatusJson,
+  JobJson,
+  RecoverableJson,
+} from "../../api/backup_schemas.js";
 import { formatBytes, formatDuration } from "../../platform/format.js";
 import { renderFields, renderTable } from "./render.js";
 
@@ -16,6 +23,8 @@ function formatRange(range: RecoverableJson | null): string {
 export function backupFields(backup: BackupStatusJson | undefined): [string, string][] {
   if (backup === undefined) return [];
   const { checked_at, last, running, next, recoverable } = backup;
+  if (checked_at === null && backup.repository_up === true)
+    return [["last backup", "unknown without a leader; quorate backup list shows the repository"]];
   if (checked_at === null) return [["last backup", "unknown: the repository has not been read yet"]];
   const newest = last === null ? "none" : `${last.label}, ${last.type}, ${formatDuration(last.age_ms)} ago`;
   const percent = running?.percent == null ? "" : `, ${running.percent} %`;
@@ -52,4 +61,10 @@ export function renderJob({ kind, state, node, backup, checks, took_ms }: JobJso
     parts.push(`${backup.type} backup ${backup.label} ${outcome} on ${node} in ${formatDuration(took_ms)}`);
   }
   return parts.join("\n\n");
+}
+
+export function renderStoredConfiguration({ label, configuration, withheld }: BackupConfigurationJson): string {
+  const notes = withheld.map((key) => `# not stored, because it may contain a secret: ${JSON.stringify(key)}`);
+  const text = stringify(configuration, { lineWidth: 0 });
+  return [`# stored with backup ${label}`, ...notes, text.trimEnd()].join("\n");
 }

@@ -13,7 +13,6 @@ import type { Term } from "../../core/wal/position.js";
 
 /** The annotations of a backup. They are stored in the repository, so the names must not change. */
 export const ANNOTATION = {
-  cluster: "quorate-cluster",
   node: "quorate-node",
   term: "quorate-term",
   slot: "quorate-slot",
@@ -107,7 +106,7 @@ export function usable({ backups, history }: Pick<Situation, "backups" | "histor
   return usableBackups(backups, history, { kind: "latest" });
 }
 
-function whyFullIsRequired(situation: Situation): "no_usable_backup" | "restored" | null {
+export function whyFullIsRequired(situation: Situation): "no_usable_backup" | "restored" | null {
   const fulls = usable(situation).filter(({ type }) => type === "full");
   if (fulls.length === 0) return "no_usable_backup";
   const { restoreTerm, history } = situation;

@@ -6,8 +6,17 @@ import { describeRepository } from "../../backup/settings.js";
 import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { Logger } from "../../telemetry/log.js";
+import type { RecoveryAnnotations } from "../recovery/annotations.js";
 import type { Catalog } from "./catalog.js";
-import { ANNOTATION, decideBackup, feasibleType, mayExpire, retryDelayMs, type Situation } from "./decision.js";
+import {
+  ANNOTATION,
+  decideBackup,
+  feasibleType,
+  mayExpire,
+  retryDelayMs,
+  type Situation,
+  whyFullIsRequired,
+} from "./decision.js";
 import { codeOf, Job } from "./job.js";
 import { isOtherSystem, type NodeView, ownBackups } from "./node_view.js";
 import { backupJson } from "./summary.js";
@@ -21,9 +30,9 @@ const QUEUE_MAX = 8;
 export type Archiving = "on" | "starting" | "off";
 
 export interface LeadershipOptions {
-  readonly cluster: string;
   readonly self: string;
-  readonly repository: Pick<Repository, "config" | "initialize" | "backup" | "expire">;
+  readonly repository: Pick<Repository, "config" | "initialize" | "backup" | "annotate" | "expire">;
+  readonly recovery: Pick<RecoveryAnnotations, "current" | "isOutdated">;
   readonly catalog: Catalog;
   readonly view: () => NodeView | null;
   readonly archiving: () => Promise<Archiving>;
@@ -83,7 +92,24 @@ export class BackupLeadership {
 
   private hasScheduledWork(): boolean {
     if (performance.now() < this.notBeforeMs || this.options.view() === null) return false;
-    return !this.isPrepared || this.dueBackup() !== null;
+    return !this.isPrepared || this.dueBackup() !== null || this.outdatedBackup() !== null;
+  }
+
+  /** The newest backup, if it lacks the current configuration. After a restore, it keeps the original's. */
+  private outdatedBackup(): BaseBackup | null {
+    const newest = this.situation().backups.at(-1);
+    const isOutdated = newest !== undefined && this.options.recovery.isOutdated(newest);
+    return isOutdated && whyFullIsRequired(this.situation()) === null ? newest : null;
+  }
+
+  private async storeConfiguration(): Promise<void> {
+    const { repository, catalog, recovery, logger } = this.options;
+    const backup = this.outdatedBackup();
+    if (backup === null) return;
+    const { label } = backup;
+    await repository.annotate(label, await recovery.current(), this.ended.signal);
+    await catalog.refresh(this.ended.signal);
+    logger.info({ mark: "configuration_stored", label }, `stored the current configuration with backup ${label}`);
   }
 
   private dueBackup() {
@@ -120,7 +146,7 @@ export class BackupLeadership {
       else if (due !== null && (await this.isArchiving())) {
         this.running = new Job(`scheduled-${Date.now()}`, "backup", self);
         await this.take(this.running, due.type, due.reason, due.slotMs);
-      }
+      } else await this.storeConfiguration();
       this.failure = null;
       this.running?.succeed();
     } catch (cause) {
@@ -170,7 +196,7 @@ export class BackupLeadership {
   }
 
   private async take(job: Job, type: BackupType, cause: string, slotMs: number | null = null): Promise<void> {
-    const { cluster, self, repository, catalog, logger } = this.options;
+    const { self, repository, catalog, recovery, logger } = this.options;
     const { signal } = this.ended;
     while (!(await this.isArchiving())) {
       if (this.needsRestart)
@@ -182,7 +208,7 @@ export class BackupLeadership {
     }
     const slot = slotMs === null ? null : new Date(slotMs).toISOString();
     const annotations: Record<string, string> = {
-      [ANNOTATION.cluster]: cluster,
+      ...(await recovery.current()),
       [ANNOTATION.node]: self,
       [ANNOTATION.term]: String(this.term),
     };

@@ -5,6 +5,7 @@ import type { Problem } from "../../core/messages/postgres_facts.js";
 import type { Term } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import type { Logger } from "../../telemetry/log.js";
+import type { Catalog } from "./catalog.js";
 import { codeOf, Job } from "./job.js";
 import { BackupLeadership, type LeadershipOptions } from "./leadership.js";
 import { type MonitorOptions, RepositoryMonitor } from "./monitor.js";
@@ -44,6 +45,10 @@ export class NodeBackups {
     this.verifier = new Verifier({ ...options, monitor: this.monitor });
   }
 
+  get catalog(): Catalog {
+    return this.monitor.catalog;
+  }
+
   start(): void {
     this.verifier.cleanUp();
     this.timer = setInterval(() => this.tick(), TICK_MS).unref();
@@ -73,7 +78,7 @@ export class NodeBackups {
     };
   }
 
-  async handle(request: BackupRequest): Promise<BackupResponse> {
+  async handle(request: Exclude<BackupRequest, { kind: "configuration" }>): Promise<BackupResponse> {
     try {
       this.closed.signal.throwIfAborted();
       if (request.kind !== "list") return { kind: "job", job: (await this.jobFor(request)).json() };
@@ -85,7 +90,7 @@ export class NodeBackups {
     }
   }
 
-  private async jobFor(request: Exclude<BackupRequest, { kind: "list" }>): Promise<Job> {
+  private async jobFor(request: Exclude<BackupRequest, { kind: "list" | "configuration" }>): Promise<Job> {
     const known = this.jobs.get(request.id);
     if (known !== undefined) return known;
     if (request.kind === "poll") throw new CodedError("job_unknown", "the sidecar was restarted or reloaded");

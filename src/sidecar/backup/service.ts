@@ -16,6 +16,9 @@ import { fetchStatus } from "../../transport/admin_client.js";
 import type { NodeEnvironment } from "../environment.js";
 import type { Backups, LocalNode, ShutdownMode } from "../local_node.js";
 import type { Link } from "../postgres.js";
+import { RecoveryAnnotations } from "../recovery/annotations.js";
+import { reportRepositoryState } from "../recovery/bootstrap_hold.js";
+import { readStoredConfiguration } from "../recovery/print_configuration.js";
 import { repositoriesOf } from "../repositories.js";
 import type { Archiving } from "./leadership.js";
 import { NodeBackups, POLL_MS, RETRY_POLL_MS } from "./node_backups.js";
@@ -52,10 +55,16 @@ export class BackupService implements Backups {
       repository === undefined || programs === null
         ? null
         : new NodeBackups({
-            cluster: config.cluster,
             self: node.id,
             dataDir: environment.dataDir,
             repository,
+            recovery: new RecoveryAnnotations({
+              config,
+              node,
+              dataDir: environment.dataDir,
+              ruleset: () => link.loop?.state.volatile.leading?.ruleset ?? null,
+              settings: () => link.settings?.decided ?? null,
+            }),
             view: () => (link.loop === null ? null : nodeViewOf(link.loop.state)),
             ledTerm: () => (link.loop === null ? null : ledTermOf(link.loop.state)),
             archiving: () => readArchiving(local.instance()),
@@ -74,8 +83,10 @@ export class BackupService implements Backups {
   }
 
   start(): void {
-    const { config, node } = this.parts;
+    const { config, node, link } = this.parts;
     this.backups?.start();
+    const catalog = node.restore_from === undefined ? this.backups?.catalog : null;
+    if (catalog !== undefined && link.loop !== null) void reportRepositoryState(link.loop, catalog, this.ended.signal);
     if (node.witness && config.nodes.some(({ backup }) => backup !== undefined)) void this.followLeader();
   }
 
@@ -107,6 +118,8 @@ export class BackupService implements Backups {
 
   async handle(json: string): Promise<string> {
     const request = backupRequestShape.parse(JSON.parse(json));
+    if (request.kind === "configuration")
+      return JSON.stringify(await readStoredConfiguration(this.parts, request.label, this.ended.signal));
     const message =
       `backups are not configured on ${this.parts.node.id}. Hint: add the section backup to the configuration, and ` +
       "reload it.";

@@ -86,6 +86,11 @@ export class ReplicatedSettings {
     return { version: 0, term: 0, document, author: "", reason: "", createdAt, confirmBy: null };
   }
 
+  /** The newest decided version that this node has. */
+  get decided(): SettingsVersion | null {
+    return this.running?.store.decided ?? this.cached.version;
+  }
+
   get initialStatus(): SettingsStatus | null {
     return this.parts.node.witness ? null : { decided: stampOf(this.cached.version), applied: 0 };
   }

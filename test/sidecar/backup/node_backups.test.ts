@@ -34,6 +34,8 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     leads: true,
     quorumLsn: 9999n,
     archiving: "on" as Archiving,
+    /** Null if no annotation is ever outdated. */
+    configuration: null as string | null,
     calls: [] as string[],
     problems: [] as readonly Problem[],
     before: async (_call: string, _signal: AbortSignal): Promise<void> => undefined,
@@ -59,10 +61,18 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
       world.backups?.push(backup);
       return backup;
     },
+    annotate: async (label: string, annotations: BaseBackup["annotations"], signal: AbortSignal) => {
+      await call("annotate", signal);
+      world.backups = world.backups?.map((each) => (each.label === label ? { ...each, annotations } : each)) ?? null;
+    },
     expire: (signal: AbortSignal) => call("expire", signal),
   };
   const node = new NodeBackups({
-    cluster: "shop",
+    recovery: {
+      current: async () => ({ configuration: world.configuration ?? "" }),
+      isOutdated: ({ annotations }) =>
+        world.configuration !== null && annotations.configuration !== world.configuration,
+    },
     self: "n1",
     dataDir: "/nonexistent",
     repository,
@@ -111,6 +121,17 @@ describe("the leader", () => {
       next: { type: "incremental", at: "2026-03-02T02:00:00.000Z" },
       overdue: false,
     });
+  });
+
+  test("stores a changed configuration once, also if it changes during a backup", async () => {
+    const { world } = start([]);
+    world.configuration = "first";
+    world.before = async (name) => {
+      if (name === "full") world.configuration = "second";
+    };
+    await pass(30);
+    expect(world.calls).toEqual(["full", "expire", "annotate"]);
+    expect(world.backups?.map(({ annotations }) => annotations.configuration)).toEqual(["second"]);
   });
 
   test("writes nothing to the stanza of another system, and does not count its backups", async () => {

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { findOtherOwner, type Owner, ownerAnnotations } from "../../src/backup/ownership.js";
+import { loadText, VALID_CONFIG } from "../config/config_text.js";
+
+const SHOP: Owner = { cluster: "shop", copy: null };
+const SHOP_COPY: Owner = { cluster: "shop", copy: "a" };
+const STAGING: Owner = { cluster: "staging", copy: "b" };
+
+const backupsOf = (owners: readonly (Owner | null)[]) =>
+  owners.map((owner) => ({ annotations: owner === null ? {} : ownerAnnotations(owner) }));
+
+test.each<[string, Owner, (Owner | null)[], boolean]>([
+  ["an original, and backups taken by hand", SHOP, [null], true],
+  ["an original, and a later backup of another cluster", SHOP, [SHOP, STAGING], true],
+  ["an original, and its copy's repository", SHOP, [SHOP_COPY], false],
+  ["a copy, and an empty repository", STAGING, [], true],
+  ["a copy, and its own repository", STAGING, [null, STAGING], true],
+  ["a copy, and the original's repository", STAGING, [SHOP], false],
+  ["a copy with the original's name", SHOP_COPY, [SHOP], false],
+  ["a copy, and backups taken by hand", STAGING, [null], false],
+])("ownership: %s", (_, self, owners, isAllowed) => {
+  // `restore_from` may have been removed since the copy was made.
+  expect(findOtherOwner(backupsOf(owners), { ...self, hasRestoreFrom: false }, self) === null).toBe(isAllowed);
+});
+
+test("a node without data may recover its own cluster or copy, but not another", () => {
+  const allows = (cluster: string, hasRestoreFrom: boolean, owner: Owner | null) =>
+    findOtherOwner(backupsOf([owner]), { cluster, hasRestoreFrom }, null) === null;
+  expect([SHOP, SHOP_COPY, STAGING, null].map((owner) => allows("shop", false, owner))).toEqual([
+    true,
+    true,
+    false,
+    true,
+  ]);
+  expect([SHOP, SHOP_COPY, STAGING, null].map((owner) => allows("shop", true, owner))).toEqual([
+    false,
+    true,
+    false,
+    false,
+  ]);
+});
+
+test("the file of a copy may have neither the original's repository nor an archive_command", async () => {
+  const section = (path: string) => `{ tool: pgbackrest, repository: { path: ${path} }`;
+  const copy = `${VALID_CONFIG}restore_from: ${section("/backup")}, stanza: original }\n`;
+  const refused = async (more: string) => {
+    const { config, locations } = await loadText(copy + more);
+    return config === null ? locations.map((location) => location.split(" ")[1]) : [];
+  };
+  expect(await refused(`backup: ${section("/other")} }\n`)).toEqual([]);
+  expect(await refused(`backup: ${section("/backup/")} }\n`)).toEqual(["restore_from"]);
+  expect(await refused("postgres: { settings: { archive_command: cp %p /backup/%f } }\n")).toEqual([
+    "postgres.settings.archive_command",
+  ]);
+});
