@@ -6,7 +6,12 @@ import type { World } from "./world.js";
 export function checkLostWrites(world: World): string[] {
   const newest = establishedLeaders(world)[0];
   if (newest === undefined) return [];
-  const held = new Set(newest.postgres.log.map((e) => e.write));
+  const machines = [...world.machines.values()];
+  // After a restore, a write must remain in the previous data of some node, or in data that is not replaced yet (I14).
+  const isRestored = machines.some(({ postgres }) => postgres.directories.some(({ name }) => name !== "copy"));
+  const dataNodes = machines.filter(({ loop }) => loop?.state.config.witness !== true).map(({ postgres }) => postgres);
+  const directories = isRestored ? dataNodes.flatMap((postgres) => [postgres, ...postgres.directories]) : [newest.postgres];
+  const held = new Set(directories.flatMap(({ log }) => log.map((e) => e.write)));
   return [...world.acknowledged.keys()]
     .filter((write) => !held.has(write))
     .map((write) => `LOST: ${write} was acknowledged and ${newest.id}, leader of term ${termOf(newest)}, lacks it`);

@@ -45,7 +45,16 @@ export function actionText(action: PostgresAction): string {
       return `rewind ${action.leader} under ${action.term}`;
     case "catch_up":
       return `catch up from ${action.source} to ${formatPosition(action.position)}`;
+    case "promote_copy": {
+      const { term, replaced } = action;
+      if (replaced === null) return `promote copy to ${term}, bootstrap`;
+      return `promote copy to ${term}, replacing ${formatPosition(replaced.position)} on ${replaced.holders.join(" ")}`;
+    }
+    case "swap":
+    case "swap_copy":
+      return `${action.kind.replace("_", " ")}${action.keepPrevious ? `, keeping previous.${action.keepPrevious.term}` : ""}`;
     case "revoke":
+      if (action.discardOutside !== undefined) return "discard diverged WAL";
       return action.restartFirst ? "revoke with restart" : "revoke";
     case "set_client_access":
       return action.open ? "open client access" : "close client access";

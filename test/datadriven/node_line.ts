@@ -42,7 +42,7 @@ export function voteLine({ id, loop }: Machine): string {
   return `${id} does not vote: ${fields.join(" ")}`;
 }
 
-function logText(log: Machine["postgres"]["log"]): string {
+export function logText(log: Machine["postgres"]["log"]): string {
   let timeline = 0n;
   const words: string[] = [];
   for (const entry of log) {

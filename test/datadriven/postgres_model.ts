@@ -24,6 +24,13 @@ export interface Entry {
   readonly write: string | null;
 }
 
+/** A data directory beside the one in use. */
+export interface Directory {
+  readonly name: string;
+  readonly system: string;
+  log: readonly Entry[];
+}
+
 const RECORD_BYTES = 16n;
 /** The actions allowed on an unmanaged server. Stopping replication makes it managed. */
 const UNMANAGED_ACTIONS: readonly PostgresAction["kind"][] = ["revoke", "observe"];
@@ -92,6 +99,9 @@ export class PostgresModel {
   /** The timeline of the last checkpoint (docs/development/postgres.md#trap-8). */
   checkpointed: Term = 1n;
   clone: { readonly log: readonly Entry[]; readonly system: string } | null = null;
+  directories: readonly Directory[] = [];
+  /** The server has an apply delay. Only the report is modeled. */
+  isDelayed = false;
   receiverBusy = false;
   /** Replication connections added by the script. */
   readonly extraSenders: WalSenderInfo[] = [];
@@ -365,6 +375,7 @@ export class PostgresModel {
       ...(replayLsn === null ? {} : { replayLsn }),
       ...(partialEntry === null ? {} : { partialRecord: true as const }),
       ...(emptyTimeline === null ? {} : { emptyTimelines: [emptyTimeline] }),
+      ...(this.isDelayed ? { delayed: true as const } : {}),
       ...this.beginning,
     };
     const rejoinFields =

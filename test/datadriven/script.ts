@@ -14,6 +14,7 @@ import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_model.js";
 import { parseProbe } from "./probe_text.js";
 import { declareOnlyInstance, relocate, switchToOtherCopy } from "./relocation.js";
+import { directoriesLine, requestRestore } from "./restore.js";
 import { simulate } from "./simulate.js";
 import { inspectUnmanaged, writeUnmanaged } from "./unmanaged.js";
 import { retentionText } from "./witness.js";
@@ -89,6 +90,10 @@ import { World } from "./world.js";
  *   write-before N NAME                        commit a write if N has the unmanaged primary
  *   adopt N CALL [dry] [unlogged] [clones] [deadline MS]
  *                                              adopt the PostgreSQL server of N
+ *   restore N CALL to WRITE|undo TERM|backup TIMELINE [OPTIONS]
+ *                                              replace the cluster's state with a directory of N (restore.ts)
+ *   directories                                print the restored copies and previous data of each node
+ *   delayed N                                  before `start`: N is a delayed observer
  *   restart-postgres N CALL [force] [pending] [deadline MS]
  *                                              request a PostgreSQL restart
  *   truncate-wal N                             a witness removes the WAL before its current position
@@ -232,6 +237,12 @@ export class Script {
       case "adopt":
         first().loop?.deliver(parseAdoptRequest(args.slice(1)));
         return this.world.settle();
+      case "restore":
+        first().loop?.deliver(requestRestore(first(), args.slice(1)));
+        return this.world.settle();
+      case "directories":
+        for (const machine of this.world.machines.values()) this.world.print(directoriesLine(machine));
+        return;
       case "inspect":
         return inspectUnmanaged(this.world);
       case "write-before":
@@ -300,6 +311,9 @@ export class Script {
         return declareOnlyInstance(first());
       case "earlier-version":
         for (const id of args) world.machine(id).earlier = true;
+        return;
+      case "delayed":
+        first().postgres.isDelayed = true;
         return;
       case "wipe-data":
         return first().postgres.wipe();

@@ -7,7 +7,7 @@ export const DETECT_MS = 3000;
 
 /** The core's configuration for a sidecar of this machine. */
 export function configOf(
-  { id, boots, initial, detectMs, leases, progress, place }: Machine,
+  { id, boots, initial, detectMs, leases, progress, place, postgres }: Machine,
   observers: readonly string[] | null,
 ): NodeConfig {
   return {
@@ -22,6 +22,7 @@ export function configOf(
     dataDir: "data",
     sidecarPid: 1,
     unixOffsetMs: 0,
+    applyDelayMs: postgres.isDelayed ? 3_600_000 : 0,
     admitObservers: observers !== null,
     observers: observers ?? [],
     ...(place === UNKNOWN_LOCATION ? {} : { place }),

@@ -20,6 +20,7 @@ import type { Request } from "./message_text.js";
 import { actionText, answerText, requestText } from "./message_text.js";
 import type { Entry } from "./postgres_model.js";
 import { PostgresModel } from "./postgres_model.js";
+import { executeAction } from "./restore.js";
 import { configOf, DETECT_MS } from "./sidecar_config.js";
 import { portsOf } from "./sidecar_ports.js";
 import { unmanagedReport } from "./unmanaged.js";
@@ -256,9 +257,10 @@ export class World {
     let spread = false;
     for (const { id, loop, frozen, earlier } of this.machines.values()) {
       if (loop === null || frozen) continue;
+      const { restoreTerm: _restoreTerm, ...withoutRestores } = statusOf(loop.state);
       const status = earlier
         ? {
-            ...statusOf(loop.state),
+            ...withoutRestores,
             takesAnyName: false,
             takesAnyRules: false,
             knowsGivenUp: false,
@@ -302,7 +304,7 @@ export class World {
     machine.operations.splice(at, 1);
     const { op, action } = operation;
     if (action.kind === "write_record") exemptForceRemovedWrites(this, action.record);
-    const report = operation.report ?? postgres.execute(op, action, (leader) => this.machine(leader).postgres);
+    const report = operation.report ?? executeAction(postgres, op, action, (leader) => this.machine(leader).postgres);
     if (!UNTRACED_ACTIONS.includes(action.kind) && operation.report === undefined) {
       const failed = report?.kind === "failed" ? ` FAILED: ${report.reason}` : "";
       this.print(`${id} postgres ${actionText(action)}${failed}`);

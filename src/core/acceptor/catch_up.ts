@@ -12,6 +12,7 @@ import type { CatchUpRequest, RefusalCode, Sender } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
 import { finalPositionOf } from "../view/postgres.js";
+import { mayCrossRestore } from "../view/restore.js";
 import { hasVote, systemIdMismatch } from "../view/self.js";
 import { restartReasonForRecruitment } from "../view/wal_end.js";
 import { comparePositions, formatPosition } from "../wal/position.js";
@@ -100,6 +101,10 @@ export function advanceCatchUp(ctx: StepContext): void {
   if (postgres.finalPosition.replayLsn !== null) return;
   const { source, position, term } = catchUp.request;
   if (comparePositions(postgres.finalPosition.position, position) >= 0) return;
+  if (mayCrossRestore(ctx, postgres.finalPosition.position, position)) {
+    ctx.set({ catchUp: null });
+    return refuseCalls(ctx, catchUp.calls, "cannot_catch_up", `the data of ${ctx.self} predates a restore`);
+  }
   // The standby manager must restart PostgreSQL first.
   if (restartReasonForRecruitment(ctx) !== null) return;
   const op = ctx.operate({ kind: "catch_up", source, term, position }, term);

@@ -57,7 +57,7 @@ function promoteWhenRecruited(ctx: StepContext, restore: RestoreOperation, elect
     const { records, replaced } = decision;
     const cause = restoreCause(request);
     const op = ctx.background({ kind: "promote_copy", source, term, records, bootstrap, replaced, cause });
-    enterStage(ctx, restore, { stage: "promoting", op, replaced });
+    enterStage(ctx, restore, { stage: "promoting", op });
     const previous = replaced === null ? null : formatPosition(replaced.position);
     const text = `restore: all members have stopped replication; promoting the data to timeline ${term}`;
     return ctx.logEvent("info", "restore_promoting", text, { term: Number(term), previous });

@@ -17,7 +17,7 @@ import { activeAdminRequests } from "../view/active_requests.js";
 import { hasActiveLeader, isExcessiveTerm, knownLeader, nextTerm } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
 import { restoringPeer } from "../view/restore.js";
-import { TERM_NONE, type Term } from "../wal/position.js";
+import { POSITION_EMPTY, TERM_NONE, type Term } from "../wal/position.js";
 
 export function onCommitRestore(ctx: StepContext, call: string, request: CommitRestoreRequest): void {
   if (ctx.volatile.restore?.call === call) return;
@@ -33,7 +33,7 @@ export function onCommitRestore(ctx: StepContext, call: string, request: CommitR
     return reply(ctx, call, { kind: "refused", refusal });
   }
   if (request.dryRun) return reply(ctx, call, { kind: "planned" });
-  const nothingDone = { op: null, replaced: null, promoted: null, swapStarted: false, failure: null };
+  const nothingDone = { op: null, promoted: null, swapStarted: false, failure: null };
   ctx.set({ restore: { stage: "recruiting", call, request, term, sinceMs: ctx.nowMs, ...nothingDone } });
   ctx.logEvent("warn", "restore_requested", restoreCause(request), { term: Number(term) });
 }
@@ -84,8 +84,11 @@ function checkRequest(ctx: StepContext, request: CommitRestoreRequest, term: Ter
 function checkNodes(ctx: StepContext, request: CommitRestoreRequest, term: Term): AdminRefusal | null {
   const state = ctx.state();
   const statusOf = (id: string) => lookUp(ctx.volatile.peers, id)?.status;
+  // A witness is never ahead of its leader, although its status may be more recent.
+  const isFollowingWitness = (id: string) => hasActiveLeader(state) && statusOf(id)?.witness !== undefined;
   const replies = predictReplies(state, suspicionFor(ctx, request)).map((predicted) => ({
     ...predicted,
+    position: isFollowingWitness(predicted.id) ? POSITION_EMPTY : predicted.position,
     restores: predicted.id === ctx.self || statusOf(predicted.id)?.restoreTerm !== undefined,
   }));
   const facts = { self: ctx.self, term, initial: ctx.config.initial, bootstrap: request.bootstrap };

@@ -5,7 +5,6 @@ import { abandonRestore, enterStage } from "../operations/restore.js";
 import type { RestoreOperation } from "../state/operations.js";
 import { STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
-import { contains } from "../wal/history.js";
 
 /** The coordinator has checked in this step that the restore's term is still this node's promise. */
 export function swapPromotedCopy(ctx: StepContext): void {
@@ -27,15 +26,12 @@ export function onCopySwapped(ctx: StepContext): void {
   ctx.setPostgres({ data: "present", ...STOPPED, flushLsn: null, replayLsn: null });
 }
 
-function describeUnfit(ctx: StepContext, { term, replaced }: RestoreOperation, promoted: CopyPromoted): string | null {
+function describeUnfit(ctx: StepContext, { term }: RestoreOperation, promoted: CopyPromoted): string | null {
   const { position, history, systemIdentifier } = promoted;
   if (position.timeline !== term || history.timeline !== term)
     return `the data was promoted to timeline ${position.timeline}, expected ${term}`;
   const expected = ctx.durable.systemIdentifier;
   if (expected !== null && systemIdentifier !== expected)
     return `the data has system identifier ${systemIdentifier}, expected ${expected}`;
-  // The holders would continue to stream, so only this node would keep previous data.
-  if (replaced !== null && contains(history, replaced.position) && !replaced.holders.includes(ctx.self))
-    return `${ctx.self} lacks the newest WAL, so the restore could not be undone; repeat the command`;
   return null;
 }

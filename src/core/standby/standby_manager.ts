@@ -22,7 +22,7 @@ import type { StepContext } from "../state/step_context.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import { hasActiveLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
-import { previousDataToKeep } from "../view/restore.js";
+import { mayBeWithinRestore, mayStream, previousDataToKeep } from "../view/restore.js";
 import { hasLostData } from "../view/self.js";
 import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/wal_end.js";
 import { contains } from "../wal/history.js";
@@ -208,11 +208,7 @@ function rejoinLeader(ctx: StepContext, following: Following): void {
     if (!unserved || !keepDelayedData(ctx, following, "unserved")) connectToLeader(ctx, following, null);
     return;
   }
-  if (
-    unserved ||
-    isEmptyPosition(finalPosition.position) ||
-    !contains(following.ready.history, finalPosition.position)
-  ) {
+  if (unserved || isEmptyPosition(finalPosition.position) || !mayStream(ctx, finalPosition.position, following.ready.history)) {
     // A rewind determines the point of divergence from the replayed WAL.
     if (!unserved && finalPosition.replayLsn !== null) return;
     if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
@@ -312,7 +308,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   // (docs/development/protocol.md#h7).
   const isSafe =
     old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
-  if (!isSafe || ready.systemIdentifier !== following.ready.systemIdentifier) {
+  if (!isSafe || mayBeWithinRestore(ctx, ready.position, following.term) || ready.systemIdentifier !== following.ready.systemIdentifier) {
     ctx.logEvent(
       "warn",
       "clone_unfit",
@@ -332,7 +328,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   // After a crash between the swap and its report, the state file must account for the new data.
   if (postgres.data === "absent") ctx.promise({ joining: following.term });
   const swap = { kind: "swap", term: following.term } as const;
-  const keepPrevious = contains(following.ready.history, old) ? null : previousDataToKeep(ctx.state());
+  const keepPrevious = mayStream(ctx, old, following.ready.history) ? null : previousDataToKeep(ctx.state());
   ctx.operate(keepPrevious === null ? swap : { ...swap, keepPrevious }, following.term);
   ctx.setPostgres({ finalPosition: null });
 }

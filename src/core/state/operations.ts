@@ -1,6 +1,6 @@
 import type { CatchUpRequest } from "../messages/nodes.js";
 import type { OpId, PrimaryRestarted } from "../messages/postgres.js";
-import type { CommitRestoreRequest, CopyPromoted, ReplacedState } from "../messages/restore.js";
+import type { CommitRestoreRequest, CopyPromoted } from "../messages/restore.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
 import type { ForceRemoval } from "./election.js";
@@ -100,7 +100,6 @@ export interface RestoreOperation {
   readonly sinceMs: number;
   /** The private promotion; null before it starts. */
   readonly op: OpId | null;
-  readonly replaced: ReplacedState | null;
   readonly promoted: CopyPromoted | null;
   /** The swap was started, so the restore may take effect whatever fails later. */
   readonly swapStarted: boolean;

@@ -13,7 +13,7 @@ export function applyDelayMsOf(state: State): number {
 }
 
 const CAUSES = {
-  diverged: "its WAL has diverged from the leader's, and replay has passed that point or is paused",
+  diverged: "its WAL has diverged from the leader's in a restore, or replay has passed that point or is paused",
   unserved: "streaming does not start, so the leader has probably removed the required WAL",
 } as const;
 

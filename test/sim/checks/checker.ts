@@ -69,22 +69,37 @@ export class Checker {
     this.chosen.push({ term: request.term, at });
     this.world.mark("chosen");
     if (machine.durable().promise.term > request.term) this.world.mark("chosen_though_outbid");
-    if (this.decided !== null && this.decided.branch.timeline < request.term && !holds(at, this.decided))
+    if (this.decided !== null && this.decided.branch.timeline < request.term && !this.preserves(at))
       this.world.violate(
         "I1",
         `the candidate of term ${request.term} is at ${formatTip(at)} and is missing ${formatTip(this.decided)}`,
       );
   }
 
-  /** Called when a server leaves recovery. */
-  promoted(postgres: Postgres, branch: Branch): void {
+  /** Whether a WAL has all decided WAL, or a restore that replaces it (I14). */
+  private preserves(tip: Tip | null): boolean {
+    return holds(tip, this.decided) || this.world.restores.pendingIn(tip) !== undefined;
+  }
+
+  /** The WAL that ends at this position. */
+  tipAt(timeline: bigint, lsn: bigint): Tip | null {
+    const branch = this.branches.get(timeline);
+    return branch === undefined ? null : truncateAt({ branch, count: branch.records.length }, lsn, timeline);
+  }
+
+  timelineCreated(machine: Machine, branch: Branch): void {
     const before = this.branches.get(branch.timeline);
     if (before !== undefined)
       this.world.violate(
         "I3",
-        `timeline ${branch.timeline} was created by both n${before.writer + 1} and ${postgres.machine.id}`,
+        `timeline ${branch.timeline} was created by both n${before.writer + 1} and ${machine.id}`,
       );
     this.branches.set(branch.timeline, branch);
+  }
+
+  /** Called when a server leaves recovery. */
+  promoted(postgres: Postgres, branch: Branch): void {
+    this.timelineCreated(postgres.machine, branch);
     if (postgres.machine.witness) this.world.violate("I3", `witness ${postgres.machine.id} was promoted`);
     const disk = postgres.machine.disk;
     if (disk === null || disk.promotionStarted < branch.timeline)
@@ -94,7 +109,7 @@ export class Checker {
           "promotion",
       );
     const tip = { branch, count: 0 };
-    if (this.decided !== null && this.decided.branch.timeline < branch.timeline && !holds(tip, this.decided))
+    if (this.decided !== null && this.decided.branch.timeline < branch.timeline && !this.preserves(tip))
       this.world.violate(
         "I1",
         `${postgres.machine.id} was promoted to timeline ${branch.timeline} without ${formatTip(this.decided)}`,
@@ -241,6 +256,7 @@ export class Checker {
   check(machine: Machine): void {
     const { loop } = machine;
     if (loop === null) return;
+    this.world.restores.check(machine);
     const { leading, election } = loop.state.volatile;
     if (election.stage === "promoting") this.choose(machine, election.request);
     if (election.stage !== this.electing[machine.index]) {
@@ -273,6 +289,11 @@ export class Checker {
     if (tip.branch.writer !== machine.index)
       this.world.violate("I3", `${machine.id} was established in another node's term`);
     this.durability.assertDurable("I6", machine, tip, `established ${machine.id}`);
+    const restore = this.world.restores.pendingIn(tip);
+    if (restore !== undefined) {
+      this.world.restores.tookEffect(restore, this.decided);
+      this.decided = tip;
+    }
     this.decide(tip, `${machine.id} was established with`);
     this.markEstablished(machine, term, tip);
     markLeasesAwaited(machine);

@@ -65,7 +65,7 @@ function mustElectLeaderWith(world: World, voters: readonly Machine[], walOf: Wa
       members.some(({ id }) => id === source.id),
     );
     const candidates = notNewer.filter(
-      (m) => m === source || (isMember && canCatchUp(walOf(m), walOf(source)) && retainsWalFor(source, m, walOf(m))),
+      (m) => m === source || (isMember && canCatchUp(m, walOf(m), walOf(source)) && retainsWalFor(source, m, walOf(m))),
     );
     return candidates.some((candidate) =>
       rulesetsInEffect(rulesetsOf(walOf(source))).every((ruleset, i, all) =>
@@ -75,8 +75,10 @@ function mustElectLeaderWith(world: World, voters: readonly Machine[], walOf: Wa
   });
 }
 
-/** A candidate can catch up only if its WAL is a prefix of the source's. */
-function canCatchUp(log: Tip | null, source: Tip | null): boolean {
+/** A candidate can catch up only if its WAL is a prefix of the source's, and not across the term of a restore. */
+function canCatchUp({ disk }: Machine, log: Tip | null, source: Tip | null): boolean {
+  const restoreTerm = disk?.restoreTerm ?? 0n;
+  if (positionOf(log).timeline < restoreTerm && restoreTerm <= positionOf(source).timeline) return false;
   return log !== null && rulesetsOf(log).length > 0 && holds(source, log);
 }
 

@@ -91,6 +91,15 @@ export type Action =
       readonly crash?: "machine" | "sidecar" | "postgres";
       readonly step?: number;
     }
+  /** An operator restores the state `back` records ago on `node`. An undo goes to a node with the previous data. */
+  | {
+      readonly at: number;
+      readonly kind: "restore";
+      readonly what: "commit" | "undo" | "bootstrap" | "cancel";
+      readonly node: number;
+      readonly back: number;
+      readonly deadlineMs: number;
+    }
   /** An operator sends `node` an administrative request. Without a `target`, the best candidate becomes leader. */
   | {
       readonly at: number;

@@ -118,6 +118,8 @@ function apply(world: World, action: Action): void {
     case "admin_request":
       world.adminRequests.send(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
       return;
+    case "restore":
+      return world.restores.perform(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
     case "settings":
       return world.settings.perform(world.machine(action.node === LEADER ? currentLeader(world) : action.node), action);
     case "stranger":
@@ -174,7 +176,7 @@ function resolveMask(world: World, mask: number): number {
 
 type OnNode = Exclude<
   Extract<Action, { readonly node: number }>,
-  { readonly kind: "change" | "admin_request" | "stranger" | "settings" }
+  { readonly kind: "change" | "admin_request" | "stranger" | "settings" | "restore" }
 >;
 type TimedAction = Exclude<OnNode, { readonly kind: "dies_at_effect" | "slot_lost" | "clock_jump" }>;
 

@@ -1,5 +1,6 @@
 import { drawAdminRequests, drawRestarts } from "../world/admin_requests.js";
 import { Rng } from "../world/prng.js";
+import { drawRestores } from "../world/restores.js";
 import type { Action } from "./action.js";
 import { CHANGE_KINDS, LEADER } from "./action.js";
 import type { FaultKind, SimConfig } from "./config.js";
@@ -22,7 +23,7 @@ export function drawSchedule(config: SimConfig): Action[] {
   for (let i = 0; i < config.reads; i++)
     actions.push({ at: clients.below(config.chaosUs), kind: "read", client: clients.below(4) });
   actions.push(...drawChanges(config), ...drawScenes(config), ...drawAdminRequests(config), ...drawRestarts(config));
-  actions.push(...drawRulesetChanges(config));
+  actions.push(...drawRulesetChanges(config), ...drawRestores(config));
   return actions.sort((a, b) => a.at - b.at);
 }
 

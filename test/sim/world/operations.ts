@@ -1,4 +1,5 @@
 import type { OpId, PostgresAction, PrimaryRestarted } from "../../../src/core/messages/postgres.js";
+import type { KeepPrevious } from "../../../src/core/messages/restore.js";
 import { comparePositions, formatPosition, isEmptyPosition } from "../../../src/core/wal/position.js";
 import { CloneJob } from "./clone_job.js";
 import type { Queued, Range } from "./operation_queue.js";
@@ -44,6 +45,10 @@ export class Operations extends RevocationOperations {
       case "cancel_clone":
         this.clone.current = null;
         return;
+      case "promote_copy":
+        return postgres.restoreJob.promote(op, action, boot);
+      case "cancel_promote_copy":
+        return postgres.restoreJob.cancel();
       case "observe":
         postgres.poller.setPollInterval(action.everyMs, action.as);
         return;
@@ -194,7 +199,9 @@ export class Operations extends RevocationOperations {
       case "catch_up":
         return this.catchUp(action);
       case "swap":
-        return this.swap();
+        return this.swap(action.keepPrevious ?? null);
+      case "swap_copy":
+        return this.swapCopy(action.keepPrevious);
       case "rewind":
         return this.rewind(action.leader);
       case "fence":
@@ -381,30 +388,43 @@ export class Operations extends RevocationOperations {
     });
   }
 
-  private swap(): void {
-    const { postgres, world } = this;
+  private swap(keepPrevious: KeepPrevious | null): void {
     const clone = this.clone.current;
     if (clone?.ready == null) return this.fail("there is no clone");
     this.takeStep(SWAP, () => {
       if (this.clone.current !== clone || clone.ready === null) return this.fail("the clone is gone");
-      const { tip, system } = clone.ready;
-      if (!holds(tip, postgres.flushed)) world.mark("diverged_tail_dropped");
-      this.killed("swap");
-      postgres.rewind.replaced(tip);
-      postgres.system = system;
-      postgres.hasData = true;
-      postgres.previousDataKept = true;
-      postgres.flushed = tip;
-      postgres.pending = tip;
-      postgres.replayed = tip;
-      postgres.witnessWal.initialize(rulesetsOf(tip));
-      this.clone.current = null;
-      this.halfSwapped = true;
-      world.mark("swapped");
-      this.takeStep([1_000, 40_000], () => {
-        this.halfSwapped = false;
-        this.finish({ kind: "swapped" });
-      });
+      this.replaceData(clone.ready.tip, clone.ready.system, keepPrevious, "swapped");
+    });
+  }
+
+  private swapCopy(keepPrevious: KeepPrevious | null): void {
+    this.takeStep(SWAP, () => {
+      const tip = this.postgres.restoreJob.take();
+      if (tip === null) return this.fail("the promoted directory is gone");
+      this.replaceData(tip, tip.branch.system, keepPrevious, "copy_swapped");
+    });
+  }
+
+  private replaceData(tip: Tip, system: string, keep: KeepPrevious | null, kind: "swapped" | "copy_swapped"): void {
+    const { postgres, world } = this;
+    if (!holds(tip, postgres.flushed)) world.mark("diverged_tail_dropped");
+    this.killed("swap");
+    if (keep === null) world.restores.discarding(postgres.machine, tip);
+    else postgres.restoreJob.keep(keep);
+    postgres.rewind.replaced(tip);
+    postgres.system = system;
+    postgres.hasData = true;
+    postgres.previousDataKept = true;
+    postgres.flushed = tip;
+    postgres.pending = tip;
+    postgres.replayed = tip;
+    postgres.witnessWal.initialize(rulesetsOf(tip));
+    this.clone.current = null;
+    this.halfSwapped = true;
+    world.mark(kind);
+    this.takeStep([1_000, 40_000], () => {
+      this.halfSwapped = false;
+      this.finish({ kind });
     });
   }
 }

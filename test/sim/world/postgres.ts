@@ -5,6 +5,7 @@ import { Operations } from "./operations.js";
 import { Poller } from "./poller.js";
 import { Probes } from "./probes.js";
 import { Replication } from "./replication.js";
+import { RestoreJob } from "./restore_job.js";
 import { RewindJob } from "./rewind_job.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, positionOf, recordsBetween, rulesetsOf, sameTip, towards } from "./wal.js";
@@ -40,6 +41,7 @@ export class Postgres {
   readonly probes: Probes;
   readonly commits: Commits;
   readonly rewind: RewindJob;
+  readonly restoreJob = new RestoreJob(this);
   readonly walTail: WalTail;
   readonly witnessWal: WitnessWal;
   system: string | null = null;
@@ -237,6 +239,7 @@ export class Postgres {
 
   wipe(): void {
     this.kill("the data is lost");
+    this.restoreJob.directories = [];
     this.hasData = false;
     this.previousDataKept = false;
     this.system = null;

@@ -83,6 +83,7 @@ export class RewindJob {
     this.isIncomplete = true;
     const fork = commonAncestor(before, sourceTip);
     const records = fork === null ? 0 : recordsBetween(fork, before) + recordsBetween(fork, sourceTip);
+    world.restores.discarding(postgres.machine, sourceTip);
     // From here on, the old data is being overwritten.
     postgres.flushed = null;
     const poll = (leftUs: number) => {

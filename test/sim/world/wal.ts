@@ -21,6 +21,8 @@ export class Branch {
   /** Caches the ruleset records of the whole WAL, indexed by how many of them are in this branch. */
   readonly rulesetLists: (readonly RulesetRecord[])[] = [];
   readonly startLsn: number;
+  /** Set on the timeline of a restore: the number of records from which its rulesets replace all earlier ones. */
+  replacesRulesetsAt: number | null = null;
 
   constructor(
     readonly timeline: bigint,
@@ -123,8 +125,16 @@ function readRulesets(tip: Tip): RulesetRecord[] {
       if (index < count && record?.ruleset != null) part.push(record.ruleset);
     }
     parts.push(part);
+    if (count >= (branch.replacesRulesetsAt ?? Number.POSITIVE_INFINITY)) break;
   }
   return parts.reverse().flat();
+}
+
+/** The timelines of restores in a WAL, newest first. */
+export function restoresIn(tip: Tip | null): Branch[] {
+  const found: Branch[] = [];
+  for (let at = tip; at !== null; at = at.branch.parent) if (at.branch.replacesRulesetsAt !== null) found.push(at.branch);
+  return found;
 }
 
 /** The content of a timeline history file. */

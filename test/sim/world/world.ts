@@ -17,6 +17,7 @@ import { Machine } from "./machine.js";
 import { Network } from "./network.js";
 import { Operators } from "./operators.js";
 import { Rng, textHash } from "./prng.js";
+import { Restores } from "./restores.js";
 import { Streams } from "./streams.js";
 
 /** A run with more events than this is assumed to be in an endless loop. */
@@ -38,6 +39,7 @@ export class World {
   readonly clients: Clients;
   readonly operators: Operators;
   readonly adminRequests: AdminRequests;
+  readonly restores: Restores;
   readonly settings: ClusterSettings;
   readonly initial: InitialRuleset;
   readonly marks = new Map<string, number>();
@@ -77,6 +79,7 @@ export class World {
     this.clients = new Clients(this);
     this.operators = new Operators(this);
     this.adminRequests = new AdminRequests(this);
+    this.restores = new Restores(this);
     this.settings = new ClusterSettings(this);
     for (let i = 0; i < config.nodes; i++) this.machines.push(new Machine(this, i));
   }

@@ -80,7 +80,7 @@ const hasCode = ({ troubles }: Row, codes: readonly string[]) =>
   troubles?.some(({ code }) => codes.includes(code)) === true;
 
 export function isBusy({ config, volatile }: State, row: Row): boolean {
-  if (row.id === config.self) return volatile.restart !== null || volatile.leaderTransfer !== null;
+  if (row.id === config.self) return (volatile.restart ?? volatile.leaderTransfer ?? volatile.restore ?? null) !== null;
   // A sidecar that is stopped permanently announces a restart too, so the announcement expires.
   const backWithinMs = lookUp(volatile.peers, row.id)?.status?.backWithinMs ?? 0;
   return backWithinMs > (row.seen_age_ms ?? 0) || hasCode(row, [RUNNING.code]);
