@@ -29,7 +29,8 @@ export function parsePolicy(words: readonly string[]): Policy {
 /**
  * Sets up the disk of a machine before it starts: `n1 promise=3 log=2 proposed(2,0){n1 n2!} x decided(2,0) 3 y`.
  *
- * A number starts a timeline, and any other word is a write. `!` marks an ineligible member, `(2,1)@n1` names the
+ * A number starts a timeline, and any other word is a write. `!` marks an ineligible member, `*` a witness,
+ * `(2,1)@n1` names the
  * writer of the record, `acked=` lists the acknowledged writes, and `system=` sets the system identifier. With
  * `held=no` the state file does not record that the node has data. With `foreign=primary|standby|stopped_primary` the
  * server is unmanaged, and `objects=CODE` blocks its adoption. With `adopting=yes` it is being adopted and its WAL has
@@ -95,12 +96,13 @@ function recordFrom(word: string): RulesetRecord {
 function rulesetFrom(text: string): Ruleset {
   const words = text.split(/\s+/);
   const cohort = words
-    .filter((w) => /^n\d!?(\/\w+)?$/.test(w))
+    .filter((w) => /^n\d[!*]?(\/\w+)?$/.test(w))
     .map((w) => ({
       id: w.slice(0, 2),
       incarnation: `${w.slice(0, 2)}-a`,
       labels: parseZone(w),
-      eligible: w[2] !== "!",
-    }));
+      eligible: w[2] !== "!" && w[2] !== "*",
+    }))
+    .map((member) => (words.includes(`${member.id}*`) ? { ...member, witness: true as const } : member));
   return { policy: parsePolicy(words), cohort };
 }

@@ -10,7 +10,9 @@ export function checkLostWrites(world: World): string[] {
   // After a restore, a write must remain in the previous data of some node, or in data that is not replaced yet (I14).
   const isRestored = machines.some(({ postgres }) => postgres.directories.some(({ name }) => name !== "copy"));
   const dataNodes = machines.filter(({ loop }) => loop?.state.config.witness !== true).map(({ postgres }) => postgres);
-  const directories = isRestored ? dataNodes.flatMap((postgres) => [postgres, ...postgres.directories]) : [newest.postgres];
+  const directories = isRestored
+    ? dataNodes.flatMap((postgres) => [postgres, ...postgres.directories])
+    : [newest.postgres];
   const held = new Set(directories.flatMap(({ log }) => log.map((e) => e.write)));
   return [...world.acknowledged.keys()]
     .filter((write) => !held.has(write))

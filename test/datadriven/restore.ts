@@ -15,16 +15,23 @@ function nameOf(source: RestoreSource): string {
  * Parses `CALL to WRITE|undo TERM|backup TIMELINE [dry] [other-system] [min TERM] [after TERM] [deadline MS]`, and
  * prepares the restored copy. `to` takes the node's own WAL up to that write, and `backup` bootstraps the cluster.
  */
-export function requestRestore({ postgres, disk }: Machine, [call = "", how, target = "", ...words]: readonly string[]): Event {
+export function requestRestore(
+  { postgres, disk }: Machine,
+  [call = "", how, target = "", ...words]: readonly string[],
+): Event {
   const value = (key: string) => (words.includes(key) ? words[words.indexOf(key) + 1] : undefined);
   const bootstrap = how === "backup";
-  const source: RestoreSource = how === "undo" ? { kind: "previous", term: BigInt(target) } : { kind: "restored", id: call };
+  const source: RestoreSource =
+    how === "undo" ? { kind: "previous", term: BigInt(target) } : { kind: "restored", id: call };
   if (source.kind === "restored") {
     const log = bootstrap
       ? [{ timeline: BigInt(target), lsn: 16n, record: null, write: "backed-up" }]
       : postgres.log.slice(0, postgres.log.findIndex(({ write }) => write === target) + 1);
     const system = bootstrap || words.includes("other-system") ? "system-of-the-backup" : (postgres.system ?? "?");
-    postgres.directories = [...postgres.directories.filter(({ name }) => name !== "copy"), { name: "copy", system, log }];
+    postgres.directories = [
+      ...postgres.directories.filter(({ name }) => name !== "copy"),
+      { name: "copy", system, log },
+    ];
   }
   const request = {
     source,
@@ -61,7 +68,13 @@ function promoteCopy(postgres: PostgresModel, op: number, { source, term, record
   server.append(term, { write: RULESETS_DROPPED });
   for (const record of records) server.append(term, { record });
   directory.log = server.log;
-  return { kind: "copy_promoted", op, position: server.position, history: server.history, systemIdentifier: directory.system };
+  return {
+    kind: "copy_promoted",
+    op,
+    position: server.position,
+    history: server.history,
+    systemIdentifier: directory.system,
+  };
 }
 
 /** Removes a directory, for a swap. */

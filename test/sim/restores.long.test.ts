@@ -50,7 +50,10 @@ const restore = (ms: number, what: string) => `${ms} restore node=n1 what=${what
 /** The crash follows the last request, whose time is `atMs`. */
 const SCENARIOS = {
   "a restore": { atMs: 200, lines: [...writesAt(130), restore(200, "commit")] },
-  "an undo": { atMs: 17_000, lines: [...writesAt(130), restore(200, "commit"), ...writesAt(16_930), restore(17_000, "undo")] },
+  "an undo": {
+    atMs: 17_000,
+    lines: [...writesAt(130), restore(200, "commit"), ...writesAt(16_930), restore(17_000, "undo")],
+  },
 };
 const STRIDE = byDepth(17, 1);
 

@@ -14,6 +14,7 @@ import { candidateRule, requestedElection } from "../operations/failover.js";
 import { electionAfterRestore } from "../operations/restore.js";
 import { decideCached } from "../proposal/decision_cache.js";
 import { predictReplies, rankOf } from "../proposal/pre_vote.js";
+import type { NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, leaderlessSinceMs } from "../state/clock.js";
 import type { Election } from "../state/election.js";
 import type { Suspicion } from "../state/state.js";
@@ -23,7 +24,7 @@ import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } fro
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
-import { restoringPeer } from "../view/restore.js";
+import { blockedByRestore, restoringPeer } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import {
   electionDelayFactor,
@@ -61,6 +62,9 @@ export function coordinate(ctx: StepContext): void {
 }
 
 function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "idle" }>): void {
+  // A restore has its own time limits, and an election would end it.
+  const restoring = restoringPeer(ctx.state());
+  if (restoring !== null) return reportRestore(ctx, restoring);
   const requested = requestedElection(ctx) ?? electionAfterRestore(ctx);
   const detected = reasonToElect(ctx);
   if (ctx.durable.pause.paused && requested === null && detected !== null) return reportPausedElection(ctx, detected);
@@ -140,6 +144,10 @@ function reasonToElect(ctx: StepContext): Suspicion | null {
   return suspicion?.firstHand === true ? suspicion : (reasonToEndOwnTerm(ctx) ?? suspicion);
 }
 
+function reportRestore(ctx: StepContext, node: NodeId): void {
+  ctx.set({ blocked: refineBlocked(ctx.state(), blockedByRestore(node), ctx.volatile.blocked), possibleSinceMs: null });
+}
+
 /** Reports the election that this node would start if elections were not paused. */
 function reportPausedElection(ctx: StepContext, reason: Suspicion): void {
   const { by } = ctx.durable.pause;
@@ -187,8 +195,6 @@ function isOtherCoordinatorActive(ctx: StepContext): boolean {
   const state = ctx.state();
   const highest = highestTerm(ctx);
   if (awaitsStatusOfCoordinator(ctx)) return true;
-  // A restore has its own time limits.
-  if (restoringPeer(state) !== null) return true;
   // The reply is slow because PostgreSQL is replaying, catching up or stopping for adoption. Any coordinator would have
   // to wait for it.
   const isNeeded = isAwaited(ctx) || ctx.durable.adopting != null;

@@ -12,6 +12,7 @@ import type { Recruiting } from "../state/election.js";
 import type { RestoreOperation } from "../state/operations.js";
 import type { StepContext } from "../state/step_context.js";
 import { finalPositionOf } from "../view/postgres.js";
+import { blockedByRestore } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import { mayBeBusy } from "../view/timeout_scaling.js";
 import { formatPosition } from "../wal/position.js";
@@ -20,8 +21,10 @@ import { startElection } from "./recruiting.js";
 
 export function advanceRestore(ctx: StepContext): void {
   const { restore, election } = ctx.volatile;
-  if (restore !== null && ctx.before.restore === null)
+  if (restore !== null && ctx.before.restore === null) {
+    ctx.set({ blocked: blockedByRestore(ctx.self) });
     return startElection(ctx, suspicionFor(ctx, restore.request), 0, restore.term);
+  }
   const recruiting = election.stage === "recruiting" && election.restores ? election : null;
   if (restore !== null && restore.stage !== "electing") advanceStage(ctx, restore, recruiting);
   if (recruiting !== null && (ctx.volatile.restore?.stage ?? "electing") === "electing")

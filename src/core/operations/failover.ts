@@ -154,10 +154,8 @@ export function requestedElection(ctx: StepContext): Suspicion | null {
 
 /** Which nodes this coordinator may promote, how it breaks ties, and which members it force-removes. */
 export function candidateRule(ctx: StepContext): CandidateRule {
-  const { leaderTransfer, restore } = ctx.volatile;
+  const { leaderTransfer } = ctx.volatile;
   const unrestricted = { mayBeCandidate: anyNode, prefer: byRank(ctx.state()), forceRemoval: null };
-  // The other nodes may reply first, and would be sufficient to continue with the replaced state.
-  if (restore?.failure === null) return { ...unrestricted, mayBeCandidate: (id) => id === ctx.self };
   if (leaderTransfer?.stage !== "electing") return unrestricted;
   const { kind, to, from, forceRemoval } = leaderTransfer;
   if (forceRemoval !== undefined) return { ...unrestricted, forceRemoval };

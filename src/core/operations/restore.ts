@@ -16,7 +16,7 @@ import type { StepContext } from "../state/step_context.js";
 import { activeAdminRequests } from "../view/active_requests.js";
 import { hasActiveLeader, isExcessiveTerm, knownLeader, nextTerm } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
-import { restoringPeer } from "../view/restore.js";
+import { blockedByRestore, restoringPeer } from "../view/restore.js";
 import { POSITION_EMPTY, TERM_NONE, type Term } from "../wal/position.js";
 
 export function onCommitRestore(ctx: StepContext, call: string, request: CommitRestoreRequest): void {
@@ -41,9 +41,7 @@ export function onCommitRestore(ctx: StepContext, call: string, request: CommitR
 /** The refusal of another request while this node or a member performs a restore; null if none does. */
 export function restoreInProgress(ctx: StepContext): AdminRefusal | null {
   const node = ctx.volatile.restore !== null ? ctx.self : restoringPeer(ctx.state());
-  if (node === null) return null;
-  const nextStep = "wait for it to finish, or cancel it with quorate cancel";
-  return { code: "restore_under_way", reason: `a restore is in progress on ${node}`, missing: [], nextStep };
+  return node === null ? null : blockedByRestore(node);
 }
 
 function checkRequest(ctx: StepContext, request: CommitRestoreRequest, term: Term): AdminRefusal | null {

@@ -208,7 +208,11 @@ function rejoinLeader(ctx: StepContext, following: Following): void {
     if (!unserved || !keepDelayedData(ctx, following, "unserved")) connectToLeader(ctx, following, null);
     return;
   }
-  if (unserved || isEmptyPosition(finalPosition.position) || !mayStream(ctx, finalPosition.position, following.ready.history)) {
+  if (
+    unserved ||
+    isEmptyPosition(finalPosition.position) ||
+    !mayStream(ctx, finalPosition.position, following.ready.history)
+  ) {
     // A rewind determines the point of divergence from the replayed WAL.
     if (!unserved && finalPosition.replayLsn !== null) return;
     if (ctx.durable.adopting != null && !contains(following.ready.history, finalPosition.position))
@@ -308,7 +312,11 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   // (docs/development/protocol.md#h7).
   const isSafe =
     old !== null && comparePositions(ready.position, old) >= 0 && contains(following.ready.history, ready.position);
-  if (!isSafe || mayBeWithinRestore(ctx, ready.position, following.term) || ready.systemIdentifier !== following.ready.systemIdentifier) {
+  if (
+    !isSafe ||
+    mayBeWithinRestore(ctx, ready.position, following.term) ||
+    ready.systemIdentifier !== following.ready.systemIdentifier
+  ) {
     ctx.logEvent(
       "warn",
       "clone_unfit",

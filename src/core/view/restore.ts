@@ -54,3 +54,9 @@ export function restoringPeer(state: State): NodeId | null {
   );
   return found?.[0] ?? null;
 }
+
+/** Why there is no leader during a restore, and why other requests are refused. */
+export function blockedByRestore(node: NodeId) {
+  const nextStep = "wait for it to finish, or cancel it with quorate cancel";
+  return { code: "restore_under_way", reason: `a restore is in progress on ${node}`, missing: [], nextStep } as const;
+}

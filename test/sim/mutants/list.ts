@@ -12,6 +12,7 @@ import { QUORUM_MUTANTS } from "./list_quorum.js";
 import { RELOCATION_MUTANTS } from "./list_relocation.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
+import { RESTORE_MUTANTS } from "./list_restore.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
 import { STANDBY_MUTANTS } from "./list_standby.js";
 import { SYNC_STANDBY_MUTANTS } from "./list_sync_standbys.js";
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FORCE_REMOVE_MUTANTS,
   ...REWIND_MUTANTS,
   ...ADOPT_MUTANTS,
+  ...RESTORE_MUTANTS,
   ...WITNESS_MUTANTS,
   ...CLUSTER_SETTINGS_MUTANTS,
 ];

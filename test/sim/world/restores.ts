@@ -71,8 +71,15 @@ export class Restores {
     const source = found.source ?? this.prepareCopy(machine, call, bootstrap ? backupOf(machine) : this.goBack(back));
     this.outcomes.set(call, "waiting");
     world.log(`${machine.id} receives a request to ${what} (${call})`);
-    const terms = { minTerm: bootstrap ? BACKUP_TIMELINE + 1n : 0n, lastRestoreTerm: loop.state.durable.restoreTerm ?? 0n };
-    send({ kind: "commit_restore", call, request: { source, bootstrap, ...terms, dryRun: false, deadlineMs, cause: call } });
+    const terms = {
+      minTerm: bootstrap ? BACKUP_TIMELINE + 1n : 0n,
+      lastRestoreTerm: loop.state.durable.restoreTerm ?? 0n,
+    };
+    send({
+      kind: "commit_restore",
+      call,
+      request: { source, bootstrap, ...terms, dryRun: false, deadlineMs, cause: call },
+    });
   }
 
   private prepareCopy(machine: Machine, id: string, tip: Tip | null): RestoreSource {
@@ -142,7 +149,8 @@ export class Restores {
     if (this.attempts.size === 0 || witness || flushed === null) return;
     for (const end of [...this.abandoned, this.world.checker.decided]) {
       const decidedPart = end === null ? null : commonAncestor(flushed, end);
-      if (!holds(next, decidedPart)) this.world.violate("I14", `${id} discarded decided WAL up to ${formatTip(decidedPart)}`);
+      if (!holds(next, decidedPart))
+        this.world.violate("I14", `${id} discarded decided WAL up to ${formatTip(decidedPart)}`);
     }
   }
 

@@ -133,7 +133,8 @@ function readRulesets(tip: Tip): RulesetRecord[] {
 /** The timelines of restores in a WAL, newest first. */
 export function restoresIn(tip: Tip | null): Branch[] {
   const found: Branch[] = [];
-  for (let at = tip; at !== null; at = at.branch.parent) if (at.branch.replacesRulesetsAt !== null) found.push(at.branch);
+  for (let at = tip; at !== null; at = at.branch.parent)
+    if (at.branch.replacesRulesetsAt !== null) found.push(at.branch);
   return found;
 }
 
