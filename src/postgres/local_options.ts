@@ -32,6 +32,8 @@ export interface LocalPostgresOptions {
   readonly clones?: CloneLimits;
   /** Returns the directories that may become this node's data under a leader with this history, best first. */
   readonly localCopies?: (history: History) => Promise<readonly LocalCopy[]>;
+  /** Whether the leader needs this node for a quorum. `perhaps` if the statuses of the other nodes do not show it. */
+  readonly isAwaited?: () => "yes" | "no" | "perhaps";
   /** Switches `start.binaries` to this major version. @throws if it is not installed. */
   readonly selectBinaries?: (major: number | null) => Promise<void>;
   /** How much of the server log to keep, including rotated files. Defaults to 64 MB. */

@@ -9,6 +9,7 @@ import { ruleDigestsOf } from "../config/rule_digests.js";
 import { REWIND_FROM_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
 import type { SettingsVersion } from "../core/messages/cluster_settings.js";
+import { hasQuorumWithoutSelf } from "../core/standby/damaged_wal.js";
 import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
 import { keptSlots } from "../core/status/kept_slots.js";
@@ -153,6 +154,7 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     logKeepBytes: node.log.postgres_kb * 1024,
     aroundLogRotation: logForwarder?.followRotation.bind(logForwarder),
     clones: { maxRateKbPerS: max_rate_kb_per_s, atOnce: at_once },
+    isAwaited: () => (link.loop === null ? "perhaps" : isAwaited(link.loop.state)),
     slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
     evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),
     credentials: environment.credentials,
@@ -171,6 +173,13 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     tls: link.tls,
     addressOf: peerAddressResolver(config, link),
   });
+}
+
+function isAwaited(state: State): "yes" | "no" | "perhaps" {
+  const { following, peers } = state.volatile;
+  if (following === null) return "perhaps";
+  if (hasQuorumWithoutSelf(state, following)) return "no";
+  return lookUp(peers, following.leader)?.status?.established === false ? "yes" : "perhaps";
 }
 
 function applyDelaySource(node: NodeConfig, link: Link): (() => number) | undefined {

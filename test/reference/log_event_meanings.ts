@@ -130,6 +130,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     cloning: "The node starts a clone: a base backup from another node, unless `clone_source` follows.",
     clone_source:
       "A clone is built without a base backup from another node. `source` is `backup`, `local` or `in_place`.",
+    clone_source_skipped: "A clone does not use the backup repository, for the reason in `code`.",
     clone_source_failed:
       "A clone could not be built from `source`. The node tries the next source, at last the leader.",
     swapped: "The clone is complete and has replaced the old data directory.",

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { deadlineAfter } from "../../platform/polling.js";
+import { type RequestedSource, setRequestedSource } from "../../platform/requested_source.js";
 import { CommandFailed, EXIT } from "../errors.js";
 
 /** The sidecar and PostgreSQL operations that the command needs. Injected by main.ts. */
@@ -76,11 +77,13 @@ export type RemovalResult =
  * that PostgreSQL never starts on a partial directory. The state is removed last: a sidecar that finds state without
  * data changes nothing, and the command can be repeated.
  * @param recheckSafety repeats the safety check once all processes of the node have exited.
+ * @param from the source of the next clone. By default the sidecar chooses it.
  */
 export async function removeData(
   { data_dir, witness }: NodeConfig,
   ports: NodeDataPorts,
   recheckSafety: () => Promise<Refusal | null>,
+  from: RequestedSource | null = null,
 ): Promise<RemovalResult> {
   const pathOf = (name: string) => join(data_dir, name);
   const locked = await ports.lock(pathOf(STATE_DIR));
@@ -100,6 +103,7 @@ export async function removeData(
     const removed = [...DATA_DIRS, ...(witness ? WITNESS_DIRS : []), STATE_DIR]
       .map(pathOf)
       .filter((path) => existsSync(path));
+    await setRequestedSource(pathOf("pgdata"), from);
     if (existsSync(pathOf("pgdata"))) await rename(pathOf("pgdata"), pathOf(REMOVING_DIR));
     for (const path of [pathOf(REMOVING_DIR), ...removed]) await rm(path, { recursive: true, force: true });
     return { removed, refusal: null };

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Refusal, ReinitJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import type { RequestedSource } from "../../platform/requested_source.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { rejoinProgress } from "../analysis/rejoin_progress.js";
 import type { AdminContext } from "../context.js";
@@ -20,7 +21,7 @@ const POLL_INTERVAL_MS = 500;
 
 interface ReinitRequest {
   readonly context: AdminContext;
-  readonly options: { readonly dryRun?: boolean; readonly yes?: boolean; readonly wait: boolean };
+  readonly options: { readonly dryRun?: boolean; readonly yes?: boolean; readonly wait: boolean; readonly from?: RequestedSource };
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly tls: TlsMaterial | null;
@@ -44,6 +45,12 @@ export async function reinit(request: ReinitRequest, prompter: Prompter): Promis
       "data_dir_not_local",
       `data_dir ${node.data_dir} of ${node.id} is not on this host. Hint: run the command as root on ${node.host}.`,
     );
+  if (options.from === "backup" && node.backup === undefined)
+    throw new CommandFailed(
+      EXIT.usage,
+      "backup_not_configured",
+      `could not reinitialize ${node.id} from a backup: ${node.witness ? "a witness has no data" : "the configuration has no backup section"}. Hint: omit --from.`,
+    );
   const safety = await checkSafety(request);
   if (safety.refusal !== null) return refused(safety.refusal);
   const blocker = await dataRemovalBlocker(node, ports);
@@ -52,17 +59,22 @@ export async function reinit(request: ReinitRequest, prompter: Prompter): Promis
   const unit = await unitToStop(request);
   if (unit !== null && "reason" in unit) return refused(unit);
   if (options.dryRun === true) return { ...DONE, leader: safety.leader };
-  if (options.yes !== true) await requireConfirmation(prompter, node, safety.leader);
+  if (options.yes !== true) await requireConfirmation(prompter, node, describeSource(node, options.from, safety.leader));
   // Ignore Ctrl-C, which would leave the node stopped.
   const ignore = () => undefined;
   process.on("SIGINT", ignore);
   const outcome = await removeAndRestart(request, safety.leader, unit).finally(() => process.off("SIGINT", ignore));
   if (!outcome.ok || unit === null || !options.wait) return outcome;
   context.stderr.write(
-    `${node.id} is cloning from ${safety.leader}; Ctrl-C stops waiting but does not cancel the clone\n`,
+    `${node.id} is cloning from ${describeSource(node, options.from, safety.leader)}; Ctrl-C stops waiting but does not cancel the clone\n`,
   );
   await waitUntilStreaming(request);
   return { ...outcome, streams: true, next_step: null };
+}
+
+export function describeSource({ backup }: NodeConfig, from: RequestedSource | undefined, leader: string | null): string {
+  const usesBackup = from === undefined ? backup?.replicas === true : from === "backup";
+  return usesBackup ? `the newest backup if possible, otherwise from ${leader}` : String(leader);
 }
 
 async function checkSafety({ config, node, tls }: ReinitRequest): Promise<RemovalSafety> {
@@ -101,14 +113,14 @@ async function unitToStop({ node, ports, unit }: ReinitRequest): Promise<Sidecar
   };
 }
 
-async function requireConfirmation(prompter: Prompter, { id, data_dir }: NodeConfig, leader: string): Promise<void> {
+async function requireConfirmation(prompter: Prompter, { id, data_dir }: NodeConfig, source: string): Promise<void> {
   if (!prompter.isTty)
     throw new CommandFailed(
       EXIT.usage,
       "confirmation_required",
       "confirmation required, but there is no terminal; nothing was changed. Hint: add --yes.",
     );
-  if (await prompter.confirm(`delete the data of ${id} in ${data_dir} and clone it again from ${leader}?`)) return;
+  if (await prompter.confirm(`delete the data of ${id} in ${data_dir} and clone it again from ${source}?`)) return;
   throw new CommandFailed(EXIT.refused, "not_confirmed", "not confirmed; nothing was changed");
 }
 
@@ -118,7 +130,7 @@ async function removeAndRestart(request: ReinitRequest, leader: string, unit: Si
     context.stderr.write(`stopping ${unit.name}${node.witness ? "" : ` and PostgreSQL on ${node.id}`}\n`);
     await unit.stop();
   }
-  const result = await removeData(node, ports, async () => (await checkSafety(request)).refusal);
+  const result = await removeData(node, ports, async () => (await checkSafety(request)).refusal, request.options.from);
   await unit?.start();
   if (result.refusal !== null) return refused(result.refusal);
   const start = `${invocationCommand()} run -c ${config.file} --node ${node.id}`;

@@ -1,13 +1,14 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP, requireNode } from "../../admin/configuration/lookup.js";
 import { type Prompter, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT, errorCodeOf } from "../../admin/errors.js";
 import type { NodeDataPorts } from "../../admin/node/data_removal.js";
-import { type Outcome, reinit } from "../../admin/node/reinit.js";
+import { describeSource, type Outcome, reinit } from "../../admin/node/reinit.js";
 import { SidecarUnit } from "../../admin/node/systemd_unit.js";
 import { requireClientTls } from "../../admin/sidecars/certificates.js";
 import type { ReinitJson } from "../../api/operation_schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
+import { CLONE_SOURCES, type RequestedSource } from "../../platform/requested_source.js";
 import { terminalPrompter } from "../arguments/confirmation.js";
 import { addOutputOption, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
@@ -20,7 +21,8 @@ Examples:
   sudo quorate reinit n2 --yes --no-wait
 
 Run this on the node's host. It stops the sidecar and PostgreSQL, deletes their data, and restarts the sidecar, which
-clones the leader. If systemd does not manage the sidecar, stop and start it yourself.
+clones the data. If a backup cannot be used, the source is the leader. If systemd does not manage the sidecar, stop and
+start it yourself.
 
 The command refuses if the node is the leader or its data may be needed: every other member must be streaming, and
 writes must be able to continue without the node. Tablespaces and WAL on separate disks are not deleted; see
@@ -32,6 +34,7 @@ interface ReinitOptions extends CommonOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly wait: boolean;
+  readonly from?: RequestedSource;
   readonly unit: string;
 }
 
@@ -40,7 +43,10 @@ export function registerReinit(ports: NodeDataPorts, answerer: Prompter = termin
     const command = program
       .command("reinit")
       .argument("[node]", "node name (default: the local node)")
-      .description("reinitialize the local node: delete its data and clone it from the leader")
+      .description("reinitialize the local node: delete its data and clone it again")
+      .addOption(
+        new Option("--from <source>", "choose the source of the clone (default: backup if backup.replicas is on)").choices(CLONE_SOURCES),
+      )
       .option("--dry-run", "show the plan without making changes")
       .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
       .option("--no-wait", "do not wait until the node is streaming again")
@@ -79,8 +85,8 @@ function report(
     refusal !== null
       ? `refused, the data of ${node.id} is unchanged: ${refusal.reason}. Hint: ${refusal.next_step}`
       : dry_run
-        ? `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ${leader}; nothing ` +
-          "was changed"
+        ? `dry run: the data of ${node.id} in ${node.data_dir} would be deleted and cloned from ` +
+          `${describeSource(node, options.from, leader)}; nothing was changed`
         : streams
           ? `${node.id} is streaming from ${leader} again (took ${took_ms} ms)`
           : `the data of ${node.id} was deleted. Hint: ${next_step}`;

@@ -14,6 +14,7 @@ import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { isMountPoint } from "../data_directory/data_dir.js";
 import { listExternalDirs, listOtherLinks } from "../data_directory/external_dirs.js";
 import { CLONE_LABEL } from "../data_directory/restored_backup.js";
+import { killPrivateServer } from "../private_server/launch.js";
 import { DNS_HINT } from "../session/server_address.js";
 import { isRequiredPath } from "./backup_notices.js";
 import type { BackupProgress, BackupSource, ChildMessage, StartBackup } from "./base_backup_protocol.js";
@@ -81,7 +82,18 @@ const DEFAULT_CONCURRENT_CLONES = 2;
  * `complete` after the last sync, so the next sidecar can recognize what a crash left behind. Any other failure removes
  * all files.
  */
-export async function baseBackup(options: BaseBackupOptions): Promise<BackupRange> {
+export function baseBackup(options: BaseBackupOptions): Promise<BackupRange> {
+  return writeClone(options, async (markerOptions) => {
+    const start = await buildStartMessage(options, markerOptions);
+    return (await canFork(options)) ? runChild(options, start) : runInProcess(options, start);
+  });
+}
+
+/** Like `baseBackup`, from any source. @param fill writes and syncs the files of the clone. */
+export async function writeClone(
+  options: Pick<BaseBackupOptions, "dir" | "user" | "replaces" | "signal">,
+  fill: (markerOptions: CloneMarkerOptions) => Promise<BackupRange>,
+): Promise<BackupRange> {
   const cloneDir = resolve(options.dir);
   await removeLeftover(cloneDir);
   const markerOptions: CloneMarkerOptions = {
@@ -102,8 +114,7 @@ export async function baseBackup(options: BaseBackupOptions): Promise<BackupRang
     created = true;
     await mkdir(markerOptions.tablespacesDir, { mode: 0o700 });
     for (const path of [cloneDir, markerOptions.tablespacesDir]) await chownToUser(options.user, path);
-    const start = await buildStartMessage(options, markerOptions);
-    const ends = await ((await canFork(options)) ? runChild(options, start) : runInProcess(options, start));
+    const ends = await fill(markerOptions);
     if (options.replaces !== undefined) await copyLinks(options.replaces, cloneDir);
     await removeIfEmpty(markerOptions.tablespacesDir);
     await syncDirectory(dirname(cloneDir));
@@ -153,6 +164,7 @@ async function removeLeftover(cloneDir: string): Promise<void> {
 
 /** Removes the marker last, so that after a crash it still identifies the remaining directories. */
 async function remove(cloneDir: string, tablespacesDir: string): Promise<void> {
+  if (await exists(join(cloneDir, "postmaster.pid"))) await killPrivateServer(cloneDir);
   await discardStaged(cloneDir, tablespacesDir);
   for (const path of [tablespacesDir, cloneDir]) await rm(path, { recursive: true, force: true });
   await syncDirectory(dirname(cloneDir));

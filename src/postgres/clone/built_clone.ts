@@ -13,6 +13,7 @@ export interface BuildContext {
 /** A stopped directory that is complete and on disk. Its WAL reaches at least `position`. */
 export type BuiltClone = { readonly dir: string; readonly position: Position } & (
   | /** The clone directory, which has a marker. */ { readonly kind: "clone" }
+  | /** The node's own data directory, which had been restored from a backup. */ { readonly kind: "in_place" }
   | {
       /** A directory that existed before the clone, and outlives one that is cancelled. */
       readonly kind: "local";

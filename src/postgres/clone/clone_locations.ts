@@ -52,13 +52,13 @@ export function createCloneLocations(
   tablespaces: readonly SourceTablespace[],
 ): readonly CloneLocation[] {
   const busy = tablespacesOfOtherServers(layout.replaces);
-  const wal = layout.parts.find(({ link }) => link === WAL_LINK);
+  const wal = planWal(layout);
   const candidates = tablespaces.map((tablespace) => chooseLocation(layout, tablespace, busy));
   // Report all problems at once, since the next attempt may be minutes away.
   const refused = candidates.flatMap((location) => ("refused" in location ? [location.refused] : []));
   if (refused.length > 0) throw new CloneRefused(refused.join("; "));
   const locations = [
-    ...(wal === undefined ? [] : [stagedLocation(layout, WAL_LINK, wal.path)]),
+    ...(wal === null ? [] : [wal]),
     ...candidates.filter((location) => "root" in location),
   ];
   mkdirSync(join(layout.cloneDir, "pg_tblspc"), { recursive: true, mode: 0o700 });
@@ -67,6 +67,19 @@ export function createCloneLocations(
     mkdirSync(root, { recursive: true, mode: 0o700 });
   }
   return locations;
+}
+
+/** Returns null unless the node's pg_wal is a link. */
+export function planWal(layout: CloneLayout): CloneLocation | null {
+  const wal = layout.parts.find(({ link }) => link === WAL_LINK);
+  return wal === undefined ? null : stagedLocation(layout, WAL_LINK, wal.path);
+}
+
+/** For a backup tool, which creates the link itself. */
+export function planTablespace(layout: CloneLayout, tablespace: SourceTablespace): CloneLocation {
+  const location = chooseLocation(layout, tablespace, tablespacesOfOtherServers(layout.replaces));
+  if ("refused" in location) throw new CloneRefused(location.refused);
+  return location;
 }
 
 /**

@@ -3,6 +3,7 @@
  *
  * The connections use the clone's application name and no slot, so they never count toward a quorum.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { contains, type History } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
@@ -22,7 +23,8 @@ import { cleanHistoryFiles, removeRecoverySettings } from "./history_files.js";
 
 const QUERY_TIMEOUT_MS = 30_000;
 /** A lost connection is retried, because the alternative is a base backup. */
-const STREAM_ATTEMPTS = 3;
+const ATTEMPTS = 3;
+const RETRY_MS = 200;
 
 /** The server of the leader for which a clone is built. */
 export interface LeaderServer {
@@ -39,7 +41,18 @@ export interface LeaderState {
 }
 
 /** @throws unless the server is on the timeline of its term. */
-export function inspectLeader(leader: LeaderServer): Promise<LeaderState> {
+export async function inspectLeader(leader: LeaderServer): Promise<LeaderState> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await inspectOnce(leader);
+    } catch (error) {
+      if (attempt === ATTEMPTS) throw error;
+      await delay(RETRY_MS, undefined, { signal: leader.signal });
+    }
+  }
+}
+
+function inspectOnce(leader: LeaderServer): Promise<LeaderState> {
   const { term } = leader;
   const read = async (client: Client): Promise<LeaderState> => {
     const { systemid, timeline, xlogpos } = await queryReplicationRow(client, "IDENTIFY_SYSTEM");
@@ -153,7 +166,7 @@ async function streamUntil(leader: LeaderServer, target: Position, options: Appe
       );
       leader.signal.throwIfAborted();
       if (error instanceof WalNotStored || hasCode(error, WAL_REMOVED)) throw error;
-      if (!isDone() && attempt === STREAM_ATTEMPTS) throw error ?? new Error("the leader closed the connection");
+      if (!isDone() && attempt === ATTEMPTS) throw error ?? new Error("the leader closed the connection");
     }
   } finally {
     await sink.close();

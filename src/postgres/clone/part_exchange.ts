@@ -12,7 +12,7 @@ import { basename, dirname, join } from "node:path";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
-import { type ExternalDir, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
+import { type ExternalDir, linkTarget, listExternalDirs, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
 import { isTablespacesDir } from "./clone_marker.js";
 
@@ -22,6 +22,9 @@ export const OLD_SUBDIR = "quorate_old";
 export const PREVIOUS_SUBDIR_PREFIX = "quorate_previous.";
 /** The subdirectories that belong to a data directory other than the node's, and are removed with it. */
 const OWN_SUBDIR = /^quorate_(old$|previous\.|restored\.)/;
+
+/** The suffix of a link in a clone's tablespace directory that points to one of its staging subdirectories. */
+export const POINTER = ".staged";
 
 /** Each clone has its own staging subdirectory, named after the random suffix of its tablespace directory. */
 export function stagedName(tablespacesDir: string): string {
@@ -63,6 +66,10 @@ export async function listSubdirectories(dir: string): Promise<{ parts: External
 export async function discardStaged(cloneDir: string, tablespacesDir: string): Promise<void> {
   for (const { path } of await listStagedDirs(cloneDir, tablespacesDir))
     await rm(join(path, stagedName(tablespacesDir)), { recursive: true, force: true });
+  for (const name of (await listDirectory(tablespacesDir)).filter((each) => each.endsWith(POINTER))) {
+    const root = await linkTarget(join(tablespacesDir, name));
+    if (root !== null && basename(root) === stagedName(tablespacesDir)) await rm(root, { recursive: true, force: true });
+  }
 }
 
 export interface ExchangeOptions {

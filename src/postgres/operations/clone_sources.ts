@@ -1,42 +1,121 @@
-/** Chooses a source for a clone that spares the leader a base backup: docs/development/postgres.md#clones-without-a-base-backup */
+/** Chooses how a clone is built without a base backup: docs/development/postgres.md#clones-without-a-base-backup */
+import { chooseBackup } from "../../backup/choose_backup.js";
+import type { Repository } from "../../backup/repository.js";
 import { errorMessage } from "../../platform/errors.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
+import { readRequestedSource } from "../../platform/requested_source.js";
+import type { RepositoryContext } from "../clone/archive_replay.js";
+import { cloneFromBackup, recoverInPlace } from "../clone/backup_clone.js";
 import type { BuildContext, BuiltClone } from "../clone/built_clone.js";
 import { inspectLeader } from "../clone/leader_wal.js";
 import { cloneFromLocalCopy } from "../clone/local_copy.js";
+import { withStallGuard } from "../clone/stall_guard.js";
+import { readRestoredLabel } from "../data_directory/restored_backup.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 
+type SourceKind = "local" | "in_place" | "backup";
+
+/** The archive is used at most once in this time, so that a fault that recurs with it cannot cause a loop. */
+const RETRY_AFTER_MS = 3_600_000;
+const LIST_MS = 20_000;
+/** The longest wait for the repository once commits wait for this node. */
+const AWAITED_STALL_MS = 30_000;
+/** A node that has just started needs the statuses of the other followers. */
+const STATUSES_MS = 3_000;
+/** A base backup of this size takes seconds, and replaying more WAL than that takes longer. */
+const SMALL_BYTES = 2 ** 30;
+
 export class CloneSources {
-  constructor(private readonly options: LocalPostgresOptions) {}
+  private readonly endedMs = new Map<SourceKind, number>();
+
+  constructor(
+    private readonly options: LocalPostgresOptions,
+    private readonly cloneDir: string,
+  ) {}
 
   /** Returns null if a base backup is needed. */
-  async build(context: BuildContext): Promise<BuiltClone | null> {
-    const { localCopies } = this.options;
-    if (localCopies === undefined) return null;
-    const state = await inspectLeader(context.leader);
-    for (const copy of await localCopies(state.history)) {
-      const built = await this.attempt("local", copy.name, context, () => cloneFromLocalCopy(copy, state, context));
+  async build(build: BuildContext): Promise<BuiltClone | null> {
+    const { localCopies, start, warn, isAwaited } = this.options;
+    const label = this.isDue("in_place") ? await readRestoredLabel(start.dataDir) : null;
+    if (localCopies === undefined && label === null && start.repository === undefined) return null;
+    const state = await inspectLeader(build.leader).catch((error: unknown) => {
+      build.leader.signal.throwIfAborted();
+      warn(`could not read the leader's timeline history, so a base backup is tried: ${errorMessage(error)}`, error);
+      return null;
+    });
+    if (state === null) return null;
+    const limitMs = (ms: number) => (isAwaited?.() === "no" ? ms : Math.min(ms, AWAITED_STALL_MS));
+    const context = { ...build, start, state, limitMs, warn };
+    for (const copy of (await localCopies?.(state.history)) ?? []) {
+      this.announce("local", copy.name, context);
+      const built = await this.attempt("local", context, () => cloneFromLocalCopy(copy, state, context));
       if (built !== null) return built;
     }
+    if (label !== null) {
+      const origin = "the backup that was restored in place";
+      this.announce("in_place", origin, context);
+      const built = await this.attempt("in_place", context, () => recoverInPlace(label, origin, context));
+      if (built !== null) return built;
+    }
+    const { repository } = start;
+    if (repository === undefined || !this.isDue("backup")) return null;
+    return this.attempt("backup", context, () => this.fromRepository(repository, context));
+  }
+
+  private async fromRepository(repository: Repository, context: RepositoryContext): Promise<BuiltClone | null> {
+    const { start, isAwaited } = this.options;
+    const { leader, state } = context;
+    const requested = await readRequestedSource(start.dataDir);
+    if (requested === "leader") return this.skip("requested", "quorate reinit requested the leader");
+    if (requested === null && !repository.config.replicas) return null;
+    await pollUntil(deadlineAfter(STATUSES_MS), 100, () => leader.signal.aborted || isAwaited?.() !== "perhaps");
+    if (isAwaited?.() !== "no")
+      return this.skip("node_needed", "commits may be waiting for this node, and must not depend on the repository");
+    const guard = { what: "listing the backups", signal: leader.signal, limitMs: () => LIST_MS };
+    const contents = await withStallGuard(guard, (signal) => repository.list(signal));
+    const isOwn = contents?.systemIdentifier === String(state.systemIdentifier);
+    const backup = isOwn ? chooseBackup(contents.backups, state.history, { kind: "latest" }) : null;
+    if (backup === null) return this.skip("no_backup", "the repository has no backup in the leader's timeline history");
+    if (requested === null && backup.databaseBytes < SMALL_BYTES && state.flushed.lsn - backup.start.lsn > SMALL_BYTES)
+      return this.skip("small_data", `the data is smaller than the WAL written since backup ${backup.label}`);
+    const origin = `backup ${backup.label}`;
+    this.announce("backup", origin, context);
+    return cloneFromBackup({ repository, backup, origin }, this.cloneDir, context);
+  }
+
+  private isDue(source: SourceKind): boolean {
+    return performance.now() - (this.endedMs.get(source) ?? Number.NEGATIVE_INFINITY) > RETRY_AFTER_MS;
+  }
+
+  private skip(code: string, reason: string): null {
+    const text = `not building the clone from a backup: ${reason}`;
+    this.options.logEvent?.({ level: "info", mark: "clone_source_skipped", text, data: { code } });
     return null;
+  }
+
+  private announce(source: SourceKind, origin: string, { onProgress }: BuildContext): void {
+    const text = `building the clone from ${origin}`;
+    this.options.logEvent?.({ level: "info", mark: "clone_source", text, data: { source } });
+    onProgress({ origin, phase: "copying", bytes: 0, totalBytes: null });
   }
 
   /** Returns null after a failure, so that the next source is tried. */
   private async attempt(
-    source: "local",
-    name: string,
-    { leader, onProgress }: BuildContext,
-    build: () => Promise<BuiltClone>,
+    source: SourceKind,
+    { leader }: BuildContext,
+    build: () => Promise<BuiltClone | null>,
   ): Promise<BuiltClone | null> {
-    const { logEvent } = this.options;
-    logEvent?.({ level: "info", mark: "clone_source", text: `building the clone from ${name}`, data: { source } });
-    onProgress({ origin: name, phase: "waiting", bytes: 0, totalBytes: null });
     try {
-      return await build();
+      const built = await build();
+      // If its swap is cancelled, data that was restored in place must not be replaced by a new clone.
+      if (built?.kind === "clone") this.endedMs.set(source, performance.now());
+      return built;
     } catch (error) {
       leader.signal.throwIfAborted();
+      this.endedMs.set(source, performance.now());
       const reason = errorMessage(error);
-      const text = `could not build the clone from ${name}, trying the next source: ${reason}`;
-      logEvent?.({ level: "warn", mark: "clone_source_failed", text, data: { source, reason } });
+      const text = `could not build the clone without a base backup, trying the next source: ${reason}`;
+      this.options.logEvent?.({ level: "warn", mark: "clone_source_failed", text, data: { source, reason } });
       return null;
     }
   }

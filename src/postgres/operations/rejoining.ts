@@ -46,7 +46,7 @@ export class Rejoining {
   ) {
     const { dataDir } = options.start;
     this.paths = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
-    this.cloneSources = new CloneSources(options);
+    this.cloneSources = new CloneSources(options, this.paths.cloneDir);
     this.damagedData = new DamagedDataMonitor(options, dataDir, lifecycle.closing.signal);
   }
 

@@ -7,6 +7,7 @@ import { checkDataRemoval } from "../../../src/admin/node/reinit_safety.js";
 import { reinitShape } from "../../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../../src/api/schemas.js";
 import { registerReinit } from "../../../src/cli/commands/reinit.js";
+import { readRequestedSource } from "../../../src/platform/requested_source.js";
 import { lockDirectory } from "../../../src/store/lock.js";
 import { cli, errorCode } from "../cli_run.js";
 import { servedCluster } from "../served_cluster.js";
@@ -93,6 +94,18 @@ test("removes only the data and state of a stopped node", async () => {
   expect([code, await readdir(dataDir)]).toEqual([0, ["pgdata.kept-1"]]);
   const again = await reinit(["n1"]);
   expect([again.code, errorCode(again)]).toEqual([64, "data_dir_not_local"]);
+});
+
+test("--from passes the source to the next sidecar, and needs a repository for a backup", async () => {
+  const { dataDir, reinit } = await withStoppedNode();
+  const refused = await reinit(["n2", "--from", "backup"]);
+  expect([refused.code, errorCode(refused)]).toEqual([64, "backup_not_configured"]);
+  expect(existsSync(join(dataDir, "pgdata"))).toBe(true);
+  expect((await reinit(["n2", "--from", "leader"])).code).toBe(0);
+  expect(await readRequestedSource(join(dataDir, "pgdata"))).toBe("leader");
+  await mkdir(join(dataDir, "state"));
+  expect((await reinit(["n2"])).code).toBe(0);
+  expect(await readRequestedSource(join(dataDir, "pgdata"))).toBeNull();
 });
 
 test("removes the wal directory of a witness, but not that of a node with PostgreSQL", async () => {

@@ -1,0 +1,22 @@
+/** `quorate reinit --from` passes its choice to the next sidecar in a file beside the data directory. */
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { hasCode } from "./errors.js";
+
+export const CLONE_SOURCES = ["backup", "leader"] as const;
+export type RequestedSource = (typeof CLONE_SOURCES)[number];
+
+const pathOf = (dataDir: string) => `${dataDir}.source`;
+
+/** @param source null removes the request. */
+export async function setRequestedSource(dataDir: string, source: RequestedSource | null): Promise<void> {
+  if (source === null) await rm(pathOf(dataDir), { force: true });
+  else await writeFile(pathOf(dataDir), `${source}\n`, { mode: 0o600 });
+}
+
+export async function readRequestedSource(dataDir: string): Promise<RequestedSource | null> {
+  const text = await readFile(pathOf(dataDir), "utf8").catch((error: unknown) => {
+    if (hasCode(error, "ENOENT")) return "";
+    throw error;
+  });
+  return CLONE_SOURCES.find((source) => source === text.trim()) ?? null;
+}
