@@ -16,6 +16,8 @@ import {
 } from "../clone/rejoin.js";
 import { rewind } from "../clone/rewind_job.js";
 import { hasData } from "../data_directory/data_dir.js";
+import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
+import { setRequestedSource } from "../../platform/requested_source.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
@@ -131,6 +133,7 @@ export class Rejoining {
       install(this.job?.takeResult() ?? null, { ...this.paths, ...kept, user: start.user }),
     );
     this.job = null;
+    await setRequestedSource(this.paths.dataDir, null);
     await this.damagedData.check();
   }
 
@@ -161,6 +164,7 @@ export class Rejoining {
 }
 
 async function install(built: BuiltClone | null, paths: SwapPaths & { readonly user: OsUser }): Promise<void> {
+  if (built?.kind === "in_place") return clearRecoveryMarker(built.dir);
   if (built?.kind !== "local") return swap(paths);
   try {
     await swapDirectory({ ...paths, cloneDir: built.dir });
