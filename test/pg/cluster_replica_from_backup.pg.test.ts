@@ -1,0 +1,306 @@
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, readdir, readFile, readlink, rename, rm, symlink } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
+import { chooseOsUser, chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
+import { firstSkip, skipUnless } from "../setup/skip.js";
+import { addRepository, needsRepository, type RepositoryKind, type TestRepository } from "./cluster/backup_repository.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { quorate } from "./cluster/command.js";
+import { PrivateDisks } from "./cluster/private_disks.js";
+import { canCreateMountNamespace } from "./cluster/private_dns.js";
+import { expectReplayed } from "./cluster/recordings.js";
+import { waitFor } from "./cluster/waiting.js";
+
+const RETAINED_SEGMENTS = 8;
+const SETTINGS = {
+  ...LOW_MEMORY_SETTINGS,
+  log_replication_commands: "on",
+  wal_keep_size: "0",
+  max_slot_wal_keep_size: `${RETAINED_SEGMENTS}MB`,
+};
+
+/** A cluster with one backup, and the steps that the tests share. */
+class Fixture {
+  cluster!: TestCluster;
+  repository!: TestRepository;
+  private rows = 0;
+
+  constructor(kind: RepositoryKind, beforeStart?: (cluster: TestCluster) => Promise<void>) {
+    beforeAll(async () => {
+      this.cluster = await TestCluster.create(3, { walSegment: "1MB", settings: SETTINGS, detect: "3s" });
+      this.repository = await addRepository(this.cluster, kind);
+      await beforeStart?.(this.cluster);
+      this.cluster.startAll();
+      await this.cluster.queryValue(await this.cluster.untilLeader(), "create table t(i int)");
+      const repository = await this.repository.open(await this.cluster.leader());
+      await waitFor("the first backup", HEAL_MS, async () => {
+        return ((await repository.list(AbortSignal.timeout(HEAL_MS)))?.backups.length ?? 0) > 0;
+      });
+    });
+    beforeEach(({ onTestFailed }) => onTestFailed(() => void process.stderr.write(`${this.cluster.logTail()}\n`)));
+    afterAll(() => expectReplayed(this.cluster).finally(() => this.cluster.destroy()));
+  }
+
+  async roles() {
+    const leader = await this.cluster.leader();
+    const [node = "", other = ""] = this.cluster.others(leader);
+    return { leader, node, other, dataDir: join(this.cluster.node(node).dataDir, "pgdata") };
+  }
+
+  async insert(leader: string): Promise<void> {
+    await this.cluster.queryValue(leader, `insert into t values (${++this.rows})`);
+  }
+
+  /** Afterwards only the archive has the earlier WAL, and only the leader has the last row. */
+  async outrunRetention(leader: string): Promise<void> {
+    for (let i = 0; i < RETAINED_SEGMENTS + 4; i++) {
+      await this.insert(leader);
+      await this.repository.archiveAll(leader);
+    }
+    for (let i = 0; i < 2; i++) await this.cluster.queryValue(leader, "checkpoint");
+    await this.insert(leader);
+  }
+
+  async wipe(id: string): Promise<void> {
+    await this.cluster.killNode(id);
+    await rm(this.cluster.node(id).dataDir, { recursive: true });
+  }
+
+  /** The BASE_BACKUP commands that the node's server has received. */
+  async baseBackups(id: string): Promise<number> {
+    const log = await readFile(join(this.cluster.node(id).dataDir, "state/postgres/postgres.log"), "utf8");
+    expect(log).toContain("received replication command");
+    return log.split("received replication command: BASE_BACKUP").length - 1;
+  }
+
+  /** Returns a function that lists the node's later events about sources. */
+  watch(id: string): () => string[] {
+    const events = () =>
+      this.cluster
+        .log(id)
+        .filter(({ mark }) => mark?.startsWith("clone_source") === true || mark === "clone_failed")
+        .map(({ mark, data }) => `${mark} ${data.source ?? data.code}`);
+    const before = events().length;
+    return () => events().slice(before);
+  }
+
+  async expectJoined(id: string): Promise<void> {
+    await this.cluster.untilHealthy();
+    const count = () => this.cluster.queryValue(id, "select count(distinct i) from t");
+    await waitFor(`${id} to have all rows`, HEAL_MS, async () => (await count()) === String(this.rows));
+    const leftovers = async () =>
+      (await readdir(this.cluster.node(id).dataDir)).filter((name) => /^pgdata\.(clone$|old|source)/.test(name));
+    await waitFor("the old data to be removed", HEAL_MS, async () => (await leftovers()).length === 0);
+  }
+
+  /** Restores the newest backup as an operator would, with the leader's configuration of the tool. */
+  async restoreInPlace(leader: string, dataDir: string, ...args: readonly string[]): Promise<void> {
+    const config = join(this.cluster.node(leader).dataDir, "state/backup/pgbackrest.conf");
+    const common = [`--config=${config}`, "--stanza=tested", `--pg1-path=${dataDir}`, "--delta"];
+    const identity = spawnIdentity(await chooseOsUser({}));
+    await promisify(execFile)("pgbackrest", [...common, ...args, "restore"], { ...identity, cwd: "/" });
+  }
+
+  untilProblem(id: string, code: string) {
+    return this.cluster.untilStatus(`${id} to report ${code}`, ({ nodes }) =>
+      nodes.some((node) => node.id === id && !node.voter && node.troubles?.some((each) => each.code === code)),
+    );
+  }
+}
+
+describe("a replica from a repository in a directory", await needsRepository("directory"), () => {
+  const fixture = new Fixture("directory");
+
+  it("builds a wiped node across timelines, while the leader removes the WAL of the build", async () => {
+    const { cluster } = fixture;
+    await cluster.crashLeader(await cluster.leader());
+    const { leader, node, dataDir } = await fixture.roles();
+    await fixture.wipe(node);
+    const walDisk = join(cluster.home.dir, "wal-disk");
+    for (const path of [cluster.node(node).dataDir, dataDir, walDisk]) {
+      await mkdir(path, { mode: 0o700 });
+      await chownToUser(await chooseOsUser({}), path);
+    }
+    await symlink(walDisk, join(dataDir, "pg_wal"));
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    cluster.start(node);
+    await cluster.untilStatus("the backup to be shown as the source", ({ nodes }) =>
+      nodes.some(({ id, rejoin }) => id === node && /"origin":"backup /.test(JSON.stringify(rejoin))),
+    );
+    const resume = cluster.freezeNode(node);
+    await fixture.outrunRetention(leader).finally(resume);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup"]);
+    expect(await fixture.baseBackups(leader)).toBe(before);
+    expect(await readlink(join(dataDir, "pg_wal"))).toBe(walDisk);
+    expect((await readdir(walDisk)).filter((name) => name.startsWith("quorate_"))).toEqual([]);
+    // The new replica can lead.
+    expect((await quorate(["switchover", "--to", node, "--yes", "-c", cluster.home.config])).code).toBe(0);
+    await fixture.insert(node);
+    await fixture.expectJoined(leader);
+  });
+
+  it("rebuilds a node whose WAL the leader has removed", async () => {
+    const { cluster } = fixture;
+    const { leader, node } = await fixture.roles();
+    await cluster.killNode(node);
+    await fixture.outrunRetention(leader);
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    cluster.start(node);
+    await waitFor("a clone", HEAL_MS, () => events().length > 0);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup"]);
+    expect(await fixture.baseBackups(leader)).toBe(before);
+  });
+
+  it("clones the leader once if the archive has a gap", async () => {
+    const { cluster, repository } = fixture;
+    const { leader, node } = await fixture.roles();
+    await fixture.wipe(node);
+    await fixture.insert(leader);
+    const segment = (await cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_lsn())")) ?? "";
+    await fixture.outrunRetention(leader);
+    const files = await readdir(repository.directory, { recursive: true });
+    const path = join(repository.directory, files.find((name) => name.includes(`/${segment}-`)) ?? "missing");
+    const hidden = join(cluster.home.dir, "hidden");
+    await rename(path, hidden);
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    cluster.start(node);
+    await waitFor("the swap", HEAL_MS, () => existsSync(join(cluster.node(node).dataDir, "pgdata/PG_VERSION")));
+    await rename(hidden, path);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup", "clone_source_failed backup"]);
+    expect(await fixture.baseBackups(leader)).toBe(before + 1);
+  });
+
+  it("clones the leader after quorate reinit --from leader", async () => {
+    const { cluster } = fixture;
+    const { leader, other } = await fixture.roles();
+    await cluster.stopSidecar(other, "SIGHUP");
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(other)];
+    const result = await quorate(["reinit", other, "--from", "leader", "--yes", "-c", cluster.home.config]);
+    expect(result).toMatchObject({ code: 0 });
+    cluster.start(other);
+    await fixture.expectJoined(other);
+    expect(events()).toEqual(["clone_source_skipped requested"]);
+    expect(await fixture.baseBackups(leader)).toBe(before + 1);
+  });
+});
+
+describe("a node restored with pgbackrest --delta", await needsRepository("directory"), () => {
+  const fixture = new Fixture("directory");
+
+  it("catches up in place with --type=standby", async () => {
+    const { cluster } = fixture;
+    const { leader, node, dataDir } = await fixture.roles();
+    await fixture.outrunRetention(leader);
+    await cluster.stopSidecar(node, "SIGHUP");
+    await fixture.restoreInPlace(leader, dataDir, "--type=standby");
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    cluster.start(node);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source in_place"]);
+    expect(await fixture.baseBackups(leader)).toBe(before);
+    expect(cluster.logEvents(node, "caught_up_from_the_past")).toHaveLength(1);
+    expect(existsSync(`${dataDir}.damaged`)).toBe(false);
+  });
+
+  it("does not vote with the default type while the only other copy of a commit is down", async () => {
+    const { cluster } = fixture;
+    const { leader, node, other, dataDir } = await fixture.roles();
+    await cluster.killNode(other);
+    await fixture.insert(leader);
+    await cluster.killNodes([leader, node]);
+    await rm(join(dataDir, "postmaster.pid"));
+    await fixture.restoreInPlace(leader, dataDir);
+    const events = fixture.watch(node);
+    for (const id of [node, other]) cluster.start(id);
+    expect((await fixture.untilProblem(node, "restored_in_place")).established).toBe(false);
+    cluster.start(leader);
+    await fixture.expectJoined(node);
+    expect(new Set(events())).toEqual(new Set(["clone_source in_place"]));
+    expect(existsSync(join(dataDir, "recovery.signal"))).toBe(false);
+  });
+
+  it("reports why it cannot join on a new disk, and joins after the hint is followed", async () => {
+    const { cluster } = fixture;
+    const { leader, node, dataDir } = await fixture.roles();
+    await cluster.stopSidecar(node, "SIGHUP");
+    await rm(join(cluster.node(node).dataDir, "state"), { recursive: true });
+    await fixture.restoreInPlace(leader, dataDir, "--type=standby");
+    const events = fixture.watch(node);
+    cluster.start(node);
+    await fixture.untilProblem(node, "restored_without_state");
+    await cluster.stopSidecar(node, "SIGHUP");
+    await rename(dataDir, join(cluster.home.dir, "moved"));
+    cluster.start(node);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup"]);
+  });
+});
+
+describe("a replica from a repository on S3", await needsRepository("s3"), () => {
+  const fixture = new Fixture("s3");
+
+  it("takes no base backup from the primary", async () => {
+    const { leader, node } = await fixture.roles();
+    await fixture.wipe(node);
+    await fixture.outrunRetention(leader);
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    fixture.cluster.start(node);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup"]);
+    expect(await fixture.baseBackups(leader)).toBe(before);
+  });
+
+  it("clones the leader while the server hangs", async () => {
+    const { leader, node, dataDir } = await fixture.roles();
+    await fixture.wipe(node);
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    const resume = fixture.repository.s3?.freeze();
+    fixture.cluster.start(node);
+    await waitFor("the swap", HEAL_MS, () => existsSync(join(dataDir, "PG_VERSION"))).finally(resume);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source_failed backup"]);
+    expect(await fixture.baseBackups(leader)).toBe(before + 1);
+  });
+});
+
+const hasNamespaces = skipUnless(await canCreateMountNamespace(), "cannot create a mount namespace");
+
+describe("a replica with a tablespace", firstSkip(await needsRepository("directory"), hasNamespaces), () => {
+  let disks: PrivateDisks;
+  const fixture = new Fixture("directory", async (cluster) => {
+    disks = await PrivateDisks.create(cluster);
+  });
+
+  it("needs a backup that has the tablespace, and keeps it on its disk", async () => {
+    const { cluster } = fixture;
+    const { leader, node, other, dataDir } = await fixture.roles();
+    await cluster.killNode(node);
+    await cluster.queryValue(leader, `create tablespace fast location '${disks.path}'`);
+    await cluster.queryValue(leader, "alter table t set tablespace fast");
+    await fixture.outrunRetention(leader);
+    let events = fixture.watch(node);
+    cluster.start(node);
+    await waitFor("a clone", HEAL_MS, () => events().length > 0);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup", "clone_source_failed backup"]);
+
+    await cluster.killNode(node);
+    expect((await quorate(["backup", "now", "-c", cluster.home.config], HEAL_MS)).code).toBe(0);
+    await fixture.outrunRetention(leader);
+    events = fixture.watch(node);
+    cluster.start(node);
+    await waitFor("a clone", HEAL_MS, () => events().length > 0);
+    await fixture.expectJoined(node);
+    expect(events()).toEqual(["clone_source backup"]);
+    const [oid = ""] = await readdir(join(dataDir, "pg_tblspc"));
+    expect(await readlink(join(dataDir, "pg_tblspc", oid))).toBe(disks.path);
+    expect(await readdir(disks.of(node))).toEqual(await readdir(disks.of(other)));
+  });
+});
