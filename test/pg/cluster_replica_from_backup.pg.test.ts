@@ -7,7 +7,12 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
 import { firstSkip, skipUnless } from "../setup/skip.js";
-import { addRepository, needsRepository, type RepositoryKind, type TestRepository } from "./cluster/backup_repository.js";
+import {
+  addRepository,
+  needsRepository,
+  type RepositoryKind,
+  type TestRepository,
+} from "./cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { PrivateDisks } from "./cluster/private_disks.js";
@@ -15,12 +20,12 @@ import { canCreateMountNamespace } from "./cluster/private_dns.js";
 import { expectReplayed } from "./cluster/recordings.js";
 import { waitFor } from "./cluster/waiting.js";
 
-const RETAINED_SEGMENTS = 8;
-const SETTINGS = {
-  ...LOW_MEMORY_SETTINGS,
-  log_replication_commands: "on",
-  wal_keep_size: "0",
-  max_slot_wal_keep_size: `${RETAINED_SEGMENTS}MB`,
+/** The minimum of `rejoin.keep_wal`, in segments of 16 MB. */
+const RETAINED_SEGMENTS = 16;
+const PLAN = {
+  settings: { ...LOW_MEMORY_SETTINGS, log_replication_commands: "on" },
+  sections: { rejoin: { keep_wal: "256MB" } },
+  detect: "3s",
 };
 
 /** A cluster with one backup, and the steps that the tests share. */
@@ -31,11 +36,11 @@ class Fixture {
 
   constructor(kind: RepositoryKind, beforeStart?: (cluster: TestCluster) => Promise<void>) {
     beforeAll(async () => {
-      this.cluster = await TestCluster.create(3, { walSegment: "1MB", settings: SETTINGS, detect: "3s" });
+      this.cluster = await TestCluster.create(3, PLAN);
       this.repository = await addRepository(this.cluster, kind);
       await beforeStart?.(this.cluster);
       this.cluster.startAll();
-      await this.cluster.queryValue(await this.cluster.untilLeader(), "create table t(i int)");
+      await this.cluster.queryValue(await this.cluster.leader(), "create table t(i int)");
       const repository = await this.repository.open(await this.cluster.leader());
       await waitFor("the first backup", HEAL_MS, async () => {
         return ((await repository.list(AbortSignal.timeout(HEAL_MS)))?.backups.length ?? 0) > 0;
@@ -57,12 +62,16 @@ class Fixture {
 
   /** Afterwards only the archive has the earlier WAL, and only the leader has the last row. */
   async outrunRetention(leader: string): Promise<void> {
-    for (let i = 0; i < RETAINED_SEGMENTS + 4; i++) {
+    for (let i = 0; i < RETAINED_SEGMENTS + 3; i++) {
       await this.insert(leader);
       await this.repository.archiveAll(leader);
     }
     for (let i = 0; i < 2; i++) await this.cluster.queryValue(leader, "checkpoint");
     await this.insert(leader);
+  }
+
+  async backUp(): Promise<void> {
+    expect(await quorate(["backup", "now", "-c", this.cluster.home.config], HEAL_MS)).toMatchObject({ code: 0 });
   }
 
   async wipe(id: string): Promise<void> {
@@ -160,6 +169,7 @@ describe("a replica from a repository in a directory", await needsRepository("di
   it("clones the leader once if the archive has a gap", async () => {
     const { cluster, repository } = fixture;
     const { leader, node } = await fixture.roles();
+    await fixture.backUp();
     await fixture.wipe(node);
     await fixture.insert(leader);
     const segment = (await cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_lsn())")) ?? "";
@@ -292,7 +302,7 @@ describe("a replica with a tablespace", firstSkip(await needsRepository("directo
     expect(events()).toEqual(["clone_source backup", "clone_source_failed backup"]);
 
     await cluster.killNode(node);
-    expect((await quorate(["backup", "now", "-c", cluster.home.config], HEAL_MS)).code).toBe(0);
+    await fixture.backUp();
     await fixture.outrunRetention(leader);
     events = fixture.watch(node);
     cluster.start(node);

@@ -21,7 +21,12 @@ const POLL_INTERVAL_MS = 500;
 
 interface ReinitRequest {
   readonly context: AdminContext;
-  readonly options: { readonly dryRun?: boolean; readonly yes?: boolean; readonly wait: boolean; readonly from?: RequestedSource };
+  readonly options: {
+    readonly dryRun?: boolean;
+    readonly yes?: boolean;
+    readonly wait: boolean;
+    readonly from?: RequestedSource;
+  };
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly tls: TlsMaterial | null;
@@ -59,7 +64,8 @@ export async function reinit(request: ReinitRequest, prompter: Prompter): Promis
   const unit = await unitToStop(request);
   if (unit !== null && "reason" in unit) return refused(unit);
   if (options.dryRun === true) return { ...DONE, leader: safety.leader };
-  if (options.yes !== true) await requireConfirmation(prompter, node, describeSource(node, options.from, safety.leader));
+  if (options.yes !== true)
+    await requireConfirmation(prompter, node, describeSource(node, options.from, safety.leader));
   // Ignore Ctrl-C, which would leave the node stopped.
   const ignore = () => undefined;
   process.on("SIGINT", ignore);
@@ -72,7 +78,11 @@ export async function reinit(request: ReinitRequest, prompter: Prompter): Promis
   return { ...outcome, streams: true, next_step: null };
 }
 
-export function describeSource({ backup }: NodeConfig, from: RequestedSource | undefined, leader: string | null): string {
+export function describeSource(
+  { backup }: NodeConfig,
+  from: RequestedSource | undefined,
+  leader: string | null,
+): string {
   const usesBackup = from === undefined ? backup?.replicas === true : from === "backup";
   return usesBackup ? `the newest backup if possible, otherwise from ${leader}` : String(leader);
 }

@@ -45,7 +45,10 @@ export function registerReinit(ports: NodeDataPorts, answerer: Prompter = termin
       .argument("[node]", "node name (default: the local node)")
       .description("reinitialize the local node: delete its data and clone it again")
       .addOption(
-        new Option("--from <source>", "choose the source of the clone (default: backup if backup.replicas is on)").choices(CLONE_SOURCES),
+        new Option(
+          "--from <source>",
+          "choose the source of the clone (default: backup if backup.replicas is on)",
+        ).choices(CLONE_SOURCES),
       )
       .option("--dry-run", "show the plan without making changes")
       .option("-y, --yes", "skip the confirmation prompt; required without a terminal")

@@ -45,7 +45,9 @@ export interface Replay {
 export async function replayAndCatchUp(replay: Replay, context: RepositoryContext): Promise<Position> {
   const { dir, origin } = replay;
   const { leader, user, start, onProgress } = context;
-  let reachBytes = BigInt(Math.floor((Math.min(start.slotWalKeepKb ?? WAL_KEEP_KB, WAL_KEEP_KB) * 1024) / REACH_DIVISOR));
+  let reachBytes = BigInt(
+    Math.floor((Math.min(start.slotWalKeepKb ?? WAL_KEEP_KB, WAL_KEEP_KB) * 1024) / REACH_DIVISOR),
+  );
   // The leader retains nothing for this clone, so that no amount of WAL can break it. If it has removed the next
   // segment by the time of streaming, the archive has that segment.
   for (let previous: Lsn | null = null; ; reachBytes = 0n) {

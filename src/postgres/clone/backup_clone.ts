@@ -34,17 +34,21 @@ export async function cloneFromBackup(
   const { repository, backup, origin } = source;
   const { user, leader } = context;
   const replaces = context.start.dataDir;
-  const ends = await writeClone({ dir, user, replaces, signal: leader.signal }, async ({ cloneDir, tablespacesDir }) => {
-    const layout = { cloneDir, tablespacesDir, replaces, parts: await listExternalDirs(replaces) };
-    const locations = await restore(source, layout, context);
-    const end = await replayAndCatchUp({ dir: cloneDir, origin, fetch: await repository.fetchCommand() }, context);
-    // From here on the layout is that of any clone: each link has its final target, with the contents staged in it.
-    for (const { link, path } of locations)
-      if ((await linkTarget(join(cloneDir, link))) !== null) await replaceLink(join(cloneDir, link), path);
-    for (const name of await readdir(tablespacesDir)) if (name.endsWith(POINTER)) await rm(join(tablespacesDir, name));
-    const { start } = backup;
-    return { startTimeline: start.timeline, startLsn: start.lsn, endTimeline: end.timeline, endLsn: end.lsn };
-  });
+  const ends = await writeClone(
+    { dir, user, replaces, signal: leader.signal },
+    async ({ cloneDir, tablespacesDir }) => {
+      const layout = { cloneDir, tablespacesDir, replaces, parts: await listExternalDirs(replaces) };
+      const locations = await restore(source, layout, context);
+      const end = await replayAndCatchUp({ dir: cloneDir, origin, fetch: await repository.fetchCommand() }, context);
+      // From here on the layout is that of any clone: each link has its final target, with the contents staged in it.
+      for (const { link, path } of locations)
+        if ((await linkTarget(join(cloneDir, link))) !== null) await replaceLink(join(cloneDir, link), path);
+      for (const name of await readdir(tablespacesDir))
+        if (name.endsWith(POINTER)) await rm(join(tablespacesDir, name));
+      const { start } = backup;
+      return { startTimeline: start.timeline, startLsn: start.lsn, endTimeline: end.timeline, endLsn: end.lsn };
+    },
+  );
   return { kind: "clone", dir, position: { timeline: ends.endTimeline, lsn: ends.endLsn } };
 }
 

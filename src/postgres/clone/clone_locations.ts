@@ -57,10 +57,7 @@ export function createCloneLocations(
   // Report all problems at once, since the next attempt may be minutes away.
   const refused = candidates.flatMap((location) => ("refused" in location ? [location.refused] : []));
   if (refused.length > 0) throw new CloneRefused(refused.join("; "));
-  const locations = [
-    ...(wal === null ? [] : [wal]),
-    ...candidates.filter((location) => "root" in location),
-  ];
+  const locations = [...(wal === null ? [] : [wal]), ...candidates.filter((location) => "root" in location)];
   mkdirSync(join(layout.cloneDir, "pg_tblspc"), { recursive: true, mode: 0o700 });
   for (const { link, path, root } of locations) {
     if (root !== join(layout.cloneDir, link)) symlinkSync(path, join(layout.cloneDir, link));

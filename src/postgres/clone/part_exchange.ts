@@ -68,7 +68,8 @@ export async function discardStaged(cloneDir: string, tablespacesDir: string): P
     await rm(join(path, stagedName(tablespacesDir)), { recursive: true, force: true });
   for (const name of (await listDirectory(tablespacesDir)).filter((each) => each.endsWith(POINTER))) {
     const root = await linkTarget(join(tablespacesDir, name));
-    if (root !== null && basename(root) === stagedName(tablespacesDir)) await rm(root, { recursive: true, force: true });
+    if (root !== null && basename(root) === stagedName(tablespacesDir))
+      await rm(root, { recursive: true, force: true });
   }
 }
 

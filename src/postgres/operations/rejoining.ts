@@ -2,6 +2,7 @@ import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
+import { setRequestedSource } from "../../platform/requested_source.js";
 import type { BuiltClone } from "../clone/built_clone.js";
 import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
 import { DAMAGED_SUBDIR, DamagedDataMonitor, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
@@ -17,7 +18,6 @@ import {
 import { rewind } from "../clone/rewind_job.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
-import { setRequestedSource } from "../../platform/requested_source.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
 import type { Sources } from "../session/sources.js";
