@@ -148,7 +148,7 @@ describe("a replica from a repository in a directory", await needsRepository("di
     expect(await readlink(join(dataDir, "pg_wal"))).toBe(walDisk);
     expect((await readdir(walDisk)).filter((name) => name.startsWith("quorate_"))).toEqual([]);
     // The new replica can lead.
-    expect((await quorate(["switchover", "--to", node, "--yes", "-c", cluster.home.config])).code).toBe(0);
+    expect((await quorate(["switchover", "--to", node, "-c", cluster.home.config])).code).toBe(0);
     await fixture.insert(node);
     await fixture.expectJoined(leader);
   });
