@@ -15,9 +15,11 @@ import {
   benchPeersShape,
   benchScaleShape,
 } from "../../bench/json_schemas.js";
+import { backupListShape } from "../../src/api/backup_schemas.js";
 import { configDiffShape, explainShape, historyShape, uriShape, watchShape } from "../../src/api/inspection_schemas.js";
 import { configShape, demoShape, ledgerLineShape, statusShape, tlsShape, versionShape } from "../../src/api/schemas.js";
 import { reportShape } from "../../src/api/support_bundle_schemas.js";
+import { BACKUP } from "../api/backup_samples.js";
 import { cli } from "../cli/cli_run.js";
 import { mutantsShape, simShape } from "../sim/json_shapes.js";
 import { tempDir } from "../temp_dir.js";
@@ -216,6 +218,11 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
     "report",
     reportShape,
     { schema: "quorate.report/1", cluster: null, file: "r.tar.gz", bytes: 1, files: ["index.html"], missing: [] },
+  ],
+  [
+    "backup list",
+    backupListShape,
+    { schema: "quorate.backup_list/1", node: "n1", backups: [BACKUP], recoverable: null },
   ],
   ["history", historyShape, { schema: "quorate.history/1", cluster: "shop", node: "n1", terms: [TERM] }],
   ["explain", explainShape, EXPLANATION],

@@ -4,17 +4,18 @@ import { basename, join } from "node:path";
 import { describe, expect, type TestContext, test } from "vitest";
 import { backupJobShape, backupListShape } from "../../src/api/backup_schemas.js";
 import { HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
+import { isStillRunning, sendSignal } from "../../src/local_cluster/proc_files.js";
 import { SETTLE_MS } from "../../src/sidecar/backup/leadership.js";
 import { errorCode } from "../cli/cli_run.js";
 import { addRepository, needsRepository, setSection } from "./cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
-import { waitFor } from "./cluster/waiting.js";
+import { waitFor, waitForValue } from "./cluster/waiting.js";
 
 /** Two data nodes and a witness, with the first backup taken. */
 async function clusterWithBackup(context: TestContext, keys = {}) {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, {}, withLastAsWitness));
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "6s" }, withLastAsWitness));
   const repository = await addRepository(cluster, "directory", keys);
   cluster.startAll();
   const { backup } = await cluster.untilStatus("the first backup", (status) => status.backup?.last != null);
@@ -97,12 +98,25 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     const full = await job("now", "--type", "full");
     const labels = (await list()).backups.filter(({ type }) => type === "full").map(({ label }) => label);
     expect(labels).toEqual([backup?.last?.label, full.backup?.label]);
-    // Replay crosses the switchover's timeline change.
-    expect(await job("verify", "--backup", backup?.last?.label ?? "")).toMatchObject({ exitCode: 0 });
+  });
+
+  test("a hung backup delays no switchover, and is aborted by it", async (context) => {
+    const { cluster, leader, follower, first, command, job, list } = await clusterWithBackup(context);
+    const aborted = job("now", "--type", "full");
+    const find = () => cluster.processesOf(leader).find(({ args }) => args.includes("--type=full"));
+    const tool = await waitForValue("pgBackRest to start", HEAL_MS, find, 20);
+    sendSignal(tool, "SIGSTOP");
+    expect(await command("switchover", "--to", follower)).toMatchObject({ code: 0 });
+    expect(await aborted).toMatchObject({ exitCode: 1, error: { code: "backup_aborted" } });
+    expect(isStillRunning(tool)).toBe(false);
+    expect(await job("now")).toMatchObject({ exitCode: 0, node: follower });
+    expect((await list()).backups).toMatchObject([{ label: first }, { type: "incremental" }]);
+    // Replay crosses the change of the timeline.
+    expect(await job("verify", "--backup", first)).toMatchObject({ exitCode: 0 });
   });
 
   test("a verification fails for damage and gaps, and leaves nothing behind after a crash", async (context) => {
-    const options = { "compress-type": "none", "repo1-bundle": "y" };
+    const options = { "compress-type": "none", "repo1-bundle": "y", "job-retry": "0" };
     const setup = await clusterWithBackup(context, { options });
     const { cluster, repository, leader, follower, first, command, job, scratch } = setup;
     const expectFailure = async (name: string) => {

@@ -68,7 +68,7 @@ const adviceByKeyword = (): readonly (readonly [string, string])[] => [
     "cert certs certificate certificates",
     inKubernetes() ? "kubectl get secrets lists the certificates" : "quorate tls init creates TLS certificates",
   ],
-  ["backup restore dump", "use the PostgreSQL backup tools on any node: see docs/operations/backup.md"],
+  ["dump backups", "quorate backup now takes a base backup, and pg_dump works on any node"],
 ];
 
 /** Never suggested, however similar the input is, because they remove a node or its data. */

@@ -1,19 +1,15 @@
 /** The directory of a test restore. It is next to the data directory, like a clone, and contains all tablespaces. */
 
 import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { describeSpaceShortage } from "../../platform/disk_space.js";
+import { join } from "node:path";
 import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
-import { MB } from "../../platform/format.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { killPrivateServer } from "../../postgres/private_server/launch.js";
 
 /** Written first and removed last. A directory without it is never emptied, whatever its name. */
 const MARKER = "QUORATE_SCRATCH";
-/** The node's own server shares the disk. */
-const KEEP_FREE_BYTES = 256 * MB;
 
 export class ScratchDirectory {
   readonly root: string;
@@ -25,14 +21,6 @@ export class ScratchDirectory {
   ) {
     this.root = `${nodeDataDir}.verify`;
     this.dataDir = join(this.root, "data");
-  }
-
-  /** @throws CodedError if the disk would be too full after writing `bytes`. */
-  checkSpace(bytes: number): void {
-    const shortage = describeSpaceShortage(dirname(this.root), bytes, KEEP_FREE_BYTES);
-    if (shortage === null) return;
-    const hint = "Hint: free disk space, or choose another node with --on.";
-    throw new CodedError("not_enough_space", `not enough disk space for ${this.root}: ${shortage}. ${hint}`);
   }
 
   async create(): Promise<void> {

@@ -16,13 +16,13 @@ import type { OsUser } from "../../platform/os_user.js";
 import { type Binaries, isExecutable } from "../../postgres/binaries/binaries.js";
 import { readControlData } from "../../postgres/data_directory/control_data.js";
 import { type PrivateServer, startPrivateServer } from "../../postgres/private_server/private_server.js";
+import { checkFreeSpace, whileSpaceRemains } from "../../postgres/restore/free_space.js";
 import { readLogPart } from "../../postgres/server/collector_log.js";
 import { type ArchiveRange, archiveRange } from "./archive_range.js";
 import type { Job } from "./job.js";
 import { ScratchDirectory } from "./scratch_directory.js";
 import type { TestRestore, Verification } from "./verifier.js";
 
-const SPACE_POLL_MS = 250;
 /** A listing is not atomic, and parallel archiving completes segments out of order. */
 const RELIST_MS = 3_000;
 const LOG_TAIL_BYTES = 64 * 1024;
@@ -46,8 +46,9 @@ export class ScratchRestore implements TestRestore {
     this.scratch = new ScratchDirectory(options.dataDir, options.user);
   }
 
-  checkSpace(backup: BaseBackup): void {
-    this.scratch.checkSpace(backup.databaseBytes);
+  /** The scratch directory has no links, so only its own disk counts. */
+  checkSpace(backup: BaseBackup): Promise<void> {
+    return checkFreeSpace(this.scratch.root, backup.databaseBytes);
   }
 
   remove(): Promise<void> {
@@ -55,26 +56,12 @@ export class ScratchRestore implements TestRestore {
   }
 
   /** Replay can grow the copy without limit, so the run is aborted before it fills the disk. */
-  async run(verification: Verification): Promise<void> {
-    const run = new AbortController();
-    const abort = () => run.abort(verification.signal.reason);
-    verification.signal.throwIfAborted();
-    verification.signal.addEventListener("abort", abort, { once: true });
-    const timer = setInterval(() => {
-      try {
-        this.scratch.checkSpace(0);
-      } catch (error) {
-        run.abort(error);
-      }
-    }, SPACE_POLL_MS);
-    try {
-      await this.runChecks({ ...verification, signal: run.signal });
-    } catch (error) {
-      throw run.signal.aborted ? run.signal.reason : error;
-    } finally {
-      clearInterval(timer);
-      verification.signal.removeEventListener("abort", abort);
-    }
+  run(verification: Verification): Promise<void> {
+    return whileSpaceRemains(this.scratch.root, verification.signal, (signal) =>
+      this.runChecks({ ...verification, signal }).catch((error: unknown) => {
+        throw signal.aborted ? signal.reason : error;
+      }),
+    );
   }
 
   private async runChecks(verification: Verification): Promise<void> {

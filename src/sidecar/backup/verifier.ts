@@ -24,8 +24,8 @@ export interface Verification {
 }
 
 export interface TestRestore {
-  /** @throws CodedError if the node lacks the disk space. */
-  checkSpace(backup: BaseBackup): void;
+  /** Rejects if the node lacks the disk space. */
+  checkSpace(backup: BaseBackup): Promise<void>;
   /** Adds its checks to the job, and rejects if one has failed. */
   run(verification: Verification): Promise<void>;
   /** Stops the server and removes the files of any test restore, also one of an earlier sidecar. */
@@ -60,7 +60,7 @@ export class Verifier {
       await Promise.all([monitor.poll(this.closed.signal), this.work]);
       const chosen = this.choose(label);
       const { backup } = chosen;
-      restore.checkSpace(backup);
+      await restore.checkSpace(backup);
       job.backup = backupJson(backup, true);
       logger.info({ mark: "verification_started", label: backup.label, cause }, `verifying backup ${backup.label}`);
       this.work = this.run({ ...chosen, job, signal: this.closed.signal });

@@ -75,11 +75,11 @@ describe("quorate backup now", () => {
 
 test("quorate backup verify tries the followers by free space, then the leader, or only the given node", async () => {
   const { asked, run } = await cluster((_, node) =>
-    node === "n1" ? job(node, { kind: "verify" }) : { kind: "refused", code: "not_enough_space", message: node },
+    node === "n1" ? job(node, { kind: "verify" }) : { kind: "refused", code: "disk_full", message: node },
   );
   expect([(await run("verify")).code, asked]).toEqual([0, ["n3 verify", "n2 verify", "n1 verify"]]);
   const refused = await run("verify", "--on", "n2");
-  expect([refused.code, errorCode(refused), asked.slice(3)]).toEqual([4, "not_enough_space", ["n2 verify"]]);
+  expect([refused.code, errorCode(refused), asked.slice(3)]).toEqual([4, "disk_full", ["n2 verify"]]);
 });
 
 test("quorate status shows the last backup and the recoverable range", { tags: ["wording"] }, () => {

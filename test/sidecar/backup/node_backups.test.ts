@@ -87,7 +87,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     archiving: async () => world.archiving,
     wakeArchiver: async () => undefined,
     leaderStatus: async () => null,
-    restore: { checkSpace: () => undefined, run: async () => undefined, remove: async () => undefined },
+    restore: { checkSpace: async () => undefined, run: async () => undefined, remove: async () => undefined },
     reportProblems: (problems) => {
       world.problems = problems;
     },
@@ -233,7 +233,7 @@ describe("a follower", () => {
 });
 
 describe("a verification", () => {
-  function verifying(run: NodeBackupsOptions["restore"]["run"], checkSpace = () => undefined) {
+  function verifying(run: NodeBackupsOptions["restore"]["run"], checkSpace = async () => undefined) {
     const remove = vi.fn(async () => undefined);
     const started = start([FULL, backupAt(SUNDAY, "incremental", [2n, 1001n])], {
       ledTerm: () => null,
@@ -271,16 +271,14 @@ describe("a verification", () => {
   });
 
   test("is refused for an unusable backup, without space, and while another runs", async () => {
-    const checkSpace = vi.fn(() => undefined);
+    const checkSpace = vi.fn(async () => undefined);
     const { node } = verifying(({ signal }) => untilAborted(signal), checkSpace);
     expect(await node.handle({ ...VERIFY, label: "unknown" })).toMatchObject({ code: "backup_not_found" });
     expect(await node.handle({ ...VERIFY, label: "incremental-2-1001" })).toMatchObject({
       code: "backup_not_in_history",
     });
-    checkSpace.mockImplementationOnce(() => {
-      throw new CodedError("no_space", "full");
-    });
-    expect(await node.handle(VERIFY)).toMatchObject({ code: "no_space" });
+    checkSpace.mockRejectedValueOnce(new CodedError("disk_full", "full"));
+    expect(await node.handle(VERIFY)).toMatchObject({ code: "disk_full" });
     expect(await node.handle(VERIFY)).toMatchObject({ kind: "job" });
     expect(await node.handle({ ...VERIFY, id: "w" })).toMatchObject({ code: "verification_running" });
   });

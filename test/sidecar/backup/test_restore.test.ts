@@ -5,7 +5,9 @@ import { describe, expect, test } from "vitest";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
 import { archiveRange } from "../../../src/sidecar/backup/archive_range.js";
 import { ScratchDirectory } from "../../../src/sidecar/backup/scratch_directory.js";
+import { ScratchRestore, type TestRestoreOptions } from "../../../src/sidecar/backup/test_restore.js";
 import { tempDir } from "../../temp_dir.js";
+import { backupAt } from "./samples.js";
 
 const MB = 2n ** 20n;
 
@@ -47,8 +49,12 @@ describe("the scratch directory", () => {
     expect(await readFile(join(scratch.root, "dump.sql"), "utf8")).toBe("rows");
   });
 
-  test("refuses a backup that does not fit", async () => {
-    const scratch = await open();
-    expect(() => scratch.checkSpace(2 ** 60)).toThrow(expect.objectContaining({ code: "not_enough_space" }));
+  test("is refused for a backup that does not fit", async () => {
+    const restore = new ScratchRestore({ dataDir: join(await tempDir(), "pgdata") } as TestRestoreOptions);
+    const backup = backupAt(0, "full", [2n, 2n]);
+    await restore.checkSpace(backup);
+    await expect(restore.checkSpace({ ...backup, databaseBytes: 2 ** 60 })).rejects.toMatchObject({
+      code: "disk_full",
+    });
   });
 });
