@@ -74,7 +74,9 @@ export async function prepareRuns(options: PrivateServerOptions): Promise<void> 
   await provideHistoryFile(options);
 }
 
-async function provideHistoryFile({ dir, history, user }: PrivateServerOptions): Promise<void> {
+/** The archive may lack the history file of a recent timeline. */
+export async function provideHistoryFile(options: Pick<PrivateServerOptions, "dir" | "history" | "user">): Promise<void> {
+  const { dir, history, user } = options;
   if ((await readHistory(dir, history.timeline)).kind === "history") return;
   const name = historyFileName(history.timeline);
   await writeFileDurably({ path: join(dir, "pg_wal", name), content: formatHistoryFile(history), user });

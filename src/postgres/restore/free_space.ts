@@ -67,19 +67,17 @@ export async function whileSpaceRemains<T>(
   signal.throwIfAborted();
   await check();
   signal.addEventListener("abort", forward, { once: true });
-  let checking: Promise<void> | null = null;
-  // Checks must not pile up on a hung disk.
-  const timer = setInterval(() => {
-    checking ??= check()
-      .catch((error: unknown) => full.abort(error))
-      .finally(() => {
-        checking = null;
-      });
+  // The next check is scheduled after the last one, so that they do not pile up on a hung disk.
+  const timer: NodeJS.Timeout = setTimeout(() => {
+    check().then(
+      () => timer.refresh(),
+      (error: unknown) => full.abort(error),
+    );
   }, CHECK_MS);
   try {
     return await work(full.signal);
   } finally {
-    clearInterval(timer);
+    clearTimeout(timer);
     signal.removeEventListener("abort", forward);
   }
 }
