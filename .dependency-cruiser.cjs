@@ -27,13 +27,23 @@ const MAY_IMPORT = {
   drawing: ["core"],
   http: ["core", "drawing", "telemetry", "api/status_snapshot"],
   // The public JSON schemas, and the status snapshot that fills them.
-  api: ["core", "runtime/(fault_tolerance|failover_estimate|voter_status)"],
+  api: ["backup/restore_shapes", "core", "runtime/(fault_tolerance|failover_estimate|voter_status)"],
   // The logic of the administrative commands, without argument parsing.
-  admin: ["api", "core", "config", "platform", "telemetry", "tls", "transport/admin_(request_)?client"],
+  admin: [
+    "api",
+    "backup/restore_shapes",
+    "core",
+    "config",
+    "platform",
+    "telemetry",
+    "tls",
+    "transport/admin_(request_)?client",
+  ],
   // Argument parsing and output.
   cli: [
     "admin",
     "api",
+    "backup/restore_shapes",
     "core",
     "config",
     "drawing",

@@ -111,6 +111,7 @@ process.exitCode = await runCli(
     commandModule(["give-up"], async () => (await import("./cli/commands/force_remove.js")).registerForceRemove),
     commandModule(["adopt"], async () => (await import("./cli/commands/adopt.js")).registerAdopt),
     commandModule(["backup"], async () => (await import("./cli/commands/backup.js")).registerBackup(process)),
+    commandModule(["restore"], async () => (await import("./cli/commands/restore.js")).registerRestore()),
     commandModule(["restart"], async () => (await import("./cli/commands/restart.js")).registerRestart(process)),
     commandModule(["reload"], async () => {
       const { registerReload } = await import("./cli/commands/reload.js");

@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { isNodeName } from "../core/ruleset/node_names.js";
 import { backupStatusShape } from "./backup_schemas.js";
+import { restoredCopyShape } from "./restore_schemas.js";
 
 /**
  * The JSON output that scripts and dashboards can rely on. Fields may be added, but are never renamed or removed. Null
@@ -271,6 +272,8 @@ export const statusShape = z.looseObject({
   timeline: z.looseObject({ id: count, parent: count.nullable(), switch_lsn: lsn.nullable() }).nullable().optional(),
   /** Absent without the configuration section `backup`. */
   backup: backupStatusShape.optional(),
+  /** Absent if there is none. A sidecar reports its own, and `quorate status` those of all nodes. */
+  restored_copies: z.array(restoredCopyShape).optional(),
   blocked: z
     .looseObject({
       code: z.string(),

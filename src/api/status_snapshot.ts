@@ -18,6 +18,7 @@ import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/f
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/fault_tolerance.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/voter_status.js";
 import type { BackupStatusJson } from "./backup_schemas.js";
+import type { RestoredCopyJson } from "./restore_schemas.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
 import {
   adminRequestsJson,
@@ -40,6 +41,7 @@ export interface SnapshotOptions {
   readonly addresses: readonly KnownNode[];
   readonly superuser: string;
   readonly backup?: BackupStatusJson | undefined;
+  readonly restoredCopy?: Pick<RestoredCopyJson, "copy" | "preparation"> | undefined;
 }
 
 export function buildSnapshot(state: State, options: SnapshotOptions, rates: ReplayRates) {
@@ -85,6 +87,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
     nodes: addresses.map((address) => nodeJson(state, address, observed, leader, effective, rates)),
     timeline: timelineJson(state, leader),
     ...backupJson(options),
+    ...restoredCopiesJson(state.config.self, options),
     lease: leaseJson(state),
     blocked: blockedJson(state, observed, leader, effective),
     uri:
@@ -98,6 +101,11 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
 }
 
 export type Snapshot = ReturnType<typeof buildSnapshot>;
+
+function restoredCopiesJson(node: string, { restoredCopy }: SnapshotOptions): { restored_copies?: RestoredCopyJson[] } {
+  const { copy = null, preparation = null } = restoredCopy ?? {};
+  return copy === null && preparation === null ? {} : { restored_copies: [{ node, copy, preparation }] };
+}
 
 function backupJson({ backup }: SnapshotOptions): { readonly backup?: BackupStatusJson } {
   return backup === undefined ? {} : { backup };

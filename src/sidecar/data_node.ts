@@ -15,6 +15,7 @@ import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
 import { createLocalPostgres, createNodeSettings, type Link } from "./postgres.js";
 import { forwardPostgresLog } from "./postgres_log.js";
+import { createRestoredCopy } from "./restore/service.js";
 import { prepareRestart } from "./shutdown.js";
 
 interface Parts {
@@ -32,6 +33,7 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
   if (!isUnknownData) await repairDataDirMode(environment.dataDir, (text) => log.logger.warn(text));
   const logForwarder = await forwardPostgresLog(environment, log);
   const settings = createNodeSettings(parts, () => postgres.reconfiguration, cached);
+  const restoredCopy = createRestoredCopy(parts, () => postgres.instance);
   const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings });
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
@@ -50,6 +52,7 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
     inspectForAdoption: () => adopted.inspectForRequest(),
     begin: async (loop) => {
       void postgres.diskSpace.start();
+      restoredCopy.load().catch((err: unknown) => log.logger.warn({ err }, "could not load the restored copy"));
       postgres.reachability.start();
       if (!hasAdopted(loop)) await postgres.fenceUnlessReattached();
       // An unmanaged server must keep running whatever happens to this sidecar.
@@ -71,9 +74,13 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
       });
     },
     end: async (how, cleanly) => {
+      // Fencing must not wait for the backup tool.
+      const copyClosed = restoredCopy
+        .close()
+        .catch((err: unknown) => log.logger.warn({ err }, "could not stop the restored copy"));
       await (how === "fence" ? postgres.close(cleanly) : postgres.detach());
       if (how === "fence") watchdog?.stop();
-      await logForwarder?.close();
+      await Promise.all([logForwarder?.close(), copyClosed]);
     },
   };
 }

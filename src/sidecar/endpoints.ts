@@ -77,8 +77,7 @@ export class Endpoints {
     this.source = new LoopSource({
       ...options,
       turns: scheduler,
-      snapshot: (state) =>
-        buildSnapshot(state, snapshotOptions(config, options.link?.backups?.status()), options.loop.replay),
+      snapshot: (state) => buildSnapshot(state, snapshotOptions(config, options.link), options.loop.replay),
     });
     this.responseCache = new ResponseCache({ scheduler, nowMs: () => options.clock.nowMs() });
     this.manager = new ServiceManager({ env: process.env, pid: process.pid, warn });

@@ -21,6 +21,7 @@ import type { OsUser } from "../platform/os_user.js";
 import type { BinarySelector } from "../postgres/binaries/selection.js";
 import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
+import type { RestoredCopy } from "../postgres/restore/restored_copy.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/locale.js";
 import type { LogForwarder } from "../postgres/server/log_forwarder.js";
 import type { ServerAddress } from "../postgres/session/server_address.js";
@@ -52,6 +53,9 @@ export interface Link {
   fencingWatchdog: FencingWatchdog | null;
   settings: { afterStep(): void; readonly decided: SettingsVersion | null } | null;
   backups?: Backups;
+  /** Both are undefined on a witness. */
+  restoredCopy?: RestoredCopy;
+  restoredCopyRequests?: (json: string) => Promise<string>;
   /** Undefined if the cluster has no `tls`. */
   tls?: ReplicationTls;
   readonly kubernetes: KubernetesNode | null;

@@ -248,8 +248,9 @@ function openLog({ cluster }: ClusterConfig, { id: node, log: { level } }: NodeC
   return { lines, log: createLog({ level, base: { cluster, node }, prefixed, onLine: lines.add }) };
 }
 
-function currentSnapshot({ loop, backups }: Link, config: ClusterConfig) {
-  return loop === null ? null : buildSnapshot(loop.state, snapshotOptions(config, backups?.status()), loop.replay);
+function currentSnapshot(link: Link, config: ClusterConfig) {
+  const { loop } = link;
+  return loop === null ? null : buildSnapshot(loop.state, snapshotOptions(config, link), loop.replay);
 }
 
 /** Returns a promise that resolves with the first fatal error that any component reports. */

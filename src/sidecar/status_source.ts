@@ -65,9 +65,16 @@ export class LoopSource implements StatusSource {
   }
 }
 
-export function snapshotOptions(config: ClusterConfig, backup?: SnapshotOptions["backup"]): SnapshotOptions {
+/** The parts of the status that the core does not have. */
+export interface StatusParts {
+  readonly backups?: { status(): SnapshotOptions["backup"] };
+  readonly restoredCopy?: { status(): NonNullable<SnapshotOptions["restoredCopy"]> };
+}
+
+export function snapshotOptions(config: ClusterConfig, parts: StatusParts = {}): SnapshotOptions {
   return {
-    backup,
+    backup: parts.backups?.status(),
+    restoredCopy: parts.restoredCopy?.status(),
     cluster: config.cluster,
     superuser: config.nodes[0]?.postgres.superuser.user ?? "postgres",
     addresses: config.nodes.map((n) => ({

@@ -27,6 +27,10 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     verification_started: "The node has started a test restore for `quorate backup verify`.",
     verification_passed: "The test restore has passed all checks.",
     verification_failed: "The test restore has failed a check, or could not be completed. `code` has the reason.",
+    restore_started: "The node has started or resumed the preparation of a restored copy.",
+    restore_prepared: "The restored copy has reached its recovery target, and can be inspected or committed.",
+    restore_failed: "The preparation of a restored copy has failed, for the reason in `code`.",
+    restored_copy_discarded: "An operator has removed the restored copy.",
   },
   Kubernetes: {
     service_updated: "The leader has pointed the EndpointSlice of `kubernetes.service` at its pod.",

@@ -48,6 +48,8 @@ const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
   BackupResponse: kind(nodes.backupResponse, any.text(50)),
   CommitRestoreRequest: kind(commitRestoreRequest, any.commitRestore),
   CommitRestoreResponse: kind(commitRestoreResponse, any.restoreCommitted),
+  RestoredCopyRequest: kind(nodes.restoredCopyRequest, any.text(50)),
+  RestoredCopyResponse: kind(nodes.restoredCopyResponse, any.text(50)),
   RestoreStateRequest: kind(nodes.restoreStateRequest, any.text(50)),
   RestoreStateResponse: kind(nodes.restoreStateResponse, any.text(50)),
   ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),

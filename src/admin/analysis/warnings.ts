@@ -22,8 +22,10 @@ export function statusWithWarnings(
 ): StatusJson {
   const status = mostCurrentStatus(responses) ?? unreachableStatus(config, responses);
   const requests = responses.flatMap((response) => response.status?.orders ?? []);
+  const copies = responses.flatMap((response) => response.status?.restored_copies ?? []);
   return {
     ...status,
+    restored_copies: copies.length === 0 ? undefined : copies,
     nodes: status.nodes.map((node) => ({ ...node, quorate_version: quorateVersionOf(node, responses) })),
     orders: requests,
     warnings: [

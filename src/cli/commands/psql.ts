@@ -5,6 +5,8 @@ import { type ClientOptions, resolveConnectionTarget, superuserUri } from "../..
 import { localSuperuserPassword } from "../../admin/connection/passwords.js";
 import type { RunPsql } from "../../admin/connection/psql_process.js";
 import { CommandFailed, EXIT, type ExitCode } from "../../admin/errors.js";
+import { restoredCopyUri } from "../../admin/restore/copy_uri.js";
+import type { ClusterConfig } from "../../config/cluster_config.js";
 import { addClientOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 
@@ -13,13 +15,16 @@ Examples:
   sudo quorate psql                              connect to the primary as the superuser
   sudo quorate psql shop -- -c 'select now()'    pass psql options after --
   sudo quorate psql --node n2                    connect to n2, even if it is a standby
+  sudo quorate psql --restored shop              inspect the restored copy on this host, read-only
   quorate psql -U shop_app -d shop               psql prompts for the password, or reads ~/.pgpass
 
 On a cluster host, root and the sidecar's user do not need to enter the superuser password.
 The exit code is that of psql (0 success, 1 failure, 2 connection failure, 3 script error). It is also 1 if psql is not
 installed, and 3 if no sidecar responded.`;
 
-interface PsqlOptions extends CommonOptions, ClientOptions {}
+interface PsqlOptions extends CommonOptions, ClientOptions {
+  readonly restored?: boolean;
+}
 
 export function registerPsql(runPsql: RunPsql): RegisterCommand {
   return (program, context) => {
@@ -31,6 +36,7 @@ export function registerPsql(runPsql: RunPsql): RegisterCommand {
       .addHelpText("after", EXAMPLES);
     command.option("-c, --config <file>", CONFIG_OPTION_HELP);
     command.option("--node <id>", "connect to this node, regardless of its role (default: the leader)");
+    command.option("--restored", "connect to the copy that quorate restore has prepared on this host");
     addClientOptions(command).action(async (words: readonly string[], _: unknown, self: Command) => {
       const code = await openPsql(context, runPsql, self.opts<PsqlOptions>(), words);
       context.exitWith(code as ExitCode);
@@ -50,9 +56,7 @@ async function openPsql(
   const hasDatabase = !first.startsWith("-");
   const options = { ...given, ...named, ...(hasDatabase ? { database: first } : {}) };
   const config = await requireConfig(context, { config: options.config, secrets: "skip" });
-  const target = await resolveConnectionTarget(context, config, options);
-  const password = options.user === undefined ? await localSuperuserPassword(context, config) : null;
-  const uri = options.user === undefined ? await superuserUri(target, options, password) : target.uri;
+  const { uri, password } = await chooseLogin(context, config, options);
   const code = await runPsql({
     args: hasDatabase ? rest.slice(1) : rest,
     uri,
@@ -65,6 +69,14 @@ async function openPsql(
     "psql_not_installed",
     `could not find psql. Hint: install postgresql-client, or connect with another client to ${uri}`,
   );
+}
+
+async function chooseLogin(context: CliContext, config: ClusterConfig, options: PsqlOptions) {
+  if (options.restored === true) return { uri: await restoredCopyUri(context, config, options), password: null };
+  const target = await resolveConnectionTarget(context, config, options);
+  if (options.user !== undefined) return { uri: target.uri, password: null };
+  const password = await localSuperuserPassword(context, config);
+  return { uri: await superuserUri(target, options, password), password };
 }
 
 /** Detects a query passed with `-c`, as in psql, where quorate expects a configuration file. */

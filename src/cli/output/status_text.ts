@@ -12,6 +12,7 @@ import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
 import { backupFields } from "./backup_text.js";
 import { renderFields, renderTable } from "./render.js";
+import { restoredCopyFields } from "./restore_text.js";
 import type { Paint } from "./terminal.js";
 
 const PAUSED = "PAUSED: automatic failover is disabled. Hint: run quorate resume";
@@ -110,6 +111,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ...changeFields(status),
     ...timelineFields(status),
     ...backupFields(status.backup),
+    ...restoredCopyFields(status.restored_copies),
     ...settingsFields(status),
     ...poolerFields(status),
     ...(uri === null ? [] : ([["connect", uri]] as const)),

@@ -75,7 +75,9 @@ export async function prepareRuns(options: PrivateServerOptions): Promise<void> 
 }
 
 /** The archive may lack the history file of a recent timeline. */
-export async function provideHistoryFile(options: Pick<PrivateServerOptions, "dir" | "history" | "user">): Promise<void> {
+export async function provideHistoryFile(
+  options: Pick<PrivateServerOptions, "dir" | "history" | "user">,
+): Promise<void> {
   const { dir, history, user } = options;
   if ((await readHistory(dir, history.timeline)).kind === "history") return;
   const name = historyFileName(history.timeline);

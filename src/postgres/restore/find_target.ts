@@ -46,7 +46,8 @@ export async function findRecord(
       return target.kind === "xid" && hits.length > 0;
     });
     const hit = hits.at(-1);
-    if (hit !== undefined) return { kind: "lsn", lsn: formatLsn(hit), inclusive: target.kind !== "xid" || target.inclusive };
+    if (hit !== undefined)
+      return { kind: "lsn", lsn: formatLsn(hit), inclusive: target.kind !== "xid" || target.inclusive };
     if (endedAt !== null && limit !== null) missing.push(endedAt);
     limit = stop.lsn;
   }

@@ -136,7 +136,8 @@ export function backupFor(candidates: readonly BaseBackup[], target: RecoveryTar
   );
   if (backup !== undefined) return backup;
   const oldest = candidates.at(-1);
-  const range = oldest && `${timeOf(oldest.stoppedAtMs)} (LSN ${formatLsn(oldest.stop.lsn)}), the end of ${oldest.label}`;
+  const range =
+    oldest && `${timeOf(oldest.stoppedAtMs)} (LSN ${formatLsn(oldest.stop.lsn)}), the end of ${oldest.label}`;
   throw new CodedError(
     "target_before_backup",
     `could not restore to ${describeTarget(target)}: no usable base backup ends before it. The recoverable range ` +

@@ -58,7 +58,11 @@ const LOCAL_STALL_MS = 120_000;
  */
 export async function prepareCopy(job: Preparation): Promise<CopyMarker & { readonly reached: Reached }> {
   const { store, plan, repository, signal } = job;
-  const backups = candidateBackups((await repository.list(signal))?.backups ?? [], historyOf(plan), plan.request.backup);
+  const backups = candidateBackups(
+    (await repository.list(signal))?.backups ?? [],
+    historyOf(plan),
+    plan.request.backup,
+  );
   const resumed = store.marker?.plan.id === plan.id ? store.marker.stop : null;
   const stop = resumed ?? exactTargetOf(plan) ?? (await search(job, backups));
   const backup = backupFor(backups, stop);

@@ -39,7 +39,10 @@ export class Progress {
 /** For a time, assumes an even write rate between the backups around it. Null if no later position is known. */
 export function estimateLsn(target: ExactTarget, plan: RestorePlan, backups: readonly BaseBackup[]): Lsn | null {
   if (target.kind === "lsn") return parseLsn(target.lsn);
-  const points = backups.map(({ stop, stoppedAtMs }) => ({ lsn: stop.lsn, at: BigInt(Math.ceil(stoppedAtMs)) * 1000n }));
+  const points = backups.map(({ stop, stoppedAtMs }) => ({
+    lsn: stop.lsn,
+    at: BigInt(Math.ceil(stoppedAtMs)) * 1000n,
+  }));
   if (plan.leader !== null) points.push({ lsn: parseLsn(plan.leader.lsn), at: parseMicros(plan.leader.time) });
   points.sort((a, b) => Number(a.at - b.at));
   const at = parseMicros(target.time);

@@ -72,6 +72,16 @@ export interface BackupResponse {
   json: string;
 }
 
+export interface RestoredCopyRequest {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
+export interface RestoredCopyResponse {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
 export interface RestoreStateRequest {
   envelope: Envelope | undefined;
   json: string;
@@ -1005,6 +1015,120 @@ export const BackupResponse: MessageFns<BackupResponse> = {
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
       const message = createBaseBackupResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRestoredCopyRequest(): RestoredCopyRequest {
+  return { envelope: undefined, json: "" };
+}
+
+export const RestoredCopyRequest: MessageFns<RestoredCopyRequest> = {
+  encode(message: RestoredCopyRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCopyRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoredCopyRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRestoredCopyResponse(): RestoredCopyResponse {
+  return { envelope: undefined, json: "" };
+}
+
+export const RestoredCopyResponse: MessageFns<RestoredCopyResponse> = {
+  encode(message: RestoredCopyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestoredCopyResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestoredCopyResponse();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -5702,6 +5826,16 @@ export const AdminService = {
       Buffer.from(RestoreStateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RestoreStateResponse => RestoreStateResponse.decode(value),
   },
+  restoredCopy: {
+    path: "/quorate.v1.Admin/RestoredCopy" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RestoredCopyRequest): Buffer => Buffer.from(RestoredCopyRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RestoredCopyRequest => RestoredCopyRequest.decode(value),
+    responseSerialize: (value: RestoredCopyResponse): Buffer =>
+      Buffer.from(RestoredCopyResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RestoredCopyResponse => RestoredCopyResponse.decode(value),
+  },
   switchover: {
     path: "/quorate.v1.Admin/Switchover" as const,
     requestStream: false as const,
@@ -5863,6 +5997,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   report: handleUnaryCall<ReportRequest, ReportResponse>;
   backup: handleUnaryCall<BackupRequest, BackupResponse>;
   restoreState: handleUnaryCall<RestoreStateRequest, RestoreStateResponse>;
+  restoredCopy: handleUnaryCall<RestoredCopyRequest, RestoredCopyResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   giveUp: handleUnaryCall<GiveUpRequest, HandoverResponse>;

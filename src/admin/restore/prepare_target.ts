@@ -1,0 +1,72 @@
+/** Parses the recovery target of `quorate restore`. */
+
+import type { RecoveryTarget } from "../../backup/restore_shapes.js";
+import { formatLsn, parseLsn } from "../../core/wal/lsn.js";
+import { formatMicros } from "../../platform/format.js";
+import { CommandFailed, EXIT } from "../errors.js";
+
+export interface TargetFlags {
+  readonly to?: string;
+  readonly toLsn?: string;
+  readonly toXid?: string;
+  readonly toName?: string;
+  readonly before?: boolean;
+}
+
+const LSN = /^[0-9a-f]{1,8}\/[0-9a-f]{1,8}$/i;
+const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,6}))?)? ?(.*)$/i;
+const ZONE = /^(?:Z|UTC|GMT|([+-])(0\d|1[0-5])(?::?([0-5]\d))?)$/i;
+/** As PostgreSQL's MAXFNAMELEN, without the terminator. */
+const NAME_BYTES_MAX = 63;
+/** The lower IDs are reserved. */
+const XID_FIRST = 3;
+
+const invalid = (message: string, code = "invalid_argument") => new CommandFailed(EXIT.usage, code, message);
+
+/** Returns null if no target is given. */
+export function parseTarget({ to, toLsn, toXid, toName, before = false }: TargetFlags): RecoveryTarget | null {
+  if ([to, toLsn, toXid, toName].filter((flag) => flag !== undefined).length > 1)
+    throw invalid("specify only one of --to, --to-lsn, --to-xid and --to-name", "conflicting_arguments");
+  const inclusive = !before;
+  const lsn = toLsn ?? (to !== undefined && LSN.test(to) ? to : undefined);
+  if (lsn !== undefined) {
+    if (!LSN.test(lsn)) throw invalid(`invalid LSN ${lsn}: expected a value such as 0/3000060`);
+    return { kind: "lsn", lsn: formatLsn(parseLsn(lsn)), inclusive };
+  }
+  if (toXid !== undefined) return { kind: "xid", xid: parseXid(toXid), inclusive };
+  if (to !== undefined && to !== "latest") return { kind: "time", time: parseTime(to), inclusive };
+  if (before) throw invalid("--before requires a time, an LSN or a transaction ID", "conflicting_arguments");
+  if (toName === undefined) return to === undefined ? null : { kind: "latest" };
+  if (toName === "" || Buffer.byteLength(toName) > NAME_BYTES_MAX)
+    throw invalid(`invalid restore point name: expected 1 to ${NAME_BYTES_MAX} bytes`);
+  return { kind: "name", name: toName };
+}
+
+/** `pg_current_xact_id()` includes the epoch, which the WAL does not store. */
+function parseXid(text: string): number {
+  const xid = /^\d{1,20}$/.test(text) ? Number(BigInt.asUintN(32, BigInt(text))) : 0;
+  if (xid < XID_FIRST) throw invalid(`invalid transaction ID ${text}: expected an integer of at least ${XID_FIRST}`);
+  return xid;
+}
+
+function parseTime(text: string): string {
+  const [, date, minute, second = "00", fraction = "", zone = ""] = TIME.exec(text.trim()) ?? [];
+  const local = `${date}T${minute}:${second}`;
+  const ms = Date.parse(`${local}Z`);
+  // Date accepts February 30.
+  if (!(ms >= Date.UTC(2000, 0)) || ms >= Date.UTC(9999, 0) || !new Date(ms).toISOString().startsWith(local))
+    throw invalid(
+      `invalid recovery target ${JSON.stringify(text)}: expected a time such as "2026-03-01 14:05:09+01", an LSN or ` +
+        "latest. Hint: specify a restore point with --to-name, and a transaction with --to-xid.",
+    );
+  const offset = ZONE.exec(zone);
+  if (offset === null)
+    throw invalid(
+      `the recovery target ${JSON.stringify(text)} has no valid time zone. Hint: append Z for UTC, or an offset such as ` +
+        "+01 or -05:30.",
+      "time_zone_missing",
+    );
+  const [, sign, hours = "0", minutes = "0"] = offset;
+  const offsetMs = (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  return formatMicros(BigInt(ms - offsetMs) * 1000n + BigInt(fraction.padEnd(6, "0")));
+}
