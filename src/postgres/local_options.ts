@@ -9,6 +9,7 @@ import type { History } from "../core/wal/history.js";
 import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { LocalCopy } from "./clone/local_copy.js";
+import type { RestoredCopy } from "./restore/restored_copy.js";
 import type { Passwords } from "./roles/role_manager.js";
 import type { LocaleRequirements } from "./server/locale.js";
 import type { LogRotatorOptions } from "./server/log_files.js";
@@ -91,6 +92,9 @@ export interface LocalPostgresOptions {
   readonly onTlsReloaded?: () => void;
   /** Undefined if the cluster has no `tls`. */
   readonly tls?: LocalTls | undefined;
+  readonly restoredCopy?: Pick<RestoredCopy, "ready" | "take" | "release"> | undefined;
+  /** Whether this node's data continues an established leader's history from after the last attempt to restore. */
+  readonly isRestoreSettled?: () => boolean;
   /** How this node became leader of its term, recorded for operators. */
   readonly evidence: () => TermEvidence | null;
 }

@@ -22,7 +22,7 @@ import type { LocalPostgresOptions, StartupInspection } from "./local_options.js
 import { DiskSpaceMonitor } from "./monitoring/disk_space_monitor.js";
 import { createMaintenanceTask } from "./monitoring/maintenance.js";
 import { Observer } from "./monitoring/observer.js";
-import { ReachabilityMonitor, testReplicationLogin } from "./monitoring/reachability_monitor.js";
+import { createReachabilityMonitor, type ReachabilityMonitor } from "./monitoring/reachability_monitor.js";
 import { ServerTimesReader } from "./monitoring/server_times.js";
 import { WitnessRulesetSender } from "./monitoring/witness_ruleset_sender.js";
 import { ClientAccessManager } from "./operations/client_access.js";
@@ -62,6 +62,7 @@ export class LocalPostgres implements PostgresPort {
   readonly reconfiguration: Reconfiguration;
   readonly diskSpace: DiskSpaceMonitor;
   readonly reachability: ReachabilityMonitor;
+  readonly restores: Rejoining["restores"];
   readonly times: ServerTimesReader;
   private readonly queue = new SerialQueue<() => Promise<void>>((execute) =>
     Promise.all([this.fencing, this.lifecycle.adopting]).then(execute),
@@ -106,21 +107,12 @@ export class LocalPostgres implements PostgresPort {
     options.tls?.on("required", this.refreshHba);
     this.reconfiguration = new Reconfiguration(options, lifecycle, this.clientAccess, this.serialized);
     this.syncStandbyNames = new SyncStandbyNames(warn, lifecycle);
-    const as = { self: options.self, user: options.start.hba.replicationUser };
-    this.reachability = new ReachabilityMonitor(
-      {
-        report,
-        reportProblems: options.reportProblems,
-        // A node has no credentials until it has joined.
-        others: () => (credentials.current() === null ? [] : (options.running?.() ?? [])),
-        tryConnect: (node) => testReplicationLogin(node, sources, as),
-      },
-      lifecycle.closing.signal,
-    );
+    this.reachability = createReachabilityMonitor(options, sources, lifecycle.closing.signal);
     this.backlog = new ReplayBacklog(options, lifecycle, this.serialized);
     this.following = new Following(options, lifecycle, this.clientAccess, this.syncStandbyNames, sources, this.backlog);
     this.leading = new Leading(options, lifecycle, this.clientAccess, this.syncStandbyNames, this.following);
     this.rejoining = new Rejoining(options, lifecycle, sources);
+    this.restores = this.rejoining.restores;
     this.promotionPermits = new PromotionPermits(lifecycle.closing.signal);
     credentials.onChange(() => {
       report({ kind: "passwords_changed" });
@@ -170,6 +162,7 @@ export class LocalPostgres implements PostgresPort {
       });
     this.measureData();
     await this.rejoining.damagedData.check();
+    void this.restores.previous.check();
     return {
       present,
       previousDataKept: existsSync(this.rejoining.paths.oldDir),
@@ -323,8 +316,9 @@ export class LocalPostgres implements PostgresPort {
   }
 
   private performRestore(op: OpId, action: RestoreAction): void {
-    if (action.kind === "promote_copy")
-      this.options.report({ kind: "copy_promotion_failed", op, reason: "this node has no such directory" });
+    if (action.kind === "promote_copy") return this.restores.promote(op, action);
+    if (action.kind === "cancel_promote_copy") return void this.restores.cancel();
+    this.queue.push(() => this.execute(op, action.kind, () => this.restores.swap(op, action)));
   }
 
   permitPromotion(op: OpId): void {

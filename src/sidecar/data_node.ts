@@ -16,6 +16,7 @@ import type { LocalNode } from "./local_node.js";
 import { createLocalPostgres, createNodeSettings, type Link } from "./postgres.js";
 import { forwardPostgresLog } from "./postgres_log.js";
 import { createRestoredCopy } from "./restore/service.js";
+import { RestoreCommitService } from "./restore_commit/service.js";
 import { prepareRestart } from "./shutdown.js";
 
 interface Parts {
@@ -35,6 +36,7 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
   const settings = createNodeSettings(parts, () => postgres.reconfiguration, cached);
   const restoredCopy = createRestoredCopy(parts, () => postgres.instance);
   const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings });
+  link.restoreCommit = new RestoreCommitService(postgres, () => link.loop?.state);
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
     if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);

@@ -17,6 +17,7 @@ import { termEvidence } from "../core/status/term_evidence.js";
 import { applyDelayMsOf } from "../core/view/apply_delay.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
+import { isRestoreSettled } from "../core/view/restore.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { BinarySelector } from "../postgres/binaries/selection.js";
 import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
@@ -43,6 +44,7 @@ import type { KubernetesNode } from "./kubernetes.js";
 import type { Backups } from "./local_node.js";
 import type { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { postgresReserve } from "./reserves.js";
+import type { RestoreCommitService } from "./restore_commit/service.js";
 import { buildStartOptions } from "./start_options.js";
 import { StartRefused } from "./state.js";
 
@@ -58,6 +60,8 @@ export interface Link {
   restoredCopyRequests?: (json: string) => Promise<string>;
   /** Undefined if the cluster has no `tls`. */
   tls?: ReplicationTls;
+  /** Undefined on a witness. */
+  restoreCommit?: RestoreCommitService;
   readonly kubernetes: KubernetesNode | null;
   readonly clock: SystemClock;
   readonly problems: ProblemRegistry;
@@ -161,6 +165,8 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     isAwaited: () => (link.loop === null ? "perhaps" : isAwaited(link.loop.state)),
     slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
     evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),
+    restoredCopy: link.restoredCopy,
+    isRestoreSettled: () => link.loop !== null && isRestoreSettled(link.loop.state),
     credentials: environment.credentials,
     onReachable: (isReachable) => {
       link.clients.postgresReachable = isReachable;

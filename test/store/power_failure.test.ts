@@ -8,6 +8,7 @@ import { dirname, join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { writeHosts } from "../../src/pooler/hosts_file.js";
 import { locateNpmBinaries } from "../../src/postgres/binaries/npm_binaries.js";
+import { listPreviousData, markPreviousData } from "../../src/postgres/clone/previous_data.js";
 import { writeAutoConf } from "../../src/postgres/data_directory/auto_conf.js";
 import { isRewindIncomplete, markRewindBegun } from "../../src/postgres/data_directory/data_dir.js";
 import { watchPreviousWatchdog } from "../../src/postgres/fencing_watchdog/fencing_watchdog.js";
@@ -83,6 +84,11 @@ const SYNCED: readonly (readonly [readonly string[], (dir: string) => Promise<un
     (stateDir) => writeSettingsCache({ stateDir, incarnation: "a" }, user, settingsVersion(1)),
   ],
   [["pgdata.rewind", "."], (dir) => markRewindBegun(join(dir, "pgdata"), user, "n2")],
+  [
+    ["pgdata.previous.5.json", "."],
+    (dir) =>
+      markPreviousData({ dataDir: join(dir, "pgdata"), user }, { term: 5n, position: { timeline: 4n, lsn: 1n } }),
+  ],
   [["postgresql.auto.conf"], (dir) => writeAutoConf(dir, { primary_slot_name: "n1" }, user)],
   [
     ["accepted.json"],
@@ -150,6 +156,14 @@ const TOLERATED: readonly (readonly [string, string, (dir: string, path: string)
   // The remaining digits are the pid of a running process that is not PostgreSQL.
   ["postmaster.pid", "1", (dataDir, path) => sweepOrphans({ dataDir }).then(() => !existsSync(path))],
   ["socket/.s.PGSQL.5432.lock", "1", (dir, path) => clearSockets(dir, 5432).then(() => !existsSync(path))],
+  [
+    "pgdata.previous.5.json",
+    '{"timeline":4',
+    async (dir) => {
+      await mkdir(join(dir, "pgdata.previous.5"));
+      return (await listPreviousData(join(dir, "pgdata")))[0]?.replacedAt === null;
+    },
+  ],
   ["pgdata.rewind", "n", (dir) => isRewindIncomplete(join(dir, "pgdata"))],
 ];
 

@@ -1,7 +1,8 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { requireNode, requireNodeByName } from "../../admin/configuration/lookup.js";
-import { type Cluster, type UserTerminal, writeLines } from "../../admin/context.js";
+import { type Cluster, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { type RestoreTerminal, requireTerminal } from "../../admin/restore/commit.js";
 import { copyStatus, dataNodes, discardCopies } from "../../admin/restore/copies.js";
 import { prepareCopies } from "../../admin/restore/prepare.js";
 import { parseTarget, type TargetFlags } from "../../admin/restore/prepare_target.js";
@@ -10,16 +11,20 @@ import type { RestoreJson } from "../../api/restore_schemas.js";
 import type { RecoveryTarget } from "../../backup/restore_shapes.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { TERM_MAX } from "../../core/wal/position.js";
-import { TERMINAL_OPERATOR } from "../arguments/confirmation.js";
+import { terminalPrompter } from "../arguments/confirmation.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext, RegisterCommand } from "../context.js";
 import { writeJson } from "../output/render.js";
 import { NEXT_STEP, renderRestore } from "../output/restore_text.js";
+import { addCommitOptions, type CommitFlags, commitOptionsOf, runCommit, runRemovePrevious } from "./restore_commit.js";
 
 const HELP = `
 Examples:
   quorate restore --to '2026-03-01 14:05:09+01'   prepare a read-only copy as of that time
   quorate restore --to-xid 7412 --before          the same, just before this transaction committed
+  quorate restore --commit                        replace the cluster's data with the copy
+  quorate restore --to-name upgrade --commit      both steps in one command
+  quorate restore --undo                          return to the data that was replaced
   quorate restore --status
   quorate restore --discard
 
@@ -27,18 +32,23 @@ A target prepares a restored copy next to the data of every data node that has t
 copy. The cluster keeps running unchanged. A later target continues the replay. The work goes on if this command is
 interrupted or a sidecar restarts; repeat the command to follow it. Inspect the copy with quorate psql --restored.
 
+--commit and --undo need every member. They show what is discarded and ask for confirmation. The nodes keep the replaced
+data until --remove-previous, so a second --undo reverses the first. After a crash at any step, the cluster continues
+with either the old or the new data, and quorate history shows which.
+
 Exit codes: 0 success, 1 failure or unknown outcome, 3 no sidecar responded, 4 refused, 130 interrupted.`;
 
-interface RestoreFlags extends CommonOptions, TargetFlags {
+interface RestoreFlags extends CommitFlags, TargetFlags {
   readonly timeline?: number;
   readonly backup?: string;
   readonly on?: string;
   readonly status?: boolean;
   readonly discard?: boolean;
-  readonly dryRun?: boolean;
 }
 
-export function registerRestore(terminal: UserTerminal = TERMINAL_OPERATOR): RegisterCommand {
+export function registerRestore(
+  terminal: RestoreTerminal = { interrupts: process, prompter: terminalPrompter() },
+): RegisterCommand {
   return (program, context) => {
     const command = program
       .command("restore")
@@ -53,11 +63,12 @@ export function registerRestore(terminal: UserTerminal = TERMINAL_OPERATOR): Reg
       .addOption(new Option("--exclusive").implies({ before: true }).hideHelp())
       .option("--timeline <number>", "follow this timeline, such as one that a restore abandoned", parseTimeline)
       .option("--backup <label>", "base backup to begin with (default: the newest before the target)")
-      .option("--on <nodes>", "prepare, show or discard copies only on these nodes, separated by commas")
+      .option("--on <nodes>", "use the copies or previous data of only these nodes, separated by commas")
       .option("--status", "show the restored copies, or the progress of their preparation")
       .option("--discard", "remove the restored copies, and stop their preparation")
       .option("--dry-run", "check the request and change nothing")
       .addHelpText("after", HELP);
+    addCommitOptions(command);
     addCommonOptions(command, "node whose certificate to use").action(() => run(context, command, terminal));
   };
 }
@@ -68,18 +79,20 @@ function parseTimeline(text: string): number {
 }
 
 function checkAction(flags: RestoreFlags, target: RecoveryTarget | null): void {
-  const actions = [target !== null, flags.status, flags.discard].filter((isGiven) => isGiven === true).length;
+  const given = [target !== null || flags.commit, flags.undo, flags.status, flags.discard, flags.removePrevious];
+  const actions = given.filter((isGiven) => isGiven === true).length;
   if (actions !== 1)
     throw new CommandFailed(
       EXIT.usage,
       actions === 0 ? "missing_argument" : "conflicting_arguments",
-      "specify exactly one of a recovery target, --status and --discard. Hint: see quorate restore --help.",
+      "specify a recovery target, --commit or both, or else one of --undo, --status, --discard and --remove-previous. " +
+        "Hint: see quorate restore --help.",
     );
   if (target === null && (flags.timeline ?? flags.backup) !== undefined)
     throw new CommandFailed(EXIT.usage, "conflicting_arguments", "--timeline and --backup require a recovery target");
 }
 
-async function run(context: CliContext, command: Command, terminal: UserTerminal): Promise<void> {
+async function run(context: CliContext, command: Command, terminal: RestoreTerminal): Promise<void> {
   const flags = command.opts<RestoreFlags>();
   const target = parseTarget(flags);
   checkAction(flags, target);
@@ -88,10 +101,19 @@ async function run(context: CliContext, command: Command, terminal: UserTerminal
   const cluster = { config, tls: await requireClientTls(context, config, flags.node) };
   const nodes = selectedNodes(cluster, flags) ?? dataNodes(cluster);
   if (flags.status === true) return print(context, flags, await copyStatus(cluster, nodes));
-  if (target === null)
+  if (flags.discard === true)
     return print(context, flags, await discardCopies(context, cluster, nodes, flags.dryRun === true));
-  print(context, flags, await prepare(context, cluster, { ...flags, target }, terminal));
-  if (flags.output === "text" && flags.dryRun !== true) writeLines(context.stdout, `\n${NEXT_STEP}`);
+  const options = { ...commitOptionsOf(context, flags), nodes: nodes.map(({ id }) => id), output: flags.output };
+  if (flags.removePrevious === true) return runRemovePrevious(context, cluster, options, terminal);
+  if (target === null) return runCommit(context, cluster, options, terminal);
+  if (flags.commit === true) requireTerminal(options, terminal.prompter);
+  const prepared = await prepare(context, cluster, { ...flags, target }, terminal);
+  const commits = flags.commit === true && !options.dryRun && prepared.error === null;
+  // With `-o json`, stdout carries only the result of the last step.
+  if (commits && flags.output === "json") print({ ...context, stdout: context.stderr }, { output: "text" }, prepared);
+  else print(context, flags, prepared);
+  if (commits) return runCommit(context, cluster, { ...options, copyId: prepared.plan?.id }, terminal);
+  if (flags.output === "text" && !options.dryRun) writeLines(context.stdout, `\n${NEXT_STEP}`);
 }
 
 function selectedNodes({ config }: Cluster, { on }: RestoreFlags): NodeConfig[] | null {
@@ -107,7 +129,7 @@ async function prepare(
   context: CliContext,
   cluster: Cluster,
   flags: RestoreFlags & { readonly target: RecoveryTarget },
-  { interrupts }: UserTerminal,
+  { interrupts }: RestoreTerminal,
 ): Promise<RestoreJson> {
   const request = { target: flags.target, timeline: flags.timeline ?? null, backup: flags.backup ?? null };
   const options = { request, nodes: selectedNodes(cluster, flags), dryRun: flags.dryRun === true };
@@ -120,7 +142,7 @@ async function prepare(
 }
 
 /** @throws CommandFailed after printing the result, if that is a failure. */
-function print(context: CliContext, { output }: CommonOptions, json: RestoreJson): void {
+function print(context: CliContext, { output }: Pick<CommonOptions, "output">, json: RestoreJson): void {
   const text = renderRestore(json);
   if (output === "json") writeJson(context.stdout, json);
   else if (text !== "") writeLines(context.stdout, text);

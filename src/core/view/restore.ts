@@ -60,3 +60,8 @@ export function blockedByRestore(node: NodeId) {
   const nextStep = "wait for it to finish, or cancel it with quorate cancel";
   return { code: "restore_under_way", reason: `a restore is in progress on ${node}`, missing: [], nextStep } as const;
 }
+
+/** Whether this node's data continues an established leader's history from after the last attempt to restore. */
+export function isRestoreSettled(state: State): boolean {
+  return state.volatile.postgres.data === "present" && previousDataToKeep(state) === null;
+}

@@ -134,7 +134,8 @@ export async function measurePreviousData({ dir }: Pick<PreviousData, "dir">): P
 export async function removePreviousData(dataDir: string, { dir }: Pick<PreviousData, "dir">): Promise<void> {
   await finishRemovals(dataDir);
   await rename(dir, `${dir}${REMOVING}`);
-  await rm(markerPath(dir), { force: true });
+  for (const marked of await listMarked(dataDir))
+    if (!(await exists(marked.dir))) await rm(markerPath(marked.dir), { force: true });
   await syncDirectory(dirname(dir));
   await finishRemovals(dataDir);
 }

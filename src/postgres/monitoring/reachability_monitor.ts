@@ -111,3 +111,11 @@ export async function testReplicationLogin(
   );
   await client.end();
 }
+
+export function createReachabilityMonitor(options: LocalPostgresOptions, sources: Sources, closing: AbortSignal) {
+  const { self, start, credentials, report, reportProblems } = options;
+  // A node has no credentials until it has joined.
+  const others = () => (credentials.current() === null ? [] : (options.running?.() ?? []));
+  const tryConnect = (node: NodeId) => testReplicationLogin(node, sources, { self, user: start.hba.replicationUser });
+  return new ReachabilityMonitor({ report, reportProblems, others, tryConnect }, closing);
+}

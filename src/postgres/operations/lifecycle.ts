@@ -1,5 +1,6 @@
 import { EventEmitter } from "node:events";
 import { readDataMajorVersion } from "../binaries/selection.js";
+import { finishSwap } from "../clone/rejoin.js";
 import { grantRewindPrivileges } from "../clone/rewind_job.js";
 import { checkNotRestored } from "../data_directory/wal_damage.js";
 import type { LocalPostgresOptions } from "../local_options.js";
@@ -92,6 +93,8 @@ export class ServerLifecycle extends EventEmitter<{ gone: [string]; over: []; re
 
   async start(start = this.options.start): Promise<Instance> {
     if (this.closing.signal.aborted) throw new Error("the sidecar is shutting down");
+    // A swap that failed midway has left a mixture of two data directories.
+    await finishSwap(start.dataDir, start.user);
     await this.options.selectBinaries?.(readDataMajorVersion(start.dataDir));
     await checkNotRestored(start.dataDir);
     const instance = await startAccepted(this.settings.accepted, start, this.options.warn, this.closing.signal);

@@ -1,5 +1,6 @@
 import type { OpId } from "../../core/messages/postgres.js";
 import type { WalDamage } from "../../core/messages/postgres_facts.js";
+import type { KeepPrevious } from "../../core/messages/restore.js";
 import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { setRequestedSource } from "../../platform/requested_source.js";
@@ -7,6 +8,7 @@ import type { BuiltClone } from "../clone/built_clone.js";
 import { CloneJob, UNLIMITED } from "../clone/clone_job.js";
 import { DAMAGED_SUBDIR, DamagedDataMonitor, damagedDirOf, describeDamage } from "../clone/damaged_data.js";
 import { keepingOwnLogs } from "../clone/own_logs.js";
+import { markPreviousData } from "../clone/previous_data.js";
 import {
   checkOldDirNotOnlyCopy,
   discardOld,
@@ -20,6 +22,7 @@ import { hasData } from "../data_directory/data_dir.js";
 import { clearRecoveryMarker } from "../data_directory/restored_backup.js";
 import { DamagedWal } from "../data_directory/wal_damage.js";
 import type { ActionOf, LocalPostgresOptions } from "../local_options.js";
+import { RestoreCommitter } from "../restore_commit/committer.js";
 import type { Sources } from "../session/sources.js";
 import { CloneSources } from "./clone_sources.js";
 import { REVOKE_DEADLINE_MS } from "./following.js";
@@ -40,6 +43,7 @@ export class Rejoining {
   private readonly cloneSources: CloneSources;
   readonly paths: { readonly dataDir: string; readonly cloneDir: string; readonly oldDir: string };
   readonly damagedData: DamagedDataMonitor;
+  readonly restores: RestoreCommitter;
 
   constructor(
     private readonly options: LocalPostgresOptions,
@@ -48,7 +52,17 @@ export class Rejoining {
   ) {
     const { dataDir } = options.start;
     this.paths = { dataDir, cloneDir: `${dataDir}.clone`, oldDir: `${dataDir}.old` };
-    this.cloneSources = new CloneSources(options, this.paths.cloneDir);
+    this.restores = new RestoreCommitter(options, {
+      instance: () => lifecycle.instance,
+      closing: lifecycle.closing.signal,
+      swapIn: (cloneDir, keepPrevious) =>
+        this.replaceData({ keepPrevious }, (paths) => swapDirectory({ ...paths, cloneDir })),
+    });
+    const { sources: local } = this.restores;
+    this.cloneSources = new CloneSources(
+      { localCopies: (history) => local.localCopies(history), ...options },
+      this.paths.cloneDir,
+    );
     this.damagedData = new DamagedDataMonitor(options, dataDir, lifecycle.closing.signal);
   }
 
@@ -121,20 +135,27 @@ export class Rejoining {
   }
 
   /** Replaces the data directory with the clone, after any cancelled clone has been removed. */
-  async swap({ keepDamaged }: ActionOf<"swap">): Promise<void> {
-    await this.pendingCleanup;
-    const hadData = await hasData(this.paths.dataDir);
-    await this.lifecycle.stopCleanly();
-    // The data that an earlier clone replaced is obsolete, since that swap installed newer data.
-    if (hadData) await this.discardOld();
-    const kept = keepDamaged === true ? { oldDir: damagedDirOf(this.paths.dataDir), oldPart: DAMAGED_SUBDIR } : {};
-    const { start } = this.options;
-    await keepingOwnLogs(start, () =>
-      install(this.job?.takeResult() ?? null, { ...this.paths, ...kept, user: start.user }),
-    );
+  async swap(action: ActionOf<"swap">): Promise<void> {
+    await this.replaceData(action, (paths) => install(this.job?.takeResult() ?? null, paths));
     this.job = null;
     await setRequestedSource(this.paths.dataDir, null);
     await this.damagedData.check();
+  }
+
+  private async replaceData(
+    { keepDamaged, keepPrevious }: { readonly keepDamaged?: true; readonly keepPrevious?: KeepPrevious | null },
+    replace: (paths: SwapPaths & { readonly user: OsUser }) => Promise<void>,
+  ): Promise<void> {
+    const { start } = this.options;
+    await this.pendingCleanup;
+    const hadData = await hasData(this.paths.dataDir);
+    await Promise.all([this.lifecycle.stopCleanly(), this.restores.previous.stopArchiving()]);
+    // The data that an earlier clone replaced is obsolete, since that swap installed newer data.
+    if (hadData) await this.discardOld();
+    const damaged = keepDamaged === true ? { oldDir: damagedDirOf(this.paths.dataDir), oldPart: DAMAGED_SUBDIR } : {};
+    const kept = keepPrevious == null ? damaged : await markPreviousData(start, keepPrevious);
+    await keepingOwnLogs(start, () => replace({ ...this.paths, ...kept, user: start.user }));
+    void this.restores.previous.check();
   }
 
   discardOld(): Promise<void> {
@@ -159,7 +180,7 @@ export class Rejoining {
 
   /** Aborts a clone in progress. A complete clone is kept, because a swap may be moving it. */
   async stop(): Promise<void> {
-    await Promise.allSettled([this.job?.stop(), this.pendingCleanup]);
+    await Promise.allSettled([this.job?.stop(), this.pendingCleanup, this.restores.close()]);
   }
 }
 

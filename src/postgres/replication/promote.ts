@@ -93,7 +93,7 @@ export async function promote(options: PromoteOptions): Promise<PromoteOutcome> 
   // A repeated request may have left its signal file behind.
   await rm(join(options.dataDir, "promote"), { force: true });
   const recoveryMs = deadline.elapsedMs() - namesMs;
-  const [verified] = await Promise.all([verify(options), restoreStandbySignal(options.dataDir, options.user)]);
+  const [verified] = await Promise.all([verifyTimeline(options), restoreStandbySignal(options.dataDir, options.user)]);
   if (verified.kind === "failed") return verified;
   return { ...verified, namesMs, recoveryMs };
 }
@@ -187,7 +187,7 @@ async function renameSegments({ dataDir, term, position }: PromoteOptions): Prom
   await renameRecycled({ dataDir, term, end: position.lsn, segmentBytes: BigInt(walSegmentBytes) });
 }
 
-async function endRecovery(session: SqlRunner, deadline: Deadline): Promise<true | undefined> {
+export async function endRecovery(session: SqlRunner, deadline: Deadline): Promise<true | undefined> {
   let requestedAtMs = Number.NEGATIVE_INFINITY;
   return poll(deadline, POLL_MS, async () => {
     if (deadline.elapsedMs() - requestedAtMs >= REQUEST_INTERVAL_MS) {
@@ -228,7 +228,10 @@ const PROMOTION_END = `
   select pg_walfile_name(pg_current_wal_insert_lsn()) as wal_file, pg_current_wal_flush_lsn()::text as flush_lsn`;
 
 /** PostgreSQL chooses the timeline itself, so verify the current WAL file name and the new history file. */
-async function verify({ session, dataDir, term, position }: PromoteOptions): Promise<Verified> {
+export async function verifyTimeline(
+  options: Pick<PromoteOptions, "session" | "dataDir" | "term" | "position">,
+): Promise<Verified> {
+  const { session, dataDir, term, position } = options;
   const end = await oneRow<{ wal_file: string; flush_lsn: string }>(session, PROMOTION_END);
   const timeline = BigInt(`0x${end.wal_file.slice(0, 8)}`);
   if (timeline !== term) return failed(`PostgreSQL chose timeline ${timeline} instead of ${term}`);

@@ -29,8 +29,8 @@ const FIRST_CHECK_DELAY_MS = 500;
 const FAILURES_BEFORE_REPORT = 3;
 const LOCK_TIMEOUT_MS = 1_000;
 const SOURCE = "roles";
-const CREATE_MAIN_DATABASE = "create database postgres template template0";
-const ALLOW_MAIN_DATABASE = "alter database postgres allow_connections true";
+export const CREATE_MAIN_DATABASE = "create database postgres template template0";
+export const ALLOW_MAIN_DATABASE = "alter database postgres allow_connections true";
 
 const PASSWORD_SETTINGS: Readonly<Record<keyof Credentials, string>> = {
   superuserPassword: "postgres.superuser.password_file (or QUORATE_SUPERUSER_PASSWORD)",

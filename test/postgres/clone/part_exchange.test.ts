@@ -5,7 +5,13 @@ import { chooseOsUser, type OsUser } from "../../../src/platform/os_user.js";
 import { markComplete, newTablespacesDir } from "../../../src/postgres/clone/clone_marker.js";
 import { DAMAGED_SUBDIR, damagedDirOf, listDamagedDirs } from "../../../src/postgres/clone/damaged_data.js";
 import { stagedName } from "../../../src/postgres/clone/part_exchange.js";
-import { discardOld, finishSwap, swap } from "../../../src/postgres/clone/rejoin.js";
+import {
+  listPreviousData,
+  markPreviousData,
+  removePreviousData,
+  writePreviousMarker,
+} from "../../../src/postgres/clone/previous_data.js";
+import { discardOld, finishSwap, swap, swapDirectory } from "../../../src/postgres/clone/rejoin.js";
 import { tempDir } from "../../temp_dir.js";
 
 /** The number of file system changes that succeed before the simulated crash. */
@@ -157,5 +163,67 @@ describe("swapping a data directory with external WAL and tablespace directories
     await write(join(rootDir, "fast_disk/quorate_old", VERSION, "5/16385"), "earlier");
     await expect(swap({ ...paths(), user })).rejects.toMatchObject({ code: "old_data_exists" });
     expect(await readThrough(paths().dataDir)).toEqual(["old", "old", "old"]);
+  });
+});
+
+describe("swapping in a restored copy or previous data", () => {
+  const position = { timeline: 4n, lsn: 0x5000000n };
+  const OLD = ["old", "old", "old"];
+
+  /** The copy has a linked pg_wal, but predates the tablespace. */
+  async function createCopy(): Promise<string> {
+    const [dir, wal] = [join(rootDir, "pgdata.restored.1"), join(rootDir, "wal_disk", "quorate_restored.1")];
+    for (const file of [join(dir, "who"), join(wal, "000000010000000000000001")]) await write(file, "copy");
+    for (const each of [dir, paths().dataDir]) await write(join(each, "PG_VERSION"), "15");
+    await fs.symlink(wal, join(dir, "pg_wal"));
+    return dir;
+  }
+
+  async function swapIn(cloneDir: string, term: bigint): Promise<void> {
+    const node = { dataDir: paths().dataDir, user };
+    await swapDirectory({ ...node, cloneDir, ...(await markPreviousData(node, { term, position })) });
+  }
+
+  it("keeps both states on their disks after a crash at any step, and can be undone", async () => {
+    for (let changes = 0, isComplete = false; !isComplete; changes += 1) {
+      await setUp();
+      const [{ dataDir }, copy] = [paths(), await createCopy()];
+      crashBudget.left = changes;
+      isComplete = await swapIn(copy, 5n).then(
+        () => true,
+        () => false,
+      );
+      crashBudget.left = Number.POSITIVE_INFINITY;
+      await finishSwap(dataDir, user);
+      if ((await listPreviousData(dataDir)).length === 0) {
+        expect(await readThrough(dataDir)).toEqual(OLD);
+        await swapIn(copy, 5n);
+      }
+      expect(await listPreviousData(dataDir)).toMatchObject([{ id: "5", term: 5n, position }]);
+      expect(await readThrough(dataDir)).toEqual(["copy", "copy", null]);
+      expect(await readThrough(`${dataDir}.previous.5`)).toEqual(OLD);
+      expect(await fs.readlink(join(dataDir, "pg_wal"))).toBe(join(rootDir, "wal_disk"));
+      expect(await fs.readdir(join(rootDir, "fast_disk"))).not.toContain(VERSION);
+    }
+    const { dataDir } = paths();
+    await swapIn(`${dataDir}.previous.5`, 7n);
+    expect(await readThrough(`${dataDir}.previous.7`)).toEqual(["copy", "copy", null]);
+    await removePreviousData(dataDir, { dir: `${dataDir}.previous.7` });
+    expect(await readThrough(dataDir)).toEqual(OLD);
+    expect(await fs.readlink(join(dataDir, "pg_tblspc/16384"))).toBe(join(rootDir, "fast_disk"));
+    expect((await fs.readdir(rootDir, { recursive: true })).filter((name) => name.includes("previous"))).toEqual([]);
+  });
+
+  it("returns the data of an undo that lost the election to its name, and overwrites no directory", async () => {
+    const { dataDir } = paths();
+    await swapIn(await createCopy(), 5n);
+    const dir = `${dataDir}.previous.5`;
+    await writePreviousMarker({ dir, replacedAt: position, promotedTo: 7n, archived: true }, user);
+    await swapIn(dir, 7n);
+    expect((await markPreviousData({ dataDir, user }, { term: 7n, position })).oldDir).toBe(dir);
+    await swapIn(`${dataDir}.previous.7`, 7n);
+    expect(await readThrough(dir)).toEqual(OLD);
+    expect(await listPreviousData(dataDir)).toMatchObject([{ term: 5n, position: null, replacedAt: position }]);
+    expect((await markPreviousData({ dataDir, user }, { term: 5n, position })).oldDir).toBe(`${dir}-2`);
   });
 });

@@ -1,0 +1,118 @@
+/** The sidecar's side of `quorate restore --commit` and `--undo`: the checks that need I/O, and what the command shows. */
+import { type RestoreStateJson, restoreStateRequestShape } from "../../api/restore_commit_schemas.js";
+import type { AdminRefusal } from "../../core/messages/admin_requests.js";
+import type { CommitRestoreRequest } from "../../core/messages/restore.js";
+import type { State } from "../../core/state/state.js";
+import { activeAdminRequests } from "../../core/view/active_requests.js";
+import { restoringPeer } from "../../core/view/restore.js";
+import { formatLsn } from "../../core/wal/lsn.js";
+import type { Term } from "../../core/wal/position.js";
+import { errorMessage } from "../../platform/errors.js";
+import type { LocalPostgres } from "../../postgres/local_postgres.js";
+import { inspectDatabase, sharedEnd } from "../../postgres/restore_commit/inspection.js";
+import { undoes } from "../../postgres/restore_commit/sources.js";
+import { positionJson, restoreJson } from "../../runtime/history_json.js";
+
+const LIST_DEADLINE_MS = 60_000;
+
+export type CheckedRestore = { readonly request: CommitRestoreRequest } | { readonly refusal: AdminRefusal };
+
+export class RestoreCommitService {
+  /** @param state undefined until the loop exists. */
+  constructor(
+    private readonly postgres: Pick<LocalPostgres, "restores" | "instance">,
+    private readonly state: () => State | undefined,
+  ) {}
+
+  /** Runs before the core receives the request. Never rejects. */
+  async check(request: CommitRestoreRequest): Promise<CheckedRestore> {
+    const refuse = (code: AdminRefusal["code"], reason: string, nextStep: string) => ({
+      refusal: { code, reason, missing: [], nextStep },
+    });
+    if (isMigrating(this.state()))
+      return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
+    const fault = await this.postgres.restores.check(request.source);
+    if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
+    try {
+      const archived = await this.highestArchivedTimeline();
+      return { request: archived < request.minTerm ? request : { ...request, minTerm: archived + 1n } };
+    } catch (error) {
+      // Every timeline of this cluster was promised by a member, so an undo does not depend on the repository.
+      if (request.source.kind === "previous") return { request };
+      const reason = `could not list the timelines in the WAL archive: ${errorMessage(error)}`;
+      return refuse("source_not_ready", reason, "make the repository reachable, then retry");
+    }
+  }
+
+  private async highestArchivedTimeline(): Promise<Term> {
+    const listed = await this.postgres.restores.options.start.repository?.timelines(
+      AbortSignal.timeout(LIST_DEADLINE_MS),
+    );
+    const [history = 0n, wal = 0n] = [listed?.withHistory.at(-1), listed?.withWal.at(-1)];
+    return history > wal ? history : wal;
+  }
+
+  /** Handles the call RestoreState. */
+  readonly handle = async (json: string): Promise<string> => {
+    for (const id of restoreStateRequestShape.parse(JSON.parse(json), { jitless: true }).remove) {
+      if (isRestoring(this.requireState())) throw new Error("a restore is in progress");
+      await this.postgres.restores.previous.remove(id);
+    }
+    return JSON.stringify(await this.inspect());
+  };
+
+  private requireState(): State {
+    const state = this.state();
+    if (state === undefined) throw new Error("the sidecar is still starting");
+    return state;
+  }
+
+  private async inspect(): Promise<RestoreStateJson> {
+    const committer = this.postgres.restores;
+    const { start } = committer.options;
+    // Read before the database, so that a restore in between makes the command's request outdated.
+    const { config, durable, volatile } = this.requireState();
+    const database = await inspectDatabase(this.postgres.instance);
+    const { leading, following, postgres } = volatile;
+    const timeline = (leading?.history ?? following?.ready?.history ?? postgres.position).timeline;
+    const isStillLeading = leading?.stage === "established" && this.requireState().volatile.leading?.term === timeline;
+    const record = database?.lastRestore ?? null;
+    const copy = committer.sources.copies?.ready() ?? null;
+    const shared = copy === null ? null : await sharedEnd(copy, start.dataDir, timeline);
+    const previous = [];
+    for (const each of await committer.previous.list()) {
+      const [bytes, isUndo] = [committer.previous.sizeOf(each), record !== null && (await undoes(each, record))];
+      previous.push({ id: each.id, term: Number(each.term), directory: each.dir, bytes, undoes: isUndo });
+    }
+    return {
+      node: config.self,
+      restore_term: Number(durable.restoreTerm ?? 0n),
+      is_empty: postgres.data === "absent",
+      leads_term: isStillLeading && database !== null ? Number(timeline) : null,
+      copy: copy && {
+        id: copy.id,
+        target: copy.target,
+        position: positionJson(copy.position),
+        last_commit_at: copy.lastCommit?.time ?? null,
+        shared_lsn: shared === null ? null : formatLsn(shared),
+      },
+      previous,
+      database: database && {
+        position: positionJson({ timeline, lsn: database.lsn }),
+        physical_slots: database.physicalSlots,
+        logical_slots: database.logicalSlots,
+        subscriptions: database.subscriptions,
+        last_restore: record && restoreJson(record),
+      },
+    };
+  }
+}
+
+function isRestoring(state: State): boolean {
+  return activeAdminRequests(state).some(({ kind }) => kind === "restore") || restoringPeer(state) !== null;
+}
+
+function isMigrating(state: State | undefined): boolean {
+  const peers = Object.values(state?.volatile.peers ?? {}).flatMap(({ status }) => status?.troubles ?? []);
+  return [...(state?.volatile.postgres.troubles ?? []), ...peers].some(({ code }) => code === "move_under_way");
+}
