@@ -112,6 +112,10 @@ process.exitCode = await runCli(
     commandModule(["adopt"], async () => (await import("./cli/commands/adopt.js")).registerAdopt),
     commandModule(["backup"], async () => (await import("./cli/commands/backup.js")).registerBackup(process)),
     commandModule(["restore"], async () => (await import("./cli/commands/restore.js")).registerRestore()),
+    commandModule(["fetch-wal"], async () => {
+      const { registerFetchWal } = await import("./cli/commands/fetch_wal.js");
+      return registerFetchWal((await import("./postgres/server/guarded_fetch.js")).guardedFetch);
+    }),
     commandModule(["restart"], async () => (await import("./cli/commands/restart.js")).registerRestart(process)),
     commandModule(["reload"], async () => {
       const { registerReload } = await import("./cli/commands/reload.js");

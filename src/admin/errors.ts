@@ -11,6 +11,8 @@ export const EXIT = {
   usage: 64,
   configuration: 78,
   interrupted: 130,
+  /** `quorate fetch-wal` failed. PostgreSQL takes a code up to 125 for the end of the archive. */
+  recoveryMustFail: 255,
 } as const;
 
 /** `quorate status` uses the exit codes of monitoring plugins instead. */

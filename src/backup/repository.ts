@@ -137,6 +137,8 @@ export type RepositoryErrorCode =
   /** The stanza has the backups of another cluster, which may have the same system identifier. */
   | "repository_not_owned"
   | "backup_not_found"
+  | "backup_path_unusable"
+  | "restore_has_tablespaces"
   | "restore_directory_not_empty"
   | "backup_tool_failed";
 

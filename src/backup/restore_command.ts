@@ -9,7 +9,7 @@ import { shellQuote } from "../platform/shell_quote.js";
 import type { FetchCommand } from "./repository.js";
 
 /** PostgreSQL takes an exit code up to 125 for the end of the archive. A higher one makes recovery fail. */
-export const FETCH_FAILED = 255;
+const FETCH_FAILED = 255;
 
 /**
  * Returns a `restore_command` that fetches only the files of `history`. It starts no process besides the tool. Set
@@ -26,6 +26,11 @@ export function guardedRestoreCommand(history: History, segmentBytes: bigint, fe
     fetch.command,
     `case $? in 0) exit 0;; ${fetch.notFoundCode}) exit 1;; *) exit ${FETCH_FAILED};; esac`,
   ].join("; ");
+}
+
+/** Wraps a user's `restore_command`, which may be a list of commands or call `exit`. */
+export function shellFetchCommand(command: string, notFoundCode = 1): FetchCommand {
+  return { command: `sh -c ${shellQuote(command)}`, notFoundCode };
 }
 
 /** The same rule for one segment name. */

@@ -1,6 +1,8 @@
 /** The sections `backup` and `restore_from` of the configuration, with defaults applied. They contain no secrets. */
 
-export const TOOLS = ["pgbackrest"] as const;
+import { createHash } from "node:crypto";
+
+export const TOOLS = ["pgbackrest", "command"] as const;
 export type Tool = (typeof TOOLS)[number];
 
 export interface S3Location {
@@ -18,10 +20,20 @@ export interface S3Location {
   readonly secret_file: string | null;
 }
 
+export type CommandName = "archive" | "fetch" | "list" | "backup" | "restore" | "expire";
+
+/** The shell commands of `tool: command`. `restore_from` has only those that read. */
+export interface Commands extends Readonly<Record<CommandName, string | null>> {
+  readonly kind: "commands";
+  /** The exit code of `fetch` for a file that is not in the archive. */
+  readonly not_found_code: number;
+}
+
 /** All paths are absolute. */
 export type Location =
   | { readonly kind: "path"; readonly path: string }
   | S3Location
+  | Commands
   /** The user's own configuration file for the tool defines the repository. */
   | { readonly kind: "config_file"; readonly path: string };
 
@@ -39,7 +51,7 @@ export interface BackupConfig extends RepositoryConfig {
   readonly owner: string;
   /** Cron expressions in UTC. Null is `off`. */
   readonly schedule: { readonly full: string | null; readonly incremental: string | null };
-  /** The number of full backups to keep. Null leaves it to `config_file`. */
+  /** The number of full backups to keep. Null leaves it to `config_file`, or to the user if there is no command `expire`. */
   readonly retention: { readonly full: number | null };
   /** Whether replicas are built from the repository. */
   readonly replicas: boolean;
@@ -52,6 +64,9 @@ export function describeRepository({ stanza, repository }: RepositoryConfig): st
       return `stanza ${stanza} in ${repository.path}`;
     case "s3":
       return `stanza ${stanza} in s3://${repository.bucket}${repository.path} at ${repository.endpoint}`;
+    case "commands":
+      // A command may contain a secret.
+      return `repository ${createHash("sha256").update(`${repository.fetch}`).digest("hex").slice(0, 8)} of the commands`;
     case "config_file":
       return `stanza ${stanza} of ${repository.path}`;
   }

@@ -1,4 +1,4 @@
-/** Runs a backup tool as the PostgreSQL user, without a shell. */
+/** Runs a backup tool as the PostgreSQL user. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { postgresEnvironment } from "../platform/child_environment.js";
@@ -11,6 +11,9 @@ export interface ToolCall {
   readonly args: readonly string[];
   readonly user: OsUser;
   readonly signal: AbortSignal;
+  readonly cwd?: string | undefined;
+  /** Added to the environment. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
   /** Receives the lines of standard output, which is then not collected. */
   readonly onLine?: ((line: string) => void) | undefined;
 }
@@ -27,13 +30,13 @@ const STDERR_CHARS_MAX = 8192;
 /** The time between SIGTERM and SIGKILL, and again until a process in uninterruptible sleep is abandoned. */
 const STOP_MS = 5000;
 
-export async function runTool({ program, args, user, signal, onLine }: ToolCall): Promise<ToolResult> {
+export async function runTool({ program, args, user, signal, cwd = "/", env, onLine }: ToolCall): Promise<ToolResult> {
   signal.throwIfAborted();
   const child = spawn(program, args, {
     ...spawnIdentity(user),
-    cwd: "/",
+    cwd,
     // The same environment as for archive_command.
-    env: postgresEnvironment(process.env),
+    env: { ...postgresEnvironment(process.env), ...env },
     stdio: ["ignore", "pipe", "pipe"],
     // In its own process group, so that an abort also reaches the tool's workers.
     detached: true,

@@ -2,7 +2,7 @@
 import { sep } from "node:path";
 import { describeRepository, type RepositoryConfig } from "../backup/settings.js";
 import { lookUp } from "../core/lookup.js";
-import type { FileRepository } from "./backup_schema.js";
+import type { FileBackup, FileRepository } from "./backup_schema.js";
 import { type CheckInput, isRejected } from "./check_input.js";
 import { nodeDirectories } from "./cluster_config.js";
 import type { Problem } from "./problems.js";
@@ -15,12 +15,41 @@ export function checkBackup(input: CheckInput): readonly Problem[] {
   const sections = (["backup", "restore_from"] as const).flatMap((name) => {
     const section = file[name];
     if (section === undefined) return [];
-    const missing = missingKeys(section, name).filter(([path]) => !isRejected(input, [name, ...path]));
-    const findings = [...missing, ...conflictingKeys(section), ...invalidOptions(section)];
-    return findings.map(([path, message]): Finding => [[name, ...path], message]);
+    if (isRejected(input, [name, "tool"])) return [];
+    const findings =
+      section.tool === "command"
+        ? checkCommands(section, name)
+        : [...missingKeys(section, name), ...conflictingKeys(section), ...invalidOptions(section)];
+    return findings
+      .filter(([path]) => path[0] === "options" || !isRejected(input, [name, ...path]))
+      .map(([path, message]): Finding => [[name, ...path], message]);
   });
   const locations = sections.length === 0 && input.refused.length === 0 ? unsafeLocations(input) : [];
   return [...sections, ...locations, ...ownArchiveCommands(input)].map(([path, text]) => source.problem(path, text));
+}
+
+function checkCommands(section: FileBackup, name: string): readonly Finding[] {
+  const { commands, schedule, retention } = section;
+  const required = [
+    "fetch",
+    "list",
+    "restore",
+    ...(name === "backup" ? (["archive", "backup"] as const) : []),
+  ] as const;
+  const findings = (["repository", "config_file", "passphrase_file", "options", "stanza"] as const)
+    .filter((key) => section[key] !== undefined)
+    .map((key): Finding => [[key], "does not apply to `tool: command`; remove this key"]);
+  const missing = required.filter((key) => commands?.[key] === undefined);
+  if (missing.length > 0)
+    findings.push([["commands"], `required key is missing; set the commands ${missing.join(", ")}`]);
+  for (const key of ["archive", "fetch"] as const)
+    if (commands?.[key]?.includes("%p") === false)
+      findings.push([["commands", key], "the command lacks %p; add it as the path of the local file"]);
+  if ((schedule?.incremental ?? "off") !== "off")
+    findings.push([["schedule", "incremental"], "`tool: command` takes only full backups; remove this key"]);
+  if (retention?.full !== undefined && commands?.expire === undefined)
+    findings.push([["retention", "full"], "nothing would remove expired backups; set commands.expire"]);
+  return findings;
 }
 
 function missingKeys({ tool, stanza, repository, config_file }: FileRepository, name: string): readonly Finding[] {
@@ -40,6 +69,7 @@ function missingKeys({ tool, stanza, repository, config_file }: FileRepository, 
 }
 
 function conflictingKeys(section: FileRepository): readonly Finding[] {
+  if (section.commands !== undefined) return [[["commands"], "requires `tool: command`; set that, or remove this key"]];
   if (section.config_file !== undefined)
     return (["repository", "passphrase_file", "options"] as const)
       .filter((name) => section[name] !== undefined)
@@ -82,9 +112,10 @@ function unsafeLocations({ nodes }: CheckInput): readonly Finding[] {
           "restore_from to recover the original cluster",
       ],
     ];
-  const { kind, path } = backup.repository;
+  if (backup.repository.kind !== "path") return [];
+  const { path } = backup.repository;
   const inside = nodes.flatMap(nodeDirectories).find((directory) => (path + sep).startsWith(directory + sep));
-  if (kind !== "path" || inside === undefined) return [];
+  if (inside === undefined) return [];
   const message = `${path} is inside the data directory ${inside}; use a directory that all hosts share`;
   return [[["backup", "repository", "path"], message]];
 }

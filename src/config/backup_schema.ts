@@ -61,10 +61,53 @@ const stanza = withForm(
   matching(/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/, "a valid stanza name", "use letters, digits, `_`, `.` and `-`"),
 );
 
+const shellCommand = matching(
+  /^[^\r\n]*\S[^\r\n]*$/,
+  "a shell command on one line",
+  "move longer commands into a script",
+);
+
+const reading = {
+  fetch: key(shellCommand, "Copies the archived file `%f` to the path `%p`, like `restore_command`.", "required"),
+  not_found_code: key(
+    integerInRange("an exit code", 1, 125),
+    "Exit code of `fetch` for a file that is not in the archive. A failure must have another code.",
+    { value: 1 },
+  ),
+  list: key(shellCommand, "Prints the names of all archived files, one per line.", "required"),
+  restore: key(
+    shellCommand,
+    "Restores the backup `$QUORATE_BACKUP_LABEL` into the empty directory `$PGDATA`. Backups with tablespaces are refused.",
+    "required",
+  ),
+};
+
+const writing = {
+  archive: key(
+    shellCommand,
+    "Stores the file at `%p` under the name `%f`, like `archive_command`. It must accept a file that is already archived, and the JSON files that describe backups.",
+    "required",
+  ),
+  backup: key(
+    shellCommand,
+    "Takes a full base backup of the server at `$PGHOST`, and stores it as `$QUORATE_BACKUP_LABEL`. `$PGPORT`, `$PGUSER` and `$PGDATA` are set too.",
+    "required",
+  ),
+  expire: key(
+    shellCommand,
+    "Removes the archived files whose names sort before `$QUORATE_OLDEST_FILE`, except `*.history`, and then the backups whose labels sort before `$QUORATE_BACKUP_LABEL`. Without it, nothing is removed.",
+  ),
+};
+
+const COMMANDS_ERROR = {
+  error: invalidValue("a map of commands", "add lines such as `fetch: COMMAND` below this key"),
+};
+const COMMANDS = "Shell commands for `tool: command`, instead of `repository`. They run as the PostgreSQL user.";
+
 const common = {
   tool: key(
     matching(new RegExp(`^(${TOOLS.join("|")})$`), "a supported backup tool", `use ${TOOLS.join(" or ")}`),
-    "The backup tool: `pgbackrest`. It must be in the `PATH` of every node except witnesses.",
+    "`pgbackrest`, which must be in the `PATH` of every node except witnesses, or `command` for your own `commands`.",
     "required",
   ),
   repository: key(repository, "Location of the backups and the WAL archive: either `path` or `s3`."),
@@ -92,7 +135,9 @@ const cron = z
 const schedule = z.strictObject(
   {
     full: key(cron, "When to take a full backup.", { value: DEFAULT_SCHEDULE.full }),
-    incremental: key(cron, "When to take an incremental backup.", { value: DEFAULT_SCHEDULE.incremental }),
+    incremental: key(cron, "When to take an incremental backup. Not available with `tool: command`.", {
+      value: DEFAULT_SCHEDULE.incremental,
+    }),
   },
   { error: invalidValue("a schedule", 'use { full: "0 2 * * 0", incremental: "0 2 * * 1-6" }, or off') },
 );
@@ -120,6 +165,7 @@ const SECTION_ERROR = { error: invalidValue("a map", "use { tool: pgbackrest, re
 export const backup = z.strictObject(
   {
     ...common,
+    commands: key(z.strictObject({ ...writing, ...reading }, COMMANDS_ERROR), COMMANDS),
     stanza: key(stanza, "Name of this cluster in the repository.", { text: "the cluster name" }),
     schedule: key(
       withForm({ kind: "schedule" }, z.preprocess(expandOff, schedule)),
@@ -132,20 +178,26 @@ export const backup = z.strictObject(
 );
 
 export const restoreFrom = z.strictObject(
-  { ...common, stanza: key(stanza, "Name of the other cluster in its repository.", "required") },
+  {
+    ...common,
+    commands: key(z.strictObject(reading, COMMANDS_ERROR), COMMANDS),
+    stanza: key(stanza, "Name of the other cluster in its repository. Required for `pgbackrest`."),
+  },
   SECTION_ERROR,
 );
 
 export type FileBackup = z.output<typeof backup>;
-export type FileRepository = z.output<typeof restoreFrom>;
+export type FileRepository = Omit<FileBackup, "schedule" | "retention" | "replicas">;
 
 export const BACKUP_KEYS: Readonly<Record<string, readonly string[]>> = {
   backup: Object.keys(backup.shape),
   "backup.repository": Object.keys(repository.shape),
   "backup.repository.s3": Object.keys(s3.shape),
+  "backup.commands": Object.keys({ ...writing, ...reading }),
   "backup.schedule": Object.keys(schedule.shape),
   "backup.retention": Object.keys(retention.shape),
   restore_from: Object.keys(restoreFrom.shape),
+  "restore_from.commands": Object.keys(reading),
   "restore_from.repository": Object.keys(repository.shape),
   "restore_from.repository.s3": Object.keys(s3.shape),
 };

@@ -62,8 +62,12 @@ function hba(value: unknown): unknown {
   });
 }
 
-/** Shows the names of the tool's options, but not their values. */
-const REPOSITORY = { tool: "all", stanza: "all", repository: "all", passphrase_file: "all", options: {} } as const;
+const LOCATION_KEYS = "kind path bucket endpoint region uri_style ca_file key_file secret_file not_found_code".split(
+  " ",
+);
+const LOCATION: Allowlist = Object.fromEntries(LOCATION_KEYS.map((key) => [key, "all"]));
+/** Shows the names of the tool's options and commands, but not their values. */
+const REPOSITORY = { tool: "all", stanza: "all", repository: LOCATION, passphrase_file: "all", options: {} } as const;
 
 const NODE: Allowlist = {
   id: "all",

@@ -17,12 +17,15 @@ export function resolveRepository(section: FileRepository, cluster: string, abso
 }
 
 export function resolveBackup(section: FileBackup, cluster: string, absolute: Absolute): BackupConfig {
-  const { full = DEFAULT_SCHEDULE.full, incremental = DEFAULT_SCHEDULE.incremental } = section.schedule ?? {};
+  const hasCommands = section.tool === "command";
+  const { full = DEFAULT_SCHEDULE.full, incremental = hasCommands ? "off" : DEFAULT_SCHEDULE.incremental } =
+    section.schedule ?? {};
+  const expires = hasCommands ? section.commands?.expire !== undefined : section.config_file === undefined;
   return {
     ...resolveRepository(section, cluster, absolute),
     owner: cluster,
     schedule: { full: full === "off" ? null : full, incremental: incremental === "off" ? null : incremental },
-    retention: { full: section.retention?.full ?? (section.config_file === undefined ? DEFAULT_FULL_BACKUPS : null) },
+    retention: { full: section.retention?.full ?? (expires ? DEFAULT_FULL_BACKUPS : null) },
     replicas: section.replicas ?? true,
   };
 }
@@ -32,7 +35,23 @@ function optionText(value: string | number | boolean): string {
   return String(value);
 }
 
-function locationOf({ repository = {}, config_file }: FileRepository, absolute: Absolute): Location {
+function locationOf(
+  { tool, commands = {}, repository = {}, config_file }: FileRepository,
+  absolute: Absolute,
+): Location {
+  if (tool === "command") {
+    const { archive = null, fetch = null, list = null, backup = null, restore = null, expire = null } = commands;
+    return {
+      kind: "commands",
+      archive,
+      fetch,
+      list,
+      backup,
+      restore,
+      expire,
+      not_found_code: commands.not_found_code ?? 1,
+    };
+  }
   const { s3, path = "" } = repository;
   if (config_file !== undefined) return { kind: "config_file", path: absolute(config_file) };
   if (s3 === undefined) return { kind: "path", path: absolute(path) };

@@ -17,7 +17,7 @@ export async function configFileText(config: RepositoryConfig, directory: string
     "start-fast": "y",
     // A database has thousands of small files, and each would be one request to an object store.
     "repo1-bundle": repository.kind === "s3" ? "y" : null,
-    "repo1-path": repository.path,
+    "repo1-path": "path" in repository ? repository.path : null,
     ...(repository.kind === "s3" && (await s3Options(repository))),
     "repo1-cipher-type": passphrase_file === null ? null : "aes-256-cbc",
     "repo1-cipher-pass": passphrase_file === null ? null : await readSecret(passphrase_file),

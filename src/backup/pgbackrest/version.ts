@@ -7,7 +7,7 @@ import { PROGRAM } from "./cli.js";
 const FIRST_RELEASE: ReadonlyMap<number, number> = new Map([
   [15, 41],
   [16, 46],
-  [17, 54],
+  [17, 53],
   [18, 55],
 ]);
 
@@ -16,7 +16,10 @@ export async function checkBackrest(major: number, user: OsUser, signal: AbortSi
   const { status, stdout, stderr } = await runTool({ program: PROGRAM, args: ["version"], user, signal });
   const [version, first, second] = /(\d+)\.(\d+)\S*/.exec(stdout.toString()) ?? [];
   if (status !== 0 || version === undefined)
-    throw new RepositoryError("backup_tool_failed", `pgbackrest version failed with status ${status}: ${stderr.trim()}`);
+    throw new RepositoryError(
+      "backup_tool_failed",
+      `pgbackrest version failed with status ${status}: ${stderr.trim()}`,
+    );
   const needed = FIRST_RELEASE.get(major) ?? Math.max(...FIRST_RELEASE.values());
   if (Number(first) > 2 || (Number(first) === 2 && Number(second) >= needed)) return;
   throw new RepositoryError(

@@ -37,7 +37,8 @@ export async function runArchiveCommand({
   const child = spawn("/bin/sh", ["-c", line], {
     ...spawnIdentity(user),
     cwd: dataDir,
-    env: postgresEnvironment(process.env),
+    // An asynchronous pgBackRest would push every file that is marked as ready, also those beyond a branch point.
+    env: { ...postgresEnvironment(process.env), PGBACKREST_ARCHIVE_ASYNC: "n" },
     stdio: ["ignore", "ignore", "pipe"],
     timeout: DEADLINE_MS,
     ...(signal === undefined ? {} : { signal }),

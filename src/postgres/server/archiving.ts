@@ -5,6 +5,7 @@
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import type { Repository } from "../../backup/repository.js";
 import type { History } from "../../core/wal/history.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
@@ -27,6 +28,7 @@ interface Archiving {
   readonly dataDir: string;
   readonly user: OsUser;
   readonly userSettings?: Readonly<Record<string, string>>;
+  readonly repository?: Pick<Repository, "configure"> | undefined;
 }
 
 /**
@@ -47,6 +49,8 @@ export async function beginArchiving(
   const command = archiveCommandOf(options.userSettings);
   if (command === null) return;
   const fromMs = performance.now();
+  // The files must go to the repository that is configured now. `ArchiveManager` repeats this, and reports a failure.
+  await Promise.allSettled([options.repository?.configure()]);
   const requeued = await requeueHistory(options, history);
   // The reload wakes the archiver.
   await writeAutoConf(options.dataDir, { archive_command: command }, options.user);

@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { checkHost } from "../../backup/host_check.js";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
 import { lookUp } from "../../core/lookup.js";
+import type { OsUser } from "../../platform/os_user.js";
 import { findAdoptablePostmaster } from "../../postgres/server/postmaster_record.js";
 import { type Refusal, validateConfiguration } from "../../postgres/validation/validate_configuration.js";
 import { readSettingsCache } from "../cluster_settings/cache.js";
@@ -28,7 +30,7 @@ export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]
   const refused = await validateConfiguration(
     buildStartOptions({ ...node, postgres }, { binaries: () => binaries, user, ...directories }),
   );
-  return refused.map((each) =>
+  const settings = refused.map((each) =>
     version === null || valueAt(postgres, each.key) === valueAt(node.postgres, each.key)
       ? { ...each, key: ["postgres", ...each.key] }
       : {
@@ -37,6 +39,26 @@ export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]
           next: `the value is from settings version ${version.version}; change it with quorate config edit`,
         },
   );
+  return [...settings, ...(await checkBackupTools(node, user, binaries.major))];
+}
+
+async function checkBackupTools(node: NodeConfig, user: OsUser, major: number): Promise<readonly Refusal[]> {
+  const refusals: Refusal[] = [];
+  for (const name of ["backup", "restore_from"] as const) {
+    const config = node[name];
+    if (config === undefined) continue;
+    for (const { key, code, message } of await checkHost(config, {
+      user,
+      major,
+      access: name === "backup" ? "write" : "read",
+    })) {
+      const [text = message, next = "check the installation of the tool"] = message
+        .replace(/\.$/, "")
+        .split(". Hint: ");
+      refusals.push({ code, text, next, key: [name, ...key] });
+    }
+  }
+  return refusals;
 }
 
 function valueAt(postgres: PostgresConfig, [block, name]: Refusal["key"]): unknown {

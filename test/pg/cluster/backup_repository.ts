@@ -1,10 +1,12 @@
-/** A backup repository for a test cluster, in a directory or on an S3 server. */
+/** A backup repository for a test cluster, in a directory, on an S3 server, or behind shell commands. */
+import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestOptions } from "vitest";
 import { parseDocument } from "yaml";
 import { checkBackrest } from "../../../src/backup/pgbackrest/version.js";
 import { type Repository, RepositoryError } from "../../../src/backup/repository.js";
+import { makePrivateDirectory } from "../../../src/backup/tool_files.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { chooseOsUser, chownToUser } from "../../../src/platform/os_user.js";
 import { repositoriesOf } from "../../../src/sidecar/repositories.js";
@@ -14,12 +16,13 @@ import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { findMinio, type S3Server, startS3Server } from "./s3_server.js";
 import { waitFor } from "./waiting.js";
 
-export type RepositoryKind = "directory" | "s3";
+export type RepositoryKind = "directory" | "s3" | "commands";
 type Section = Readonly<Record<string, unknown>>;
 
 /** Options for `describe` or `test`. */
 export async function needsRepository(kind: RepositoryKind): Promise<TestOptions> {
-  const { major } = await clusterBinaries();
+  const { major, binDir } = await clusterBinaries();
+  if (kind === "commands") return skipUnless(existsSync(join(binDir, "pg_basebackup")), "needs pg_basebackup");
   const refusal = await checkBackrest(major, await chooseOsUser({}), AbortSignal.timeout(HEAL_MS)).then(
     () => null,
     (error: unknown) => {
@@ -46,11 +49,30 @@ export interface Storage {
 export async function createStorage(directory: string, kind: RepositoryKind): Promise<Storage> {
   await mkdir(directory, { mode: 0o755 });
   await chownToUser(await chooseOsUser({}), directory);
+  if (kind === "commands")
+    return { section: { tool: "command", commands: await commandsFor(directory) }, directory, s3: null };
   const s3 = kind === "s3" ? await startS3Server(directory) : null;
   const repository = s3 === null ? { path: directory } : { s3: s3.section };
   // Bundles save the sync of a thousand small files.
   const options = { "compress-type": "lz4", "repo1-bundle": "y" };
   return { section: { tool: "pgbackrest", repository, options }, directory, s3 };
+}
+
+async function commandsFor(directory: string): Promise<Section> {
+  const [wal, base] = [join(directory, "wal"), join(directory, "base")];
+  for (const path of [wal, base]) await makePrivateDirectory(path, await chooseOsUser({}));
+  const basebackup = join((await clusterBinaries()).binDir, "pg_basebackup");
+  const below = (variable: string) => `awk -v keep="$${variable}" '!/history/ && $0 "" < keep ""'`;
+  return {
+    archive: `if test -f ${wal}/%f; then cmp %p ${wal}/%f; else t=${directory}/%f.$$ && cp %p $t && mv $t ${wal}/%f; fi`,
+    fetch: `test -d ${wal} || exit 2; test -f ${wal}/%f || exit 1; cp ${wal}/%f %p || exit 2`,
+    list: `ls ${wal}`,
+    backup: `${basebackup} -c fast -X none -F tar --no-sync -D ${base}/$QUORATE_BACKUP_LABEL`,
+    restore: `tar -xf ${base}/$QUORATE_BACKUP_LABEL/base.tar`,
+    expire:
+      `cd ${wal} && ls | ${below("QUORATE_OLDEST_FILE")} | xargs rm -f && ` +
+      `cd ${base} && ls | ${below("QUORATE_BACKUP_LABEL")} | xargs rm -rf`,
+  };
 }
 
 export interface TestRepository extends Storage {
