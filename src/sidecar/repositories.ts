@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { openReadOnly, openRepository } from "../backup/open.js";
 import { withOwnershipCheck } from "../backup/ownership.js";
-import type { Repository } from "../backup/repository.js";
+import type { LocalServer, Repository } from "../backup/repository.js";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../config/cluster_config.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { SafeStartOptions } from "../postgres/server/start_options.js";
@@ -12,21 +12,28 @@ import { socketDirFor } from "../postgres/session/socket_dir.js";
 const ARCHIVE_TIMEOUT = "60s";
 
 export function repositoriesOf(node: NodeConfig, user: OsUser): Pick<SafeStartOptions, "repository" | "restoreFrom"> {
-  const { backup, restore_from, postgres } = node;
+  const { backup, restore_from } = node;
   if (backup === undefined && restore_from === undefined) return {};
   const host = { user, stateDir: join(node.data_dir, "state") };
-  const server = {
-    dataDir: postgresDirOf(node),
-    socketDir: socketDirFor(host.stateDir),
-    port: postgres.port,
-    superuser: postgres.superuser.user,
-  };
+  const server = localServer(node);
   const claimant = { ...host, dataDir: server.dataDir, hasRestoreFrom: restore_from !== undefined };
   return {
     repository:
       backup && withOwnershipCheck(openRepository(backup, host, server), { ...claimant, cluster: backup.owner }),
     restoreFrom: restore_from && openReadOnly(restore_from, host),
   };
+}
+
+function localServer(node: NodeConfig): LocalServer {
+  const { port, superuser } = node.postgres;
+  const socketDir = socketDirFor(join(node.data_dir, "state"));
+  return { dataDir: postgresDirOf(node), socketDir, port, superuser: superuser.user };
+}
+
+/** The repository of a node that leaves. Its tool's configuration is in `data_dir`, since the state is moved aside. */
+export function standaloneRepository(node: NodeConfig, user: OsUser): Repository | undefined {
+  const stateDir = join(node.data_dir, "standalone");
+  return node.backup && openRepository(node.backup, { user, stateDir }, localServer(node));
 }
 
 type Settings = PostgresConfig["settings"];

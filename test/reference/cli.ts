@@ -14,6 +14,7 @@ const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   usage: "Invalid command line.",
   configuration: "Invalid configuration.",
   interrupted: "Interrupted by Ctrl-C.",
+  recoveryMustFail: "`quorate fetch-wal` could not read the archive.",
 };
 
 const STATUS_MEANINGS: Readonly<Record<keyof typeof STATUS_EXIT, string>> = {

@@ -1,12 +1,13 @@
 /**
  * Keeps the WAL archive complete across failovers, by archiving history files for unused timelines and a former
- * leader's remaining WAL. Also reports a backlog. docs/development/postgres.md#wal-archiving-and-restore
+ * leader's remaining WAL, and by ending a new timeline's first segment. Also reports a backlog.
+ * docs/development/postgres.md#wal-archiving-and-restore
  */
 
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Problem } from "../../core/messages/postgres_facts.js";
-import type { History } from "../../core/wal/history.js";
+import { type History, switchPoint } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { errorMessage } from "../../platform/errors.js";
 import { chownToUser } from "../../platform/os_user.js";
@@ -82,6 +83,9 @@ export class ArchiveManager {
     const segmentBytes = BigInt((await readControlData(start.dataDir)).walSegmentBytes);
     const ready = await filesWithStatus(start.dataDir, "ready");
     const end = parseLsn(flush_lsn);
+    // Until the first segment of this timeline is archived, a recovery reads the ancestor's, past the branch point.
+    if (end / segmentBytes === (switchPoint(history) ?? 0n) / segmentBytes)
+      await session.query("select pg_switch_wal()");
     const from = oldestUnarchivedLsn(ready, segmentBytes) ?? end - (end % segmentBytes);
     await maintainArchiveSlot(session, from < end ? from : end);
     const problems = await this.backlog(logFile, failing, ready.length, end - from);

@@ -40,6 +40,7 @@ import { STATE_FILE_NAME, StateFile } from "../../store/state_file.js";
 import { readSettingsCache, SETTINGS_CACHE_NAME } from "../cluster_settings/cache.js";
 import { dropPrivilegesForNode, resolveUserAndBinaries } from "../privileges/command.js";
 import { openDebianFiles } from "../privileges/debian_files.js";
+import { standaloneRepository, withArchiving } from "../repositories.js";
 import { dropReserves } from "../reserves.js";
 import { buildStartOptions } from "../start_options.js";
 import { findDataDir } from "../state.js";
@@ -134,8 +135,13 @@ async function convertToStandalone(
     const isVerified = as.kind === "standby" || durable === null;
     if (request.dryRun && isVerified)
       return { left: null, refusal: null, would: await describeDryRun(request, dataDir) };
+    const repository = standaloneRepository(node, user);
+    if (!request.dryRun) await repository?.configure();
+    const userSettings = withArchiving(repository)(node.postgres.settings);
     // The conversion logs in as the superuser while client access is closed, which a public socket would prevent.
-    const standby = await startForUninstall({ ...start, socketDirs: [], ident: [] }, (text) => request.warn(text));
+    const standby = await startForUninstall({ ...start, userSettings, socketDirs: [], ident: [] }, (text) =>
+      request.warn(text),
+    );
     const refusal = isVerified
       ? null
       : checkLastLeader({ ...standby, ...as, ...durable, self: node.id, promise: durable.promise.term });
