@@ -188,7 +188,7 @@ describe("the Helm chart", needsPrograms("helm"), () => {
       options: { "buffer-size": "1048576", "archive-async": "y" },
       replicas: false,
     });
-    expect(restore_from?.repository.path).toBe("/run/quorate/restore-from/pgbackrest.conf");
+    expect(restore_from?.repository).toMatchObject({ path: "/run/quorate/restore-from/pgbackrest.conf" });
     const { containers, volumes } = objects["StatefulSet/pg"].spec.template.spec;
     expect(containers[0].volumeMounts.slice(-2)).toEqual([
       { name: "backup-files", mountPath: files },
@@ -217,7 +217,9 @@ describe("the Helm chart", needsPrograms("helm"), () => {
   ])("mounts each claim once, and read-only unless it receives backups: %s", async (existingClaim, readOnly) => {
     const objects = render({ backup: { existingClaim: "mine" }, restoreFrom: { existingClaim, stanza: "shop" } });
     const { backup, restore_from } = (await configOf(objects)).nodes[0]!;
-    const paths = [backup?.repository.path, restore_from?.repository.path];
+    const paths = [backup, restore_from].map((each) =>
+      each && "path" in each.repository ? each.repository.path : undefined,
+    );
     expect(objects["StatefulSet/pg"].spec.template.spec.containers[0].volumeMounts.slice(6)).toMatchObject(
       readOnly.map((readOnly, index) => ({ mountPath: paths[index], readOnly })),
     );
