@@ -79,8 +79,8 @@ export const ACCEPTOR_MUTANTS: readonly Mutant[] = [
   {
     name: "recruited-without-promise",
     file: FILE,
-    find: "  ctx.promise({ promise: { term: request.term, attempt: request.attempt } });\n  stepDown(",
-    replace: "  stepDown(",
+    find: "  ctx.promise({ promise: { term: request.term, attempt: request.attempt } });\n  if (request.restores",
+    replace: "  if (request.restores",
     why: "The promise is persisted before any response that depends on it (docs/development/protocol.md#i5)",
     script: "all_restarted_at_once.txt",
   },

@@ -90,9 +90,9 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "term-not-raised",
-    file: RECRUITING,
-    find: "const next = highestTerm(ctx) + 1n;",
-    replace: "const next = highestTerm(ctx);",
+    file: "src/core/view/leaders.ts",
+    find: "highestTerm(ctx) + 1n",
+    replace: "highestTerm(ctx)",
     why: "The new term is higher than every term that the coordinator has observed (docs/development/protocol.md#recruitment)",
     script: "all_restarted_at_once.txt",
   },

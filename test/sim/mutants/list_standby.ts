@@ -8,7 +8,7 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "connects-uncontained",
     file: STANDBY_MANAGER,
-    find: "if (\n    unserved ||\n    isEmptyPosition(finalPosition.position) ||\n    !contains(following.ready.history, finalPosition.position)\n  ) {",
+    find: "if (\n    unserved ||\n    isEmptyPosition(finalPosition.position) ||\n    !mayStream(ctx, finalPosition.position, following.ready.history)\n  ) {",
     replace: "if (unserved || isEmptyPosition(finalPosition.position)) {",
     why: "A follower connects to its leader only if its position is contained in the leader's history (docs/development/protocol.md#terms-and-timelines)",
     script: "clone_cancelled_by_a_higher_term.txt",
@@ -56,8 +56,8 @@ export const STANDBY_MUTANTS: readonly Mutant[] = [
   {
     name: "swap-with-other-system-id",
     file: STANDBY_MANAGER,
-    find: "if (!isSafe || ready.systemIdentifier !== following.ready.systemIdentifier) {",
-    replace: "if (!isSafe) {",
+    find: "ready.systemIdentifier !== following.ready.systemIdentifier",
+    replace: "false",
     why: "A clone with another system identifier never replaces the old data (docs/development/protocol.md#rejoining)",
     script: "clone_validated_before_swap.txt",
   },

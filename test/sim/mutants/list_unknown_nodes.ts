@@ -11,8 +11,8 @@ export const UNKNOWN_NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "unknown-node-gets-promise",
     file: ACCEPTOR,
-    find: "  if (refuseIfUntrusted(ctx, from, request.term, isMember(ctx.state(), from), reply)) return;\n",
-    replace: "",
+    find: "refuseIfUntrusted(ctx, from, isAnyTermValid ? TERM_NONE : request.term, isMember(ctx.state(), from), reply)",
+    replace: "Boolean(0)",
     why: "Recruit from a node that is in no ruleset must not depose a leader",
     script: UNKNOWN_NODES,
   },
