@@ -15,6 +15,7 @@ import {
   type NodeId,
   type Ruleset,
   type RulesetRecord,
+  withoutBootstrapHold,
 } from "../ruleset/ruleset.js";
 import type { NodeReply } from "../state/election.js";
 import { comparePositions, isEmptyPosition, POSITION_EMPTY, type Term } from "../wal/position.js";
@@ -99,7 +100,7 @@ function decideBootstrap(replies: readonly RestoreReply[], { self, term, initial
 
 /** A node that takes part in no automatic bootstrap does not report its configuration. */
 function hasOtherConfiguration({ initial: text }: NodeReply, initial: InitialRuleset): boolean {
-  return text !== BOOTSTRAP_DISABLED && text !== initialRulesetText(initial);
+  return text !== BOOTSTRAP_DISABLED && withoutBootstrapHold(text) !== initialRulesetText(initial);
 }
 
 /** A sufficient recruitment is not enough: every member must record that its data is to be kept. */
