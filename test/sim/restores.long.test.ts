@@ -70,8 +70,9 @@ test.each(Object.entries(SCENARIOS).flatMap(([name, each]) => ["n1", "n2"].map((
       expect([effects, violation]).toEqual([effects, null]);
       outcomes.add(marks.get("restore_took_effect") ?? 0);
     }
-    // The crashes fall both before and after the point from which the request takes effect.
-    expect(outcomes.size).toBe(2);
+    // n1 performs the request, so its crashes fall both before and after the point from which it takes effect.
+    const all = lines.filter((line) => line.includes("restore")).length;
+    expect([...outcomes]).toEqual(expect.arrayContaining(node === "n1" ? [all - 1, all] : [all]));
   },
   600_000,
 );
