@@ -5,6 +5,7 @@ import { parts } from "./schemas.js";
 
 const { id, lsn, count } = parts;
 const position = z.looseObject({ timeline: count, lsn });
+const note = z.looseObject({ code: z.string(), text: z.string() });
 
 /** A committed restore or undo, in `quorate history`. */
 export const restoreRecordShape = z.looseObject({
@@ -53,6 +54,9 @@ export const restoreStateShape = z.looseObject({
       last_commit_at: z.iso.datetime().nullable(),
       /** The end of the WAL that the copy shares with this node's data. */
       shared_lsn: lsn.nullable(),
+      /** These two apply only on a node without data, or to a copy from `restore_from`. */
+      notes: z.array(note).optional(),
+      refusal: refusal.nullish(),
     })
     .nullable(),
   /** `undoes`: the directory has all WAL of the state that `last_restore` replaced. */
@@ -96,6 +100,8 @@ export const restoreCommitShape = z.looseObject({
   target: z.string().nullable(),
   /** Null if all nodes are empty, or if the request was refused before that was determined. */
   discarded: discardedShape.nullable(),
+  /** If all nodes are empty or the source is `restore_from`: what is and is not restored, and what to check. */
+  notes: z.array(note),
   /** The record, as read from the new leader. */
   restore: restoreRecordShape.nullable(),
   leader: id.nullable(),

@@ -77,6 +77,8 @@ export interface ReadOnlyRepository {
   timelines(signal: AbortSignal): Promise<ArchivedTimelines>;
   /** Returns the contents of an archived timeline history file, or null if there is none. */
   historyFile(timeline: Term, signal: AbortSignal): Promise<Uint8Array | null>;
+  /** When the highest segment was stored, by the storage's clock. Null without WAL; absent if the tool cannot tell. */
+  lastArchivedMs?(signal: AbortSignal): Promise<number | null>;
   /** The names of all complete archived segments, sorted. The cost grows with the archive. */
   segments(signal: AbortSignal): Promise<readonly string[]>;
   /**

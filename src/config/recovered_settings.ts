@@ -63,7 +63,7 @@ export function recoverSettings(
 
 const NOT_STORED: RecoveryNote = {
   code: "configuration_not_stored",
-  text: "the backup has no copy of the configuration file, so parameters that only that file had are not restored",
+  text: "the backup has no copy of the configuration file, so only cluster-wide settings are restored",
 };
 
 function newerVersion(a: StoredVersion | null, b: StoredVersion | null): StoredVersion | null {

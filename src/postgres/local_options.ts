@@ -6,6 +6,7 @@ import type { Incarnation, NodeId } from "../core/ruleset/ruleset.js";
 import type { KeptSlot } from "../core/status/kept_slots.js";
 import type { TermEvidence } from "../core/status/term_evidence.js";
 import type { History } from "../core/wal/history.js";
+import type { Term } from "../core/wal/position.js";
 import type { BootstrapCredentials } from "../runtime/ports.js";
 import type { CloneLimits } from "./clone/clone_job.js";
 import type { LocalCopy } from "./clone/local_copy.js";
@@ -15,6 +16,7 @@ import type { LocaleRequirements } from "./server/locale.js";
 import type { LogRotatorOptions } from "./server/log_files.js";
 import type { SafeStartOptions } from "./server/start_options.js";
 import type { TlsRequirement } from "./session/replication_tls.js";
+import type { SqlRunner } from "./session/runner.js";
 import type { ServerAddress } from "./session/server_address.js";
 
 export interface LocalPostgresOptions {
@@ -93,6 +95,8 @@ export interface LocalPostgresOptions {
   /** Undefined if the cluster has no `tls`. */
   readonly tls?: LocalTls | undefined;
   readonly restoredCopy?: Pick<RestoredCopy, "ready" | "take" | "release"> | undefined;
+  /** Runs on the promoted directory of a restore, before it replaces the node's data. A rejection ends the restore. */
+  readonly afterPrivatePromotion?: ((session: SqlRunner, restore: PromotedRestore) => Promise<void>) | undefined;
   /** Whether this node's data continues an established leader's history from after the last attempt to restore. */
   readonly isRestoreSettled?: () => boolean;
   /** How this node became leader of its term, recorded for operators. */
@@ -116,4 +120,12 @@ export type RevokedFacts = Omit<Extract<ServerReport, { readonly kind: "revoked"
 export interface StartupInspection extends StartupData {
   /** The running server, if the core may reattach to it. */
   readonly running: RunningPostgres | null;
+}
+
+export interface PromotedRestore {
+  readonly term: Term;
+  /** All nodes are empty. */
+  readonly bootstrap: boolean;
+  /** The data is from `restore_from`. */
+  readonly isForeign: boolean;
 }

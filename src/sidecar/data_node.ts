@@ -15,6 +15,7 @@ import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
 import { createLocalPostgres, createNodeSettings, type Link } from "./postgres.js";
 import { forwardPostgresLog } from "./postgres_log.js";
+import { ClusterRecovery } from "./recovery/cluster_recovery.js";
 import { createRestoredCopy } from "./restore/service.js";
 import { RestoreCommitService } from "./restore_commit/service.js";
 import { prepareRestart } from "./shutdown.js";
@@ -35,8 +36,10 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
   const logForwarder = await forwardPostgresLog(environment, log);
   const settings = createNodeSettings(parts, () => postgres.reconfiguration, cached);
   const restoredCopy = createRestoredCopy(parts, () => postgres.instance);
-  const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings });
-  link.restoreCommit = new RestoreCommitService(postgres, () => link.loop?.state);
+  const recovery = new ClusterRecovery(parts, () => postgres.instance);
+  const { afterPrivatePromotion } = recovery;
+  const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings, afterPrivatePromotion });
+  link.restoreCommit = new RestoreCommitService(postgres, () => link.loop?.state, recovery);
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
     if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);

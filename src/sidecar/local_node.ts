@@ -35,6 +35,8 @@ export interface Backups {
   stop(mode: ShutdownMode): Promise<void>;
   /** Undefined without the section `backup`. */
   status(): BackupStatusJson | undefined;
+  /** How long ago this node last found new WAL in the repository; null if never. */
+  archiveGrewAgoMs(): number | null;
   /** Rejects if the request is malformed. */
   handle(json: string): Promise<string>;
 }

@@ -21,6 +21,7 @@ import { isRestoreSettled } from "../core/view/restore.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { BinarySelector } from "../postgres/binaries/selection.js";
 import type { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
+import type { LocalPostgresOptions } from "../postgres/local_options.js";
 import { LocalPostgres } from "../postgres/local_postgres.js";
 import type { RestoredCopy } from "../postgres/restore/restored_copy.js";
 import { DEFAULT_LOCALE, type LocaleRequirements } from "../postgres/server/locale.js";
@@ -48,12 +49,18 @@ import type { RestoreCommitService } from "./restore_commit/service.js";
 import { buildStartOptions } from "./start_options.js";
 import { StartRefused } from "./state.js";
 
+export interface SettingsLink {
+  afterStep(): void;
+  readonly decided: SettingsVersion | null;
+  seed(version: SettingsVersion): Promise<void>;
+}
+
 /** Late-bound references to components that the PostgreSQL adapter uses but that are created after it. */
 export interface Link {
   loop: Loop | null;
   transport: Transport | null;
   fencingWatchdog: FencingWatchdog | null;
-  settings: { afterStep(): void; readonly decided: SettingsVersion | null } | null;
+  settings: SettingsLink | null;
   backups?: Backups;
   /** Both are undefined on a witness. */
   restoredCopy?: RestoredCopy;
@@ -86,6 +93,7 @@ interface Wiring {
   readonly log: Log;
   readonly logForwarder: LogForwarder | null;
   readonly settings: Pick<LocalSettings, "effective">;
+  readonly afterPrivatePromotion?: LocalPostgresOptions["afterPrivatePromotion"];
 }
 
 type NodeParts = Omit<Wiring, "logForwarder" | "settings">;
@@ -166,6 +174,7 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
     evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),
     restoredCopy: link.restoredCopy,
+    afterPrivatePromotion: wiring.afterPrivatePromotion,
     isRestoreSettled: () => link.loop !== null && isRestoreSettled(link.loop.state),
     credentials: environment.credentials,
     onReachable: (isReachable) => {

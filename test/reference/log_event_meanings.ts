@@ -20,6 +20,7 @@ export const LOG_EVENT_MEANINGS: Meanings = {
   Backups: {
     backup_repository_created: "The leader has created the stanza, because the repository had none.",
     backup_started: "The leader has started a base backup, for the reason in `cause`.",
+    restore_note: "A restore on nodes without data reports which settings it has or has not recovered.",
     configuration_stored: "The leader has added the current configuration to the newest backup.",
     backup_completed: "A base backup is complete, and a quorum has the WAL up to its end.",
     backup_aborted: "A backup was aborted, because the node stepped down or its sidecar stopped.",

@@ -60,7 +60,7 @@ export async function commitRestore(
   const responses = await fetchRestoreStates(cluster);
   requireAnyResponse(responses);
   const head = { schema: "quorate.restore_commit/1" as const, action, dry_run: dryRun, ...UNCHANGED, took_ms: 0 };
-  const unplanned = { ...head, asked: null, target: null, discarded: null };
+  const unplanned = { ...head, asked: null, target: null, discarded: null, notes: [] };
   const planned = planCommit(action, responses, options, new Date());
   if ("refusal" in planned) return { ...unplanned, refusal: planned.refusal };
   const { plan } = planned;
@@ -70,7 +70,7 @@ export async function commitRestore(
     return { source: plan.source, bootstrap: plan.discarded === null, ...terms, dryRun: false, deadlineMs, cause };
   };
   const { asked, refusal } = await chooseNode(cluster, plan, requestFor);
-  const described = { ...head, asked: asked.node, target: plan.target, discarded: plan.discarded };
+  const described = { ...head, asked: asked.node, target: plan.target, discarded: plan.discarded, notes: plan.notes };
   if (refusal !== null) return { ...described, refusal };
   options.showPlan(formatCommitPlan(plan, cluster.config.cluster, asked.node));
   if (dryRun) return { ...described, ok: true };

@@ -1,6 +1,6 @@
 /** Chooses the node and the directory for `quorate restore --commit` or `--undo`, and lists what is discarded. */
 import type { Refusal } from "../../api/operation_schemas.js";
-import type { DiscardedJson, RestoreStateJson } from "../../api/restore_commit_schemas.js";
+import type { DiscardedJson, RestoreCommitJson, RestoreStateJson } from "../../api/restore_commit_schemas.js";
 import type { RestoreSource } from "../../core/messages/restore.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { comparePositions, POSITION_EMPTY, type Position } from "../../core/wal/position.js";
@@ -19,6 +19,7 @@ export interface CommitPlan {
   readonly discarded: DiscardedJson | null;
   /** The data nodes without such a directory, which are cloned afterwards. */
   readonly cloned: readonly string[];
+  readonly notes: RestoreCommitJson["notes"];
 }
 
 export type Planned = { readonly plan: CommitPlan } | { readonly refusal: Refusal };
@@ -81,12 +82,17 @@ function planRestore(facts: Facts): Planned {
       others,
     );
   const isEmpty = states.every(({ is_empty }) => is_empty);
+  // An empty node of a cluster that has data reviews a bootstrap, which is not going to happen.
+  const reviews = offered.flatMap((state) => (state.is_empty === isEmpty ? (state.copy ?? []) : []));
+  const refusal = reviews.find((each) => each.refusal != null)?.refusal;
+  if (refusal) return { refusal };
   return {
     plan: {
       action: "commit",
       candidates: offered.filter(hasCopy),
       source: { kind: "restored", id: copy.id },
       target: copy.target,
+      notes: reviews[0]?.notes ?? [],
       discarded: isEmpty ? null : discardedAfter(facts, copy.last_commit_at, copy.shared_lsn),
       cloned: states.filter((state) => !hasCopy(state)).map(({ node }) => node),
     },
@@ -120,6 +126,7 @@ function planUndo(facts: Facts): Planned {
       candidates,
       source: { kind: "previous", term: BigInt(record.term) },
       target: `before term ${record.term}`,
+      notes: [],
       discarded: discardedAfter(facts, record.at, record.position.lsn),
       cloned: states
         .filter(({ previous }) => !previous.some(({ term }) => term === record.term))
@@ -150,14 +157,15 @@ function discardedAfter({ states, current, until }: Facts, after: string | null,
 
 /** The text of the confirmation and of a dry run. */
 export function formatCommitPlan(
-  { action, target, discarded, cloned }: CommitPlan,
+  { action, target, discarded, cloned, notes }: CommitPlan,
   cluster: string,
   node: string,
 ): string {
   const source =
     action === "undo" ? `the previous data on ${node} (${target})` : `the restored copy on ${node} (${target})`;
   const waits = cloned.length === 0 ? [] : [`  - ${cloned.join(", ")} must be cloned, and commits may wait for that`];
-  if (discarded === null) return [`Cluster ${cluster} is bootstrapped from ${source}.`, ...waits].join("\n");
+  const remarks = [...notes.map(({ text }) => `  - ${text}`), ...waits];
+  if (discarded === null) return [`Cluster ${cluster} is bootstrapped from ${source}.`, ...remarks].join("\n");
   const { after, until, wal_bytes } = discarded;
   const since = after !== null ? after : action === "undo" ? "the restore" : "the recovery target";
   const amount = wal_bytes === null ? "" : ` (${formatBytes(wal_bytes)} of WAL at ${until})`;
@@ -171,7 +179,7 @@ export function formatCommitPlan(
     ...list("physical slots are dropped", discarded.physical_slots),
     ...list("subscriptions are disabled", discarded.subscriptions),
     "  - all client connections are closed, and writes stop until a new leader is established",
-    ...waits,
+    ...remarks,
     "Members, durability policy, cluster-wide settings and the archive stay as they are.",
     "The replaced data is kept on the nodes, and quorate restore --undo returns to it.",
   ].join("\n");

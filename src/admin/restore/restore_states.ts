@@ -7,7 +7,8 @@ import { CommandFailed, EXIT } from "../errors.js";
 import { requestTarget } from "../sidecars/requests.js";
 import { parseResponse } from "../sidecars/status_query.js";
 
-const INSPECT_DEADLINE_MS = 15_000;
+/** A node without data also lists the repository. */
+const INSPECT_DEADLINE_MS = 75_000;
 /** Deleting takes one system call per file. */
 const REMOVE_DEADLINE_MS = 3_600_000;
 

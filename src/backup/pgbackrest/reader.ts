@@ -57,6 +57,16 @@ export class BackrestReader implements ReadOnlyRepository {
     return listed.length === 0 ? null : this.cli.run("repo-get", [`${archive}/${name}`], signal);
   }
 
+  async lastArchivedMs(signal: AbortSignal): Promise<number | null> {
+    const info = await this.cli.info(signal);
+    const last = info?.contents.archive?.last;
+    if (info === null || last === undefined) return null;
+    const directory = `archive/${this.config.stanza}/${info.archiveId}/${last.slice(0, 16)}`;
+    const listed = await this.cli.run("repo-ls", ["--output=json", `--filter=^${last}`, directory], signal);
+    const [, seconds] = /"time":(\d+)/.exec(listed.toString()) ?? [];
+    return seconds === undefined ? null : Number(seconds) * 1000;
+  }
+
   async segments(signal: AbortSignal): Promise<readonly string[]> {
     const paths = await this.listArchive(["--recurse"], signal);
     return [...new Set(paths.flatMap((path) => /^[0-9A-F]{24}(?=-[0-9a-f]{40})/.exec(basename(path)) ?? []))].sort();

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { markAsCopy } from "../../backup/ownership.js";
 import type { BaseBackup, ReadOnlyRepository } from "../../backup/repository.js";
 import { guardedRestoreCommand } from "../../backup/restore_command.js";
 import {
@@ -82,6 +83,7 @@ export async function prepareCopy(job: Preparation): Promise<CopyMarker & { read
       `could not restore to ${describeTarget(plan.request.target)}: it is after LSN ${plan.branch_lsn}, where a ` +
         "timeline without archived WAL begins. Hint: use --to latest.",
     );
+  if (plan.source === "restore_from") await markAsCopy(dir, plan.id, job.host.user);
   return { ...marker, reached };
 }
 

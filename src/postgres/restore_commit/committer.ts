@@ -127,7 +127,7 @@ export class RestoreCommitter {
     const current = bootstrap ? await credentials.ensure() : credentials.current();
     if (current === null) throw new Error("this node has not received the cluster's passwords");
     const passwords = { ...current, replicationGenerated: credentials.replicationGenerated };
-    const write = (session: Session, history: History, position: Position) => {
+    const write = async (session: Session, history: History, position: Position) => {
       const holders = replaced?.holders ?? [];
       const restore = {
         term,
@@ -141,7 +141,8 @@ export class RestoreCommitter {
         previousOn: holders.includes(self) ? self : (holders[0] ?? null),
         abandoned: timelines.filter((timeline) => !contains(history, { timeline, lsn: 0n })),
       };
-      return rewriteState(session, { records, rows, restore, roles: start.hba, credentials: passwords });
+      await rewriteState(session, { records, rows, restore, roles: start.hba, credentials: passwords });
+      await this.options.afterPrivatePromotion?.(session, { term, bootstrap, isForeign: source.isForeign === true });
     };
     const beforePromotion = () => source.markPromoting(term);
     return promoteDirectory({ ...source, start, term, signal, onProgress, beforePromotion, write });

@@ -21,6 +21,8 @@ interface FoundSource {
   readonly position: Position;
   /** Whether later WAL in the directory is dispensable. */
   readonly isExact: boolean;
+  /** It was restored from `restore_from`. */
+  readonly isForeign?: boolean;
 }
 
 /** Its server is stopped, and nothing else uses the directory until `release`. */

@@ -33,6 +33,12 @@ export class SettingsStore {
     return this.replica.decided;
   }
 
+  /** Accepts the version that a restore has recovered for a cluster without data. The next leader stores it. */
+  seed(entry: SettingsVersion): void {
+    this.replica.receive(entry);
+    this.advance();
+  }
+
   change(request: ChangeSettingsRequest, done: (result: ChangeSettingsResult) => void): void {
     this.advance();
     if (this.writer === null) return done(notLeader(this.ports.state()));

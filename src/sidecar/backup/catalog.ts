@@ -12,6 +12,8 @@ export class Catalog {
   known: { readonly contents: RepositoryContents | null; readonly atMs: number } | null = null;
   /** The consecutive failures since the last success. */
   failure: { readonly count: number; readonly code: string; readonly message: string } | null = null;
+  /** When a listing last ended in a later segment than the one before, on the monotonic clock. */
+  archiveGrewMs: number | null = null;
   private started = 0;
   private applied = 0;
 
@@ -29,6 +31,8 @@ export class Catalog {
       const contents = await this.repository.list(call.signal);
       if (number > this.applied) {
         this.applied = number;
+        const [before, now] = [this.known?.contents?.archive?.last, contents?.archive?.last];
+        if (before !== undefined && now !== undefined && now > before) this.archiveGrewMs = performance.now();
         this.known = { contents, atMs: Date.now() };
         this.failure = null;
       }

@@ -116,6 +116,11 @@ export class BackupService implements Backups {
     };
   }
 
+  archiveGrewAgoMs(): number | null {
+    const atMs = this.backups?.catalog.archiveGrewMs ?? null;
+    return atMs === null ? null : performance.now() - atMs;
+  }
+
   async handle(json: string): Promise<string> {
     const request = backupRequestShape.parse(JSON.parse(json));
     if (request.kind === "configuration")

@@ -103,6 +103,17 @@ export class ReplicatedSettings {
     store.advance();
   }
 
+  /** Resolves once the version is on disk, and applies to the next start of PostgreSQL. */
+  async seed(entry: SettingsVersion): Promise<void> {
+    const { local, store } = this.started();
+    await this.saving;
+    const saved = writeSettingsCache(ownerOf(this.parts), this.parts.environment.user, entry);
+    this.saving = Promise.allSettled([saved]);
+    await saved;
+    store.seed(entry);
+    await localSettings(local).apply(entry);
+  }
+
   /** The store runs after the step's effects, which a failover may be waiting for. */
   afterStep(): void {
     if (this.scheduled) return;

@@ -20,7 +20,8 @@ export async function readStoredConfiguration(
   const refused = (code: string, message: string) =>
     ({ kind: "refused", code, message: `${node.id}: ${message}` }) as const;
   try {
-    const { repository, contents } = await chooseSource(repositoriesOf(node, environment.user), signal);
+    const { repository } = await chooseSource(repositoriesOf(node, environment.user), signal);
+    const contents = await repository.list(signal);
     const name = describeRepository(repository.config);
     const backups = (contents?.backups ?? []).filter((backup) => label === null || backup.label === label);
     if (backups.length === 0)

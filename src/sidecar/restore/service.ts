@@ -6,6 +6,7 @@ import {
   copyRequestShape,
   type RestorePlan,
 } from "../../backup/restore_shapes.js";
+import { chooseSource } from "../../backup/source.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { currentPoint, flushArchive } from "../../postgres/restore/flush_archive.js";
@@ -28,15 +29,14 @@ interface Parts {
   readonly log: Log;
 }
 
-/** @param kind the section that a plan names; by default the one that this node restores from. */
-function sourceOf({ node, environment }: Parts, kind?: RestorePlan["source"]): RestoreSource {
+/** @param kind the section that a plan names. */
+function sourceOf({ node, environment }: Parts, kind: RestorePlan["source"]): RestoreSource {
   const { repository: own, restoreFrom } = repositoriesOf(node, environment.user);
-  const chosen = kind ?? (own === undefined && restoreFrom !== undefined ? "restore_from" : "backup");
-  const repository = chosen === "backup" ? own : restoreFrom;
-  if (repository !== undefined) return { kind: chosen, repository };
+  const repository = kind === "backup" ? own : restoreFrom;
+  if (repository !== undefined) return { kind, repository };
   throw new CodedError(
     "backup_not_configured",
-    `${node.id} has no repository to restore from. Hint: add the section ${chosen} to the configuration, and reload it.`,
+    `${node.id} has no repository to restore from. Hint: add the section ${kind} to the configuration, and reload it.`,
   );
 }
 
@@ -57,7 +57,9 @@ export function createRestoredCopy(parts: Parts, instance: () => Instance | null
     if (request.kind === "plan") {
       const signal = AbortSignal.timeout(PLAN_DEADLINE_MS);
       const leader = leaderOf(link, instance(), request.dry_run, signal);
-      const plan = await planRestore({ source: sourceOf(parts), request: request.request, leader, signal });
+      const { isCopy } = await chooseSource(repositoriesOf(node, environment.user), signal);
+      const source = sourceOf(parts, isCopy ? "restore_from" : "backup");
+      const plan = await planRestore({ source, request: request.request, leader, signal });
       return { kind: "plan", plan };
     }
     if (request.kind === "prepare") await copy.prepare(request.plan, { dryRun: request.dry_run, cause: request.cause });

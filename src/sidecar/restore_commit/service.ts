@@ -12,6 +12,7 @@ import type { LocalPostgres } from "../../postgres/local_postgres.js";
 import { inspectDatabase, sharedEnd } from "../../postgres/restore_commit/inspection.js";
 import { undoes } from "../../postgres/restore_commit/sources.js";
 import { positionJson, restoreJson } from "../../runtime/history_json.js";
+import type { ClusterRecovery, RecoveryRefusal } from "../recovery/cluster_recovery.js";
 
 const LIST_DEADLINE_MS = 60_000;
 
@@ -22,6 +23,7 @@ export class RestoreCommitService {
   constructor(
     private readonly postgres: Pick<LocalPostgres, "restores" | "instance">,
     private readonly state: () => State | undefined,
+    private readonly recovery: Pick<ClusterRecovery, "review" | "minTerm">,
   ) {}
 
   /** Runs before the core receives the request. Never rejects. */
@@ -33,9 +35,13 @@ export class RestoreCommitService {
       return refuse("migration_under_way", "an online migration is in progress", "end it with quorate move end");
     const fault = await this.postgres.restores.check(request.source);
     if (fault !== null) return refuse("source_not_ready", fault, "check quorate restore --status");
+    const copy = request.source.kind === "restored" ? this.postgres.restores.sources.copies?.ready() : null;
+    const obstacle = copy && (await this.recovery.review(copy, request.bootstrap)).refusal;
+    if (obstacle) return refuse("not_possible", obstacle.reason, obstacle.nextStep);
     try {
-      const archived = await this.highestArchivedTimeline();
-      return { request: archived < request.minTerm ? request : { ...request, minTerm: archived + 1n } };
+      const forCopy = copy ? await this.recovery.minTerm(copy, request.bootstrap) : 0n;
+      const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline()) + 1n];
+      return { request: { ...request, minTerm: terms.reduce((a, b) => (a > b ? a : b)) } };
     } catch (error) {
       // Every timeline of this cluster was promised by a member, so an undo does not depend on the repository.
       if (request.source.kind === "previous") return { request };
@@ -79,6 +85,7 @@ export class RestoreCommitService {
     const record = database?.lastRestore ?? null;
     const copy = committer.sources.copies?.ready() ?? null;
     const shared = copy === null ? null : await sharedEnd(copy, start.dataDir, timeline);
+    const review = copy === null ? null : await this.recovery.review(copy, postgres.data === "absent");
     const previous = [];
     for (const each of await committer.previous.list()) {
       const [bytes, isUndo] = [committer.previous.sizeOf(each), record !== null && (await undoes(each, record))];
@@ -95,6 +102,8 @@ export class RestoreCommitService {
         position: positionJson(copy.position),
         last_commit_at: copy.lastCommit?.time ?? null,
         shared_lsn: shared === null ? null : formatLsn(shared),
+        notes: review?.notes.map(({ code, text }) => ({ code, text })),
+        refusal: review?.refusal ? refusalOf(review.refusal) : null,
       },
       previous,
       database: database && {
@@ -106,6 +115,10 @@ export class RestoreCommitService {
       },
     };
   }
+}
+
+function refusalOf({ code, reason, nextStep }: RecoveryRefusal) {
+  return { code, reason, missing: [], next_step: nextStep };
 }
 
 function isRestoring(state: State): boolean {
