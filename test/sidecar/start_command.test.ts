@@ -17,7 +17,8 @@ test("a witness is not offered as a standby", () => {
     id,
     host: `10.0.0.${i + 1}`,
     witness: id === "n3",
-    postgres: { port: 5432, hba: [], socket_dirs: [] },
+    postgres: { port: 5432, hba: [], socket_dirs: [], settings: {} },
+    tls: null,
   })) as unknown as readonly [NodeConfig, NodeConfig, NodeConfig];
   const config = { nodes } as unknown as ClusterConfig;
   expect(hbaLines(config, nodes[0]).join()).not.toContain("10.0.0.3");
