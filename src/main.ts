@@ -80,7 +80,7 @@ process.exitCode = await runCli(
       if (PGPASSFILE !== undefined) process.env.PGPASSFILE = PGPASSFILE;
       return (await import("./sidecar/plan_adoption.js")).planAdoption(target, patroniFiles);
     },
-    validateNode: async (node) => (await loadValidators()).validateNode(node),
+    validateNode: async (node, wholeFile) => (await loadValidators()).validateNode(node, wholeFile),
   },
   [
     commandModule(["run"], async () => {

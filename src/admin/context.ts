@@ -21,9 +21,10 @@ export interface AdminContext {
   readonly readNodeFile: (node: NodeConfig, path: string) => Promise<string>;
   /**
    * Validates a node's configuration against the local PostgreSQL and the permissions of its TLS files. If run as root,
-   * the process switches permanently to the PostgreSQL user.
+   * the process switches permanently to the PostgreSQL user. `wholeFile` includes the values that cluster-wide settings
+   * override.
    */
-  readonly validateNode?: (node: NodeConfig) => Promise<readonly RejectedSetting[]>;
+  readonly validateNode?: (node: NodeConfig, wholeFile: boolean) => Promise<readonly RejectedSetting[]>;
 }
 
 export interface RejectedSetting extends Problem {

@@ -59,6 +59,16 @@ describe("cluster-wide settings", () => {
     await cluster.untilHealthy();
   });
 
+  test("hide no invalid value of the file from config check", async () => {
+    const cluster = shared();
+    await expectChange(cluster, "set", "work_mem=9MB");
+    const check = async () => (await quorate(["config", "check", "-c", cluster.home.config, "--node", "n1"])).code;
+    await cluster.configure({ work_mem: "plenty" });
+    expect(await check()).toBe(78);
+    await cluster.configure({});
+    expect(await check()).toBe(0);
+  });
+
   test("take precedence over an edited file, which a reload does not report as applied", async () => {
     const cluster = shared();
     await expectChange(cluster, "set", "work_mem=9MB");

@@ -128,11 +128,12 @@ export async function validateWithPostgres(
   { validateNode, stderr }: AdminContext,
   { file }: ClusterConfig,
   node: NodeConfig,
+  wholeFile = false,
 ): Promise<readonly Problem[]> {
   if (validateNode === undefined) return [];
   // Read the file first, because the PostgreSQL user may lack permission.
   const problemAt = await loadProblemLocator(file);
-  const rejections = await validateNode(node).catch((error: unknown) => {
+  const rejections = await validateNode(node, wholeFile).catch((error: unknown) => {
     const reason = errorMessage(error);
     writeLines(stderr, `could not validate the configuration with PostgreSQL: ${reason}`);
     return [];

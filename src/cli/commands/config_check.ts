@@ -91,7 +91,7 @@ async function reportPostgresProblems(
   node: NodeConfig,
   json: boolean,
 ): Promise<boolean> {
-  const problems = await validateWithPostgres(context, config, node);
+  const problems = await validateWithPostgres(context, config, node, true);
   if (problems.length === 0) return false;
   for (const problem of problems) writeLines(context.stderr, formatProblem(problem));
   if (json) writeJson(context.stdout, { schema: "quorate.config/1", ok: false, problems });

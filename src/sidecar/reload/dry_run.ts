@@ -16,9 +16,10 @@ import { buildStartOptions } from "../start_options.js";
  * Validates a node's configuration on this host: first that a sidecar started as root can read the TLS files, then that
  * PostgreSQL accepts the settings, combined with the cluster-wide ones that the node has cached.
  * On a data node, permanently drops root privileges, if any.
+ * @param wholeFile also validate the values that cluster-wide settings override. `quorate config apply` would use them.
  * @throws if no PostgreSQL binaries are available.
  */
-export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]> {
+export async function validateNode(node: NodeConfig, wholeFile = false): Promise<readonly Refusal[]> {
   const unreadable = await checkTlsFileAccess(node);
   // A witness host may have no PostgreSQL.
   if (unreadable.length > 0 || node.witness) return unreadable;
@@ -27,11 +28,15 @@ export async function validateNode(node: NodeConfig): Promise<readonly Refusal[]
   // A sidecar whose cache is damaged reports that itself, and fetches the settings again.
   const { version } = await readSettingsCache(directories);
   const postgres = effectivePostgres(node, version?.document ?? null);
-  const refused = await validateConfiguration(
-    buildStartOptions({ ...node, postgres }, { binaries: () => binaries, user, ...directories }),
-  );
+  const validate = (block: PostgresConfig) =>
+    validateConfiguration(
+      buildStartOptions({ ...node, postgres: block }, { binaries: () => binaries, user, ...directories }),
+    );
+  const inEffect = await validate(postgres);
+  const inFile = inEffect.length === 0 && wholeFile && version !== null;
+  const refused = inFile ? await validate(node.postgres) : inEffect;
   const settings = refused.map((each) =>
-    version === null || valueAt(postgres, each.key) === valueAt(node.postgres, each.key)
+    version === null || inFile || valueAt(postgres, each.key) === valueAt(node.postgres, each.key)
       ? { ...each, key: ["postgres", ...each.key] }
       : {
           ...each,
