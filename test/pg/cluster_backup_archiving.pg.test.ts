@@ -41,6 +41,13 @@ describe("the section backup", await needsRepository("directory"), () => {
     const second = await cluster.untilLeader([first]);
     await waitForValue("client access", HEAL_MS, () => cluster.queryValue(second, "select 1").catch(() => null));
     await storage.archiveAll(second);
+    const backlog = "select count(*) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{24}.ready'";
+    // The segment with the branch point is never archived.
+    await waitFor(
+      "the former leader's backlog",
+      HEAL_MS,
+      async () => Number(await cluster.queryValue(first, backlog).catch(() => 9)) <= 1,
+    );
     const repository = await storage.open(second);
     const numbers = (await repository.segments(signal)).map((name) =>
       Number(parseSegmentName(name, 2n ** 20n)?.number),

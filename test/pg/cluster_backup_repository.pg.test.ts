@@ -2,7 +2,8 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, readlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { BaseBackup, Repository } from "../../src/backup/repository.js";
+import { openReadOnly } from "../../src/backup/open.js";
+import type { BaseBackup, ReadOnlyRepository, Repository } from "../../src/backup/repository.js";
 import { guardedRestoreCommand } from "../../src/backup/restore_command.js";
 import { withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser } from "../../src/platform/os_user.js";
@@ -50,9 +51,17 @@ for (const kind of ["directory", "s3", "commands"] as const)
       const identifier = await cluster.queryValue(leader, "select system_identifier from pg_control_system()");
       expect((await repository.list(signal))?.systemIdentifier).toBe(identifier);
       const directory = inHome("restored");
-      expect(await restoreAndSum(repository, full, directory)).toBe("3");
+      const reader = kind === "directory" ? await withOwnFile(repository, cluster.node(leader).dataDir) : repository;
+      expect(await restoreAndSum(reader, full, directory)).toBe("3");
 
       if (kind === "commands") {
+        const verified = await quorate(["backup", "verify", "--on", leader, "-c", cluster.home.config], HEAL_MS);
+        expect(verified.code, verified.stderr).toBe(0);
+        await repository.annotate(full.label, { added: "later" }, signal);
+        expect((await repository.list(signal))?.backups[0]?.annotations).toMatchObject({
+          note: "a=b c",
+          added: "later",
+        });
         await createTablespace();
         const { label } = await repository.backup({ type: "full", signal });
         const request = { label, directory: inHome("refused"), signal, tablespaceDirectory: () => "" };
@@ -94,7 +103,20 @@ async function takeAndExpire(repository: Repository, kind: RepositoryKind): Prom
   return full;
 }
 
-async function restoreAndSum(repository: Repository, { label, stop }: BaseBackup, directory: string): Promise<string> {
+/** The same repository through a user's `config_file`, with options that must not affect a restore. */
+async function withOwnFile({ config }: Repository, nodeDir: string): Promise<ReadOnlyRepository> {
+  const [stateDir, path] = [join(nodeDir, "state"), join(nodeDir, "..", "own.conf")];
+  const generated = await readFile(join(stateDir, "backup", "pgbackrest.conf"), "utf8");
+  const more = ["delta=y", "link-all=y", "archive-async=y", "db-exclude=postgres", "[tested]", "pg1-path=/nowhere"];
+  await writeFile(path, `${generated}${more.join("\n")}\n`, { mode: 0o644 });
+  return openReadOnly({ ...config, repository: { kind: "config_file", path } }, { user, stateDir });
+}
+
+async function restoreAndSum(
+  repository: ReadOnlyRepository,
+  { label, stop }: BaseBackup,
+  directory: string,
+): Promise<string> {
   const { timeline } = stop;
   expect((await repository.timelines(signal)).withWal).toEqual([timeline]);
   expect(await repository.historyFile(timeline + 1n, signal)).toBeNull();
