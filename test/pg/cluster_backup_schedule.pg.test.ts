@@ -118,7 +118,7 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
   test("a verification fails for damage and gaps, and leaves nothing behind after a crash", async (context) => {
     const options = { "compress-type": "none", "repo1-bundle": "y", "job-retry": "0" };
     const setup = await clusterWithBackup(context, { options });
-    const { cluster, repository, leader, follower, first, command, job, scratch } = setup;
+    const { cluster, repository, leader, follower, first, command, job, list, scratch } = setup;
     const expectFailure = async (name: string) => {
       const { exitCode, error, checks } = await job("verify");
       expect([exitCode, error?.code, checks.at(-1)]).toMatchObject([
@@ -145,6 +145,13 @@ describe("backups with pgBackRest", await needsRepository("directory"), () => {
     await rename(segment, join(cluster.home.dir, "segment"));
     await expectFailure("wal_archive");
     await rename(join(cluster.home.dir, "segment"), segment);
+
+    const now = () => new Date().toISOString();
+    const before = (await list()).recoverable?.to ?? now();
+    await repository.archiveAll(leader);
+    const archivedAt = now();
+    const after = (await list()).recoverable?.to ?? "";
+    expect([before < after, after < archivedAt]).toEqual([true, true]);
 
     const bundle = await findFile(repository.directory, (path) => path.endsWith(`${first}/bundle/1`));
     const intactBundle = await damage(bundle, 100_000);

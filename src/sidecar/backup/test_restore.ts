@@ -10,7 +10,7 @@ import type { BaseBackup, ReadOnlyRepository } from "../../backup/repository.js"
 import { guardedRestoreCommand } from "../../backup/restore_command.js";
 import { runTool } from "../../backup/tool_process.js";
 import { formatLsn } from "../../core/wal/lsn.js";
-import { errorMessage } from "../../platform/errors.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 import { formatBytes } from "../../platform/format.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { type Binaries, isExecutable } from "../../postgres/binaries/binaries.js";
@@ -68,9 +68,12 @@ export class ScratchRestore implements TestRestore {
     const { job, backup, history, signal } = verification;
     const { repository, user, stateDir, superuser } = this.options;
     const { dataDir: dir } = this.scratch;
+    job.progress("creating the scratch directory");
     await this.scratch.create();
     await check(verification, "backup_checksums", () => this.restoreFiles(verification));
-    pass(job, "backup_checksums", `restored ${formatBytes(backup.databaseBytes)}`);
+    const restored = `restored ${formatBytes(backup.databaseBytes)}`;
+    if (repository.config.tool === "pgbackrest") pass(job, "backup_checksums", restored);
+    else skip(job, "backup_checksums", `${restored}; commands.restore may not verify checksums`);
 
     const control = await check(verification, "system_identifier", async () => {
       const read = await readControlData(dir);
@@ -101,7 +104,7 @@ export class ScratchRestore implements TestRestore {
     await this.checkPages(verification, control.dataChecksums);
   }
 
-  /** The tool compares the checksum of every file with the backup's manifest. */
+  /** pgBackRest compares the checksum of every file with the backup's manifest. */
   private restoreFiles({ job, backup, signal }: Verification): Promise<void> {
     const onProgress = (fraction: number | null) => job.progress(`restoring backup ${backup.label}`, fraction);
     onProgress(null);
@@ -137,7 +140,7 @@ export class ScratchRestore implements TestRestore {
     const program = join(this.options.binaries().binDir, "pg_checksums");
     if (!hasChecksums || !(await isExecutable(program))) {
       const detail = hasChecksums ? `${program} is not installed` : "data checksums are disabled";
-      return void job.checks.push({ name: "page_checksums", result: "skipped", detail });
+      return skip(job, "page_checksums", detail);
     }
     job.progress("verifying page checksums");
     await check(verification, "page_checksums", async () => {
@@ -162,16 +165,21 @@ async function replay(server: PrivateServer, { end, lastSegment }: ArchiveRange)
   throw new Error(`replay ended at ${formatLsn(reached)}, but the archive ends at ${formatLsn(end)}: ${cause}`);
 }
 
-/** Records the check as failed if `work` rejects, unless the verification was aborted. */
+/** Records the check as failed if `work` rejects, unless the verification was aborted or is impossible on this node. */
 async function check<T>({ job, signal }: Verification, name: CheckJson["name"], work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    if (!signal.aborted) job.checks.push({ name, result: "failed", detail: errorMessage(error) });
+    const isImpossible = hasCode(error, "restore_has_tablespaces", "major_version_mismatch");
+    if (!signal.aborted && !isImpossible) job.checks.push({ name, result: "failed", detail: errorMessage(error) });
     throw error;
   }
 }
 
 function pass(job: Job, name: CheckJson["name"], detail: string): void {
   job.checks.push({ name, result: "passed", detail });
+}
+
+function skip(job: Job, name: CheckJson["name"], detail: string): void {
+  job.checks.push({ name, result: "skipped", detail });
 }
