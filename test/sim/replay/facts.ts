@@ -30,6 +30,7 @@ export class Facts {
   private readonly systems = new Map<string, string>();
   private readonly sent = new Set<string>();
   private readonly received: ReceivedResponse[] = [];
+  private readonly restoreTerms = new Set<Term>();
   private readonly promised = new Map<string, Term>();
 
   observe(before: State, after: State, event: Event, effects: readonly Effect[]): void {
@@ -43,6 +44,7 @@ export class Facts {
     }
     if (leading?.stage === "established" && leading.history !== null)
       this.observeLeader(who, leading.history, leading.quorumLsn);
+    if (after.durable.restoreTerm !== undefined) this.restoreTerms.add(after.durable.restoreTerm);
     this.promised.set(who, after.durable.promise.term);
     this.observeResponses(who, after, event, effects);
   }
@@ -100,12 +102,15 @@ export class Facts {
     return [...twice(this.began, "started a promotion in"), ...twice(led, "were established in")];
   }
 
-  /** I1 and I2: every leader's history contains the WAL decided in earlier terms. */
+  /** I1 and I2: every leader's history contains the WAL decided in earlier terms, unless a restore replaced it. */
   private histories(): string[] {
     const all = [...this.established.values()].flat();
+    const isReplaced = ({ term }: Established, { ancestors }: History) =>
+      ancestors.some(({ timeline }) => timeline > term && this.restoreTerms.has(timeline));
     return all.flatMap((later) =>
       all
         .filter((earlier) => earlier.term < later.term && !contains(later.history, earlier.decided))
+        .filter((earlier) => !isReplaced(earlier, later.history))
         .map(
           (earlier) =>
             `I1: ${later.node} was established in term ${later.term} without ${formatPosition(earlier.decided)}, ` +
