@@ -75,7 +75,7 @@ async function archivedHistories({ repository }: BackedUpCluster): Promise<Recor
   return files;
 }
 
-/** Recovery to the timeline `latest` needs a history file for every number. */
+/** Recovery to the timeline `latest` needs a history file for every number. An expiration would remove the oldest. */
 async function expectArchiving(shared: BackedUpCluster): Promise<void> {
   const { leader, term } = await shared.cluster.untilHealthy();
   await shared.repository.archiveAll(leader);

@@ -124,7 +124,7 @@ export class PreviousDataManager {
     return {
       code: "previous_data_kept",
       text: `the data that quorate restore replaced is kept in ${directories.join(" and ")}`,
-      next: "when quorate restore --undo is no longer needed, run quorate restore --remove-previous",
+      next: "when quorate restore --undo is no longer needed, run quorate restore --remove-previous. Until then, no backups expire",
     };
   }
 

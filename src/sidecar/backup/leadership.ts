@@ -224,7 +224,8 @@ export class BackupLeadership {
       `completed backup ${backup.label}`,
     );
     await catalog.refresh(signal);
-    if (mayExpire(this.situation())) await this.expire(job, backup);
+    // A full backup follows every restore and undo, so a few attempts would expire all backups from before the mistake.
+    if (this.view().keepsPreviousData !== true && mayExpire(this.situation())) await this.expire(job, backup);
   }
 
   /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */

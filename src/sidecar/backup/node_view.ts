@@ -16,6 +16,8 @@ export interface NodeView {
   readonly flushLsn: Lsn | null;
   /** Null unless this node is the leader. */
   readonly quorumLsn: Lsn | null;
+  /** Leader only: the operator may still undo or repeat a restore. */
+  readonly keepsPreviousData?: boolean;
 }
 
 /** The term in which this node is the established leader, or null. */
@@ -30,7 +32,8 @@ export function nodeViewOf(state: State): NodeView | null {
   if (leading !== null) {
     const { history, systemIdentifier, flushLsn, quorumLsn } = leading;
     if (ledTermOf(state) === null || history === null || systemIdentifier === null) return null;
-    return { history, systemIdentifier, restoreTerm, flushLsn, quorumLsn };
+    const keepsPreviousData = state.volatile.postgres.troubles.some(({ code }) => code === "previous_data_kept");
+    return { history, systemIdentifier, restoreTerm, flushLsn, quorumLsn, keepsPreviousData };
   }
   if (following?.ready == null) return null;
   const leader = lookUp(peers, following.leader);
