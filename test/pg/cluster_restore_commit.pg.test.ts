@@ -75,13 +75,15 @@ async function archivedHistories({ repository }: BackedUpCluster): Promise<Recor
   return files;
 }
 
-/** Recovery to the timeline `latest` needs a history file for every number. An expiration would remove the oldest. */
+/** Recovery to the timeline `latest` needs a history file for every number. */
 async function expectArchiving(shared: BackedUpCluster): Promise<void> {
   const { leader, term } = await shared.cluster.untilHealthy();
   await shared.repository.archiveAll(leader);
   const opened = await shared.repository.open("n1");
-  await waitFor("a history file for every timeline", HEAL_MS, async () => {
+  let listed = "";
+  await waitFor(() => `all timelines up to ${term}, found ${listed}`, HEAL_MS, async () => {
     const { withHistory, withWal } = await opened.timelines(AbortSignal.timeout(HEAL_MS));
+    listed = `history files ${withHistory} and WAL of ${withWal}`;
     return withHistory.length === (term ?? 0) - 1 && Number(withWal.at(-1)) === term;
   });
 }

@@ -29,7 +29,8 @@ export function sharedBackedUpCluster(kind: RepositoryKind, customizeNodes?: Cus
     await shared?.cluster.destroy();
     const cluster = await TestCluster.create(3, { walSegment: "1MB" }, customizeNodes);
     cluster.losesCommits = true;
-    shared = { cluster, repository: await addRepository(cluster, kind) };
+    // An expiration would also remove the oldest history files.
+    shared = { cluster, repository: await addRepository(cluster, kind, { retention: { full: 100 } }) };
     isSuspect = false;
     cluster.startAll();
     await cluster.untilStatus("the first backup", (status) => status.backup?.last != null);
