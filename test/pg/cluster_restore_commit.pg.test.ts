@@ -1,15 +1,20 @@
 /** Point-in-time recovery of a running cluster with real pgBackRest: `quorate restore --commit` and `--undo`. */
 import { randomUUID } from "node:crypto";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { statusShape } from "../../src/api/schemas.js";
+import type { Repository } from "../../src/backup/repository.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { Ledger } from "../../src/local_cluster/ledger.js";
 import { dataNodes, HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { Writer } from "../../src/local_cluster/writer.js";
 import { errorCode } from "../cli/cli_run.js";
+import { firstSkip, skipUnless } from "../setup/skip.js";
 import { needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
+import { PrivateDisks } from "./cluster/private_disks.js";
+import { canCreateMountNamespace } from "./cluster/private_dns.js";
 import {
   type BackedUpCluster,
   dataNodeIds,
@@ -23,6 +28,7 @@ import {
   runJson,
   sharedBackedUpCluster,
 } from "./cluster/restore_commit.js";
+import { enableTls } from "./cluster/tls.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const LONG = { timeout: 5 * HEAL_MS };
@@ -81,11 +87,15 @@ async function expectArchiving(shared: BackedUpCluster): Promise<void> {
   await shared.repository.archiveAll(leader);
   const opened = await shared.repository.open("n1");
   let listed = "";
-  await waitFor(() => `all timelines up to ${term}, found ${listed}`, HEAL_MS, async () => {
-    const { withHistory, withWal } = await opened.timelines(AbortSignal.timeout(HEAL_MS));
-    listed = `history files ${withHistory} and WAL of ${withWal}`;
-    return withHistory.length === (term ?? 0) - 1 && Number(withWal.at(-1)) === term;
-  });
+  await waitFor(
+    () => `all timelines up to ${term}, found ${listed}`,
+    HEAL_MS,
+    async () => {
+      const { withHistory, withWal } = await opened.timelines(AbortSignal.timeout(HEAL_MS));
+      listed = `history files ${withHistory} and WAL of ${withWal}`;
+      return withHistory.length === (term ?? 0) - 1 && Number(withWal.at(-1)) === term;
+    },
+  );
 }
 
 const countBaseBackups = (cluster: TestCluster) =>
@@ -237,7 +247,7 @@ describe("two data nodes and a witness", await needsRepository("directory"), () 
     await cluster.untilHealthy();
   });
 
-  test("a restore runs no code of the database, and refuses without changing anything", LONG, async () => {
+  test("data from before Quorate is restored without running its code, and refusals change nothing", LONG, async () => {
     const { cluster } = shared();
     const leader = await cluster.leader();
     const run = (sql: string) => cluster.queryValue(leader, `do $do$ begin ${sql}; end $do$`);
@@ -252,11 +262,18 @@ describe("two data nodes and a witness", await needsRepository("directory"), () 
       "create subscription orders connection 'host=/nonexistent' publication p with (connect = false)",
     );
     await cluster.queryValue(leader, "alter subscription orders enable");
-    // A backup from before this version lacks the table, so the restore has to run DDL.
-    await run("drop table if exists quorate.restore_history; alter event trigger spy enable always; delete from calls");
-    await cluster.queryValue(leader, "select pg_create_restore_point('untrusted')");
+    // The leader repairs all this at once, so only a restore to exactly this transaction has it.
+    await run(`
+      alter role quorate_replication password 'outdated';
+      drop schema quorate cascade;
+      drop owned by quorate_sidecar;
+      drop role quorate_sidecar, quorate_feed;
+      alter event trigger spy enable always;
+      create table target as select pg_current_xact_id()::text as xid;
+      delete from calls`);
+    const xid = await cluster.queryValue(leader, "select xid from target");
     await run("drop event trigger spy; drop role alice");
-    await prepareCopy(cluster, "--to-name", "untrusted");
+    await prepareCopy(cluster, "--to-xid", xid ?? "");
 
     const { term } = await cluster.untilHealthy();
     expect(errorCode(await runJson(cluster, "restore", "--commit"))).toBe("confirmation_required");
@@ -276,3 +293,46 @@ describe("two data nodes and a witness", await needsRepository("directory"), () 
     for (const id of dataNodeIds(cluster)) expect((await historyOn(cluster, id)).restores?.at(-1)).toEqual(restore);
   });
 });
+
+const hasDisks = skipUnless(await canCreateMountNamespace(), "cannot create a mount namespace");
+
+describe("TLS, and a tablespace on its own disk", firstSkip(await needsRepository("directory"), hasDisks), () => {
+  let disks: PrivateDisks;
+  const shared = sharedBackedUpCluster("directory", undefined, async (cluster) => {
+    await enableTls(cluster);
+    disks = await PrivateDisks.create(cluster);
+  });
+
+  test("the certificates still work, and the tablespace stays on its disk", LONG, async () => {
+    const { cluster } = shared();
+    const leader = await cluster.leader();
+    await cluster.queryValue(leader, `create tablespace fast location '${disks.path}'`);
+    await cluster.queryValue(leader, "create table steps (id serial, name text) tablespace fast");
+    await addStep(cluster, "a");
+    await addStep(cluster, "b");
+    const location = "select pg_tablespace_location(oid) from pg_tablespace where spcname = 'fast'";
+    for (const [expected, ...args] of [
+      ["a", "--to-name", "a", "--commit"],
+      ["a b", "--undo"],
+      ["a", "--undo"],
+      // The replay crosses the first restore.
+      ["a", "--to", "latest", "--backup", await shared().repository.open("n1").then(firstBackup), "--commit"],
+    ]) {
+      await expectReplaced(cluster, ...args);
+      await expectEverywhere(cluster, STEPS, expected ?? "");
+      await expectEverywhere(cluster, location, disks.path);
+      await expectArchiving(shared());
+    }
+    await expectEverywhere(
+      cluster,
+      "select bool_and(ssl) is not false from pg_stat_replication join pg_stat_ssl using (pid)",
+      "true",
+    );
+    await removeAllPrevious(cluster);
+    for (const id of cluster.ids) expect(await readdir(disks.of(id))).toEqual([expect.stringMatching(/^PG_/)]);
+  });
+});
+
+async function firstBackup(repository: Repository): Promise<string> {
+  return (await repository.list(AbortSignal.timeout(HEAL_MS)))?.backups[0]?.label ?? "";
+}

@@ -6,6 +6,7 @@ import { compact, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { NOT_STREAMING, STOPPED } from "../state/postgres.js";
 import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
+import { previousDataToKeep } from "../view/restore.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
@@ -203,7 +204,8 @@ function onCloned(ctx: StepContext, report: Extract<ServerReport, { kind: "clone
 
 function onSwapped(ctx: StepContext): void {
   const ready = ctx.postgres.clone?.ready;
-  const until = ctx.postgres.data === "wal_damaged" ? "an operator removes it" : "streaming starts";
+  const isKept = ctx.postgres.data === "wal_damaged" || previousDataToKeep(ctx.state()) !== null;
+  const until = isKept ? "an operator removes it" : "streaming starts";
   const isRestored = ctx.postgres.walDamage?.restored === true;
   clearWalDamage(ctx);
   ctx.setPostgres({

@@ -79,11 +79,27 @@ export class PreviousDataManager {
       );
     const previous = await this.take(id);
     try {
+      if (!previous.archived) await this.archiveBeforeRemoval(previous);
       await removePreviousData(this.options.start.dataDir, previous);
     } finally {
       this.release(id);
     }
     await this.check();
+  }
+
+  private async archiveBeforeRemoval({ id, dir }: PreviousData): Promise<void> {
+    const instance = this.instance();
+    try {
+      if (instance === null) throw new Error("PostgreSQL is not running");
+      await this.archive(id, instance, AbortSignal.any([this.closing, AbortSignal.timeout(ARCHIVE_DEADLINE_MS)]));
+    } catch (cause) {
+      throw new CodedError(
+        "previous_wal_not_archived",
+        `could not archive the last WAL of ${dir}: ${errorMessage(cause)}. Hint: fix that and retry, or delete the ` +
+          "directory manually to lose its last transactions.",
+        { cause },
+      );
+    }
   }
 
   /** Called at startup and after each swap. Repeats itself while there is previous data. Never rejects. */
@@ -124,7 +140,9 @@ export class PreviousDataManager {
     return {
       code: "previous_data_kept",
       text: `the data that quorate restore replaced is kept in ${directories.join(" and ")}`,
-      next: "when quorate restore --undo is no longer needed, run quorate restore --remove-previous. Until then, no backups expire",
+      next:
+        "when quorate restore --undo is no longer needed, run quorate restore --remove-previous; until then, no " +
+        "backups expire",
     };
   }
 

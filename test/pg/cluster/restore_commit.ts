@@ -17,7 +17,11 @@ export interface BackedUpCluster {
 }
 
 /** One cluster with a first backup for all tests of a suite. After a failed test, it is replaced. */
-export function sharedBackedUpCluster(kind: RepositoryKind, customizeNodes?: CustomizeNodes): () => BackedUpCluster {
+export function sharedBackedUpCluster(
+  kind: RepositoryKind,
+  customizeNodes?: CustomizeNodes,
+  beforeStart?: (cluster: TestCluster) => Promise<unknown>,
+): () => BackedUpCluster {
   let shared: BackedUpCluster | null = null;
   let isSuspect = false;
   beforeEach(async ({ onTestFailed }) => {
@@ -32,6 +36,7 @@ export function sharedBackedUpCluster(kind: RepositoryKind, customizeNodes?: Cus
     // An expiration would also remove the oldest history files.
     shared = { cluster, repository: await addRepository(cluster, kind, { retention: { full: 100 } }) };
     isSuspect = false;
+    await beforeStart?.(cluster);
     cluster.startAll();
     await cluster.untilStatus("the first backup", (status) => status.backup?.last != null);
   });

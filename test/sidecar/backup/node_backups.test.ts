@@ -33,6 +33,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     systemIdentifier: "7",
     leads: true,
     quorumLsn: 9999n,
+    keepsPreviousData: false,
     archiving: "on" as Archiving,
     /** Null if no annotation is ever outdated. */
     configuration: null as string | null,
@@ -82,6 +83,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
       restoreTerm: 0n,
       flushLsn: 1n,
       quorumLsn: world.quorumLsn,
+      keepsPreviousData: world.keepsPreviousData,
     }),
     ledTerm: () => (world.leads ? 4n : null),
     archiving: async () => world.archiving,
@@ -189,6 +191,14 @@ describe("the leader", () => {
     world.quorumLsn = 9999n;
     await vi.waitFor(async () => expect(await poll("a")).toMatchObject({ job: { state: "succeeded" } }), 10_000);
     expect(world.calls).toEqual(["full", "expire"]);
+  });
+
+  test("expires nothing while a restore can be undone", async () => {
+    const { world, node, poll } = start([FULL]);
+    world.keepsPreviousData = true;
+    await node.handle({ ...NOW, type: "full" });
+    await vi.waitFor(async () => expect(await poll("a")).toMatchObject({ job: { state: "succeeded" } }), 10_000);
+    expect(world.calls).toEqual(["full"]);
   });
 
   test("reports a failed expiration without repeating the backup", async () => {
