@@ -362,8 +362,9 @@ export class TestCluster {
   async queryValue(id: string, sql: string): Promise<string | null> {
     const client = await connect({ host: HOST, port: this.node(id).pgPort }, LONG_CONNECT_TIMEOUT_MS);
     try {
-      const { rows } = await client.query<[unknown]>({ text: sql, rowMode: "array" });
-      const value = rows[0]?.[0];
+      // A multi-statement query returns several results.
+      const results = [await client.query<[unknown]>({ text: sql, rowMode: "array" })].flat();
+      const value = results.at(-1)?.rows[0]?.[0];
       return value === null || value === undefined ? null : String(value);
     } finally {
       disconnect(client);
