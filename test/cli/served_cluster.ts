@@ -21,7 +21,7 @@ export async function servedCluster() {
     id: string,
     handlers: Pick<
       TestPeerOptions,
-      "snapshot" | "history" | "tls" | "reload" | "configuration" | "settings" | "backup"
+      "snapshot" | "history" | "tls" | "reload" | "configuration" | "settings" | "backup" | "restoredCopy"
     >,
   ) => createPeer({ id, port: portOf(id), peers: [], ...handlers }).transport.start();
   return { file, portOf, serve };

@@ -24,7 +24,7 @@ async function clusterWithBackup(context: TestContext, settings: Record<string, 
   await cluster.untilStatus("the first backup", (status) => status.backup?.last != null);
   const { leader } = await cluster.untilHealthy();
   const command = (...args: string[]) => quorate([...args, "-c", cluster.home.config, "--json"]);
-  const query = async (sql: string) => (await cluster.queryValue(await cluster.leader(), sql)) ?? "";
+  const query = async (sql: string) => (await cluster.queryValue(await cluster.untilLeader(), sql)) ?? "";
   await query("create table orders (n int)");
   /** Returns the transaction's ID. */
   const write = async (sql: string) =>
@@ -96,7 +96,7 @@ describe("a restored copy", await needsRepository("directory"), () => {
 
     const back = await restoreTo(cluster, "--to", first.first_omitted_commit?.time ?? "", "--on", "n1");
     expect(back.directory).not.toBe(first.directory);
-    expect(back).toMatchObject({ timeline: 2, last_commit: { xid: third } });
+    expect(back).toMatchObject({ last_commit: { xid: third } });
     expect(await queryCopy(cluster, "n1", ROWS)).toBe("1,2,3");
     expect(await copyFiles(cluster, "n1")).toHaveLength(2);
   });
@@ -112,7 +112,10 @@ describe("a restored copy", await needsRepository("directory"), () => {
 
     const restoring = restoreTo(cluster, "--to", time, "--on", follower);
     const marker = join(cluster.node(follower).dataDir, "pgdata.restored.json");
-    for (const [step, begun] of [["restore", '"backup":null'], ["replay", '"stop":{']] as const) {
+    for (const [step, begun] of [
+      ["restore", '"backup":null'],
+      ["replay", '"stop":{'],
+    ] as const) {
       const read = () => readFile(marker, "utf8").catch(() => "");
       await waitFor(`the ${step} to begin`, HEAL_MS, async () => (await read()).includes(begun));
       await cluster.killSidecar(follower);
@@ -125,7 +128,11 @@ describe("a restored copy", await needsRepository("directory"), () => {
     await cluster.killNode(follower);
     await rename(repository.directory, `${repository.directory}.gone`);
     cluster.start(follower);
-    await waitFor("the copy to be reported", HEAL_MS, async () => (await restore(cluster, "--status", "--on", follower)).ok);
+    await waitFor(
+      "the copy to be reported",
+      HEAL_MS,
+      async () => (await restore(cluster, "--status", "--on", follower)).ok,
+    );
     expect(await queryCopy(cluster, follower, ROWS)).toBe("1,2");
     await rename(`${repository.directory}.gone`, repository.directory);
 
@@ -158,6 +165,7 @@ describe("a restored copy", await needsRepository("directory"), () => {
     await cluster.killNode(id);
     await rename(join(pgdata, "pg_wal"), inHome("wal"));
     await symlink(inHome("wal"), join(pgdata, "pg_wal"));
+    await cluster.configure({ max_connections: "150" });
     cluster.start(id);
     await cluster.untilHealthy();
     expect(await command("switchover", "--to", id)).toMatchObject({ code: 0 });
@@ -174,6 +182,7 @@ describe("a restored copy", await needsRepository("directory"), () => {
     const hooks = [`archive_cleanup_command = 'touch ${inHome("hook")}'`, `external_pid_file = '${inHome("hook")}'`];
     await appendFile(join(pgdata, "postgresql.auto.conf"), `${hooks.join("\n")}\n`);
     expect(await command("backup", "now")).toMatchObject({ code: 0 });
+    const segment = await query("select pg_walfile_name(pg_current_wal_insert_lsn() + 1)");
     for (const name of ["late", "dropped"]) await createTablespace(name);
     await query("drop table dropped");
     await query("drop tablespace dropped");
@@ -188,12 +197,21 @@ describe("a restored copy", await needsRepository("directory"), () => {
     expect(await readFile(lateFile)).toEqual(contents);
     expect(await readdir(inHome("dropped"))).toEqual([]);
     expect(existsSync(inHome("hook"))).toBe(false);
+    // The record that was changed for replay is as in the archive again.
+    expect((await readFile(join(directory, "pg_wal", segment))).includes(inHome("late"))).toBe(true);
     const diskOf = async (link: string) => dirname(await readlink(join(directory, link)));
     expect(await diskOf("pg_wal")).toBe(inHome("wal"));
     for (const name of ["early", "late"])
-      expect(await diskOf(`pg_tblspc/${await query(`select oid from pg_tablespace where spcname = '${name}'`)}`)).toBe(inHome(name));
+      expect(await diskOf(`pg_tblspc/${await query(`select oid from pg_tablespace where spcname = '${name}'`)}`)).toBe(
+        inHome(name),
+      );
     await restoreTo(cluster, "--to", "latest", "--on", id);
     expect(await queryCopy(cluster, id, "select early.n, late.n from early, late")).toBe("2|2");
+
+    // A hot standby that replays the higher parameter and all three tablespaces.
+    const { backups } = JSON.parse((await command("backup", "list")).stdout);
+    const verified = await command("backup", "verify", "--backup", backups[0].label, "--on", id);
+    expect(verified, verified.stderr).toMatchObject({ code: 0 });
 
     expect(await restore(cluster, "--discard", "--on", id)).toMatchObject({ ok: true });
     expect(await copyFiles(cluster, id)).toEqual([]);

@@ -74,12 +74,15 @@ async function makePlan(cluster: Cluster, { request, dryRun }: PrepareOptions): 
   );
 }
 
-function describePlan({ request, history, backup, database_bytes, source }: RestorePlan, isRunning: boolean): string {
+function describePlan(plan: RestorePlan, isRunning: boolean): string {
+  const { request, history, backup, database_bytes, source } = plan;
   const isSearched = request.target.kind === "name" || request.target.kind === "xid";
+  const notArchived = request.target.kind === "latest" && plan.leader === null;
   return (
     `${isRunning ? "following the running restore" : "restore"} to ${describeTarget(request.target)}, along timeline ` +
     `${history.timeline}, from backup ${backup}${source === "restore_from" ? " in restore_from" : ""} ` +
-    `(${formatMegabytes(database_bytes, Math.ceil)})${isSearched && request.backup === null ? " or an older one" : ""}`
+    `(${formatMegabytes(database_bytes, Math.ceil)})${isSearched && request.backup === null ? " or an older one" : ""}` +
+    (notArchived ? "; commits that were not archived are left out" : "")
   );
 }
 

@@ -20,6 +20,7 @@ import { clearSockets, makeSocketDir } from "../session/socket_dir.js";
 import { PRIVATE_CLUSTER_NAME, PRIVATE_PORT, type PrivateServerOptions, privatePaths } from "./options.js";
 import { privateCommandLine, type Run } from "./parameters.js";
 import { lockTablespaceLinks, unlockTablespaceLinks } from "./tablespaces.js";
+import { revertWalEdits } from "./wal_edits.js";
 
 export interface Launched extends Pick<Run, "control" | "minimums"> {
   readonly child: PostgresChild;
@@ -35,7 +36,13 @@ export interface Launched extends Pick<Run, "control" | "minimums"> {
  * moving or removing a directory on which a private server may have been killed.
  * @throws if any other server is running in the directory.
  */
-export async function killPrivateServer(dir: string, postmaster?: ProcessId): Promise<void> {
+export async function killPrivateServer(dir: string): Promise<void> {
+  await endRun(dir);
+  await revertWalEdits(dir);
+}
+
+/** Keeps the changed WAL records, for the next run. */
+export async function endRun(dir: string, postmaster?: ProcessId): Promise<void> {
   const running = postmaster ?? (await findPostmaster(dir)) ?? undefined;
   const isKnown = postmaster !== undefined || running === undefined;
   if (!isKnown && (await readStartParameters(dir)).get("cluster_name") !== PRIVATE_CLUSTER_NAME)

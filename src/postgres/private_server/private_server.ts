@@ -3,7 +3,7 @@
  * and affects nothing outside that directory: docs/development/postgres.md#private-servers
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { formatLsn, type Lsn, parseLsn } from "../../core/wal/lsn.js";
+import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
@@ -18,9 +18,10 @@ import { LocalConnector } from "../session/local_connector.js";
 import { oneRow } from "../session/runner.js";
 import type { Session, SessionOptions } from "../session/session.js";
 import { removeSocketDir, socketDirFor } from "../session/socket_dir.js";
-import { killPrivateServer, type Launched, launch, prepareRuns, setSignalFile } from "./launch.js";
+import { endRun, type Launched, launch, prepareRuns, setSignalFile } from "./launch.js";
 import { PRIVATE_PORT, type PrivateServerOptions, privatePaths, type StopPoint } from "./options.js";
 import { provideTablespace, removeDroppedTablespaces } from "./tablespaces.js";
+import { revertWalEdits } from "./wal_edits.js";
 
 const POLL_MS = 50;
 /** Finding the startup process reads the whole process table. */
@@ -60,6 +61,8 @@ export class PrivateServer {
   readonly logFile: string;
   private readonly connector: LocalConnector;
   private readonly localSegments: string[] = [];
+  /** The last record that has ever been changed. Once replay is past it, all changes are reverted. */
+  private lastEdit: Lsn = 0n;
   private session: Session | null = null;
   private reached: Lsn = -1n;
   private reachedInRun: Lsn = -1n;
@@ -115,6 +118,8 @@ export class PrivateServer {
   waitUntil(condition: (replayed: Lsn, lacksWal: boolean) => boolean | Promise<boolean>): Promise<Lsn> {
     return this.supervise(async () => {
       const state = await this.replayState();
+      // A promotion would copy the changed record to the new timeline.
+      if (state !== null && this.lastEdit > 0n && state.lsn > this.lastEdit) await revertWalEdits(this.options.dir);
       return state !== null && (await condition(state.lsn, state.lacksWal)) ? state.lsn : undefined;
     });
   }
@@ -144,6 +149,7 @@ export class PrivateServer {
     this.ending ??= (async () => {
       this.options.signal.removeEventListener("abort", this.onAbort);
       await this.endRun();
+      await revertWalEdits(this.options.dir);
       if (this.target !== null) await setSignalFile(this.options, "standby.signal");
       await removeSocketDir({ stateDir: privatePaths(this.options).runDir, port: this.port });
     })();
@@ -151,7 +157,7 @@ export class PrivateServer {
   }
 
   private async endRun(): Promise<void> {
-    await killPrivateServer(this.options.dir, this.run.postmaster ?? undefined);
+    await endRun(this.options.dir, this.run.postmaster ?? undefined);
     await this.run.child.exited;
     await this.closeSession();
   }
@@ -223,7 +229,8 @@ export class PrivateServer {
     const { startedAtMs, control } = this.run;
     const changed = await provideTablespace(this.options, { log, startedAtMs, segmentBytes: control.walSegmentBytes });
     if (changed !== null) {
-      this.localSegments.push(...changed);
+      this.localSegments.push(...changed.segments);
+      this.lastEdit = maxLsn(this.lastEdit, changed.lsn);
       return;
     }
     if (/FATAL: +could not restore file/.test(log)) {

@@ -3,7 +3,7 @@
  * whose files a private server would then overwrite: docs/development/postgres.md#private-servers
  *
  * pg_tblspc is therefore read-only while a private server runs, and PostgreSQL exits at such a record. The link is
- * created here, and the record's location is emptied, so that PostgreSQL uses whatever pg_tblspc already contains.
+ * created here, and the record's location is emptied for a while, so that PostgreSQL uses whatever pg_tblspc already contains.
  */
 import { randomBytes } from "node:crypto";
 import { chmod, mkdir, open, readdir, rm, rmdir, stat, symlink } from "node:fs/promises";
@@ -21,6 +21,7 @@ import { segmentName } from "../data_directory/segment_name.js";
 import { PAGE_BYTES, RECORD_HEADER_BYTES } from "../data_directory/wal_records.js";
 import { segmentTimeline } from "../data_directory/wal_scan.js";
 import type { PrivateServerOptions } from "./options.js";
+import { editWal } from "./wal_edits.js";
 
 /** The subdirectory in which a restored copy keeps its part of one of the node's disks. */
 export const RESTORED_SUBDIR_PREFIX = "quorate_restored.";
@@ -61,18 +62,21 @@ export interface FailedRun {
   readonly segmentBytes: number;
 }
 
-/**
- * Provides the tablespace for whose lack a run has failed.
- * @returns the segments that were changed, or null if the run failed for another reason.
- */
-export async function provideTablespace(options: PrivateServerOptions, run: FailedRun): Promise<string[] | null> {
+/** The record that was changed, if any. */
+export interface Provided {
+  readonly segments: readonly string[];
+  readonly lsn: Lsn;
+}
+
+/** Provides the tablespace for whose lack a run has failed. Returns null if the run failed for another reason. */
+export async function provideTablespace(options: PrivateServerOptions, run: FailedRun): Promise<Provided | null> {
   const [, at, created, location = ""] = CREATE.exec(run.log) ?? [];
   const oid = created ?? MISSING.exec(run.log)?.[1];
   if (oid === undefined) return null;
   const link = join(options.dir, tablespaceLink(oid));
   const isNew = (await linkTarget(link)) === null && !(await exists(link));
   if (isNew) await createLocation(options, oid, created !== undefined && location === "");
-  if (at === undefined || location === "") return isNew ? [] : null;
+  if (at === undefined || location === "") return isNew ? { segments: [], lsn: 0n } : null;
   await removeStrayVersionDir(options, location, run.startedAtMs);
   return emptyLocation(options, parseLsn(at), run.segmentBytes);
 }
@@ -127,33 +131,38 @@ const RMGR_OFFSET = 17;
 const RMGR_TABLESPACE = 5;
 
 /** Changes the record in pg_wal. Returns null if it is not a CREATE TABLESPACE with a location. */
-async function emptyLocation(options: PrivateServerOptions, at: Lsn, segmentBytes: number): Promise<string[] | null> {
+async function emptyLocation(options: PrivateServerOptions, at: Lsn, segmentBytes: number): Promise<Provided | null> {
+  const { dir, history, user } = options;
   const size = BigInt(segmentBytes);
-  const nameOf = (lsn: Lsn) =>
-    segmentName({ timeline: segmentTimeline(options.history, lsn / size, size), number: lsn / size }, size);
-  const access = async (bytes: Buffer, write: boolean) => {
-    const pieces = recordPieces(at, bytes.length, size);
-    for (const { lsn, from, length } of pieces) {
-      const file = await open(join(options.dir, "pg_wal", nameOf(lsn)), "rs+");
-      const position = Number(lsn % size);
-      await (write ? file.write(bytes, from, length, position) : file.read(bytes, from, length, position)).finally(() =>
-        file.close(),
-      );
+  const piecesOf = (bytes: number) =>
+    recordPieces(at, bytes, size).map(({ lsn, from, length }) => ({
+      segment: segmentName({ timeline: segmentTimeline(history, lsn / size, size), number: lsn / size }, size),
+      offset: Number(lsn % size),
+      of: (record: Buffer) => record.subarray(from, from + length),
+    }));
+  const read = async (bytes: number) => {
+    const record = Buffer.alloc(bytes);
+    for (const { segment, offset, of } of piecesOf(bytes)) {
+      const file = await open(join(dir, "pg_wal", segment), "r");
+      await file.read(of(record), 0, of(record).length, offset).finally(() => file.close());
     }
-    return [...new Set(pieces.map(({ lsn }) => nameOf(lsn)))];
+    return record;
   };
-  const head = Buffer.alloc(RECORD_HEADER_BYTES);
-  await access(head, false);
+  const head = await read(RECORD_HEADER_BYTES);
   if (head.readUInt8(RMGR_OFFSET) !== RMGR_TABLESPACE || head.readUInt32LE(0) > PAGE_BYTES) return null;
-  const record = Buffer.alloc(head.readUInt32LE(0));
-  await access(record, false);
-  const checksum = () => crc32c(record.subarray(0, CRC_OFFSET), crc32c(record.subarray(RECORD_HEADER_BYTES)));
-  if (checksum() !== record.readUInt32LE(CRC_OFFSET)) return null;
-  const location = mainDataOffset(record) + 4;
-  if (record.readUInt8(location) === 0) return null;
-  record.fill(0, location);
-  record.writeUInt32LE(checksum(), CRC_OFFSET);
-  return access(record, true);
+  const before = await read(head.readUInt32LE(0));
+  if (checksum(before) !== before.readUInt32LE(CRC_OFFSET)) return null;
+  const location = mainDataOffset(before) + 4;
+  if (before.readUInt8(location) === 0) return null;
+  const after = Buffer.from(before).fill(0, location);
+  after.writeUInt32LE(checksum(after), CRC_OFFSET);
+  const edits = piecesOf(before.length).map(({ of, ...at }) => ({ ...at, before: of(before), after: of(after) }));
+  await editWal(dir, edits, user);
+  return { segments: edits.map(({ segment }) => segment), lsn: at };
+}
+
+function checksum(record: Buffer): number {
+  return crc32c(record.subarray(0, CRC_OFFSET), crc32c(record.subarray(RECORD_HEADER_BYTES)));
 }
 
 /** The lengths of the optional headers (origin, top-level transaction) and of the two forms of the data header. */
@@ -164,7 +173,7 @@ function mainDataOffset(record: Buffer): number {
 }
 
 /** Splits a record at the page headers that interrupt it. */
-export function recordPieces(start: Lsn, bytes: number, segmentBytes: bigint) {
+function recordPieces(start: Lsn, bytes: number, segmentBytes: bigint) {
   const pieces: { readonly lsn: Lsn; readonly from: number; readonly length: number }[] = [];
   for (let lsn = start, from = 0; from < bytes; ) {
     const length = Math.min(bytes - from, PAGE_BYTES - Number(lsn % BigInt(PAGE_BYTES)));

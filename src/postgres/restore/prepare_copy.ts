@@ -18,6 +18,7 @@ import { formatLsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { readControlData } from "../data_directory/control_data.js";
+import { hasData } from "../data_directory/data_dir.js";
 import { historyAt } from "../data_directory/history_file.js";
 import { parseSegmentName } from "../data_directory/segment_name.js";
 import { truncateWal } from "../data_directory/truncate_wal.js";
@@ -160,12 +161,21 @@ async function restoreFiles(job: Preparation, { label, databaseBytes }: BaseBack
   const { host, store, plan, repository, progress, signal } = job;
   progress.begin("restoring");
   await store.remove();
-  await checkFreeSpace(host.dataDir, databaseBytes);
+  let isChecked = await hasData(host.dataDir);
+  if (isChecked) await checkFreeSpace(host.dataDir, databaseBytes);
   const suffix = randomBytes(6).toString("hex");
   const marker = await store.write({ suffix, plan, backup: null, stop: null, reached: null, removing: false });
   const dir = copyDirOf(host.dataDir, marker);
-  const onProgress = (fraction: number) => progress.advance(fraction);
-  await restoreBackup({ repository, label, dir, user: host.user, nodeDataDir: host.dataDir, signal, onProgress });
+  const full = new AbortController();
+  const onProgress = (fraction: number) => {
+    progress.advance(fraction);
+    // On a node without data, the disks of the tablespaces are known only once the tool has created their links.
+    if (isChecked || fraction === 0) return;
+    isChecked = true;
+    checkFreeSpace(dir, databaseBytes * (1 - fraction)).catch((error: unknown) => full.abort(error));
+  };
+  const transfer = { signal: AbortSignal.any([signal, full.signal]), onProgress };
+  await restoreBackup({ repository, label, dir, user: host.user, nodeDataDir: host.dataDir, ...transfer });
   return store.write({ ...marker, backup: label });
 }
 

@@ -13,6 +13,7 @@ import type { History } from "../../core/wal/history.js";
 import type { Position } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
+import { hasData } from "../data_directory/data_dir.js";
 import { historyAt } from "../data_directory/history_file.js";
 import { killPrivateServer } from "../private_server/launch.js";
 import type { PrivateServer } from "../private_server/private_server.js";
@@ -256,6 +257,7 @@ export class RestoredCopy {
         `the backup is from PostgreSQL ${plan.major}, but ${binaries.binDir} contains PostgreSQL ` +
           `${binaries.version}. Hint: set postgres.bin_dir.`,
       );
+    if (!(await hasData(dataDir))) return;
     // An existing copy is continued or removed first.
     await checkFreeSpace(dataDir, Math.max(0, plan.database_bytes - (this.store.marker?.plan.database_bytes ?? 0)));
   }

@@ -13,7 +13,11 @@ type Handler = (request: CopyRequest) => CopyResponse;
 const EMPTY = { kind: "status", copy: null, preparation: null, running: null } as const;
 const READY: CopyResponse = { ...EMPTY, copy: COPY };
 const PREPARATION = { id: PLAN.id, target: COPY.target, phase: "restoring", percent: 1, remaining_seconds: 9 } as const;
-const RUNNING: CopyResponse = { ...EMPTY, preparation: { ...PREPARATION, state: "running", error: null }, running: PLAN };
+const RUNNING: CopyResponse = {
+  ...EMPTY,
+  preparation: { ...PREPARATION, state: "running", error: null },
+  running: PLAN,
+};
 const FULL: CopyResponse = { kind: "refused", code: "disk_full", message: "full" };
 
 /** A sidecar that has nothing until it is asked to prepare, and then gives these responses in turn. */

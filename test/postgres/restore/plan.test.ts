@@ -12,7 +12,11 @@ import { backupAt, COPY, HOUR_MS, PLAN, START_MS } from "./samples.js";
 const SECOND: History = { timeline: 2n, ancestors: [{ timeline: 1n, end: 0x1000n }] };
 /** A restore has abandoned timeline 2 after 0/6000. */
 const FIFTH: History = { timeline: 5n, ancestors: [...SECOND.ancestors, { timeline: 2n, end: 0x6000n }] };
-const BACKUPS = [backupAt("first", 2n, 0x2000n, 0), backupAt("second", 2n, 0x4000n, 2), backupAt("lost", 2n, 0x8000n, 4)];
+const BACKUPS = [
+  backupAt("first", 2n, 0x2000n, 0),
+  backupAt("second", 2n, 0x4000n, 2),
+  backupAt("lost", 2n, 0x8000n, 4),
+];
 
 const at = (hour: string): ExactTarget => ({ kind: "time", time: `2026-03-01T${hour}:00:00.000000Z`, inclusive: true });
 const atLsn = (lsn: string): ExactTarget => ({ kind: "lsn", lsn, inclusive: true });
