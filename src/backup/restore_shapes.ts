@@ -90,6 +90,8 @@ export const reachedShape = z.object({
   /** Null if there is none nearby. */
   last_commit: commitShape.nullable(),
   first_omitted_commit: commitShape.nullable(),
+  /** False if hot standby cannot begin at this position. The copy can still be committed. */
+  readable: z.boolean().default(true),
 });
 export type Reached = z.infer<typeof reachedShape>;
 

@@ -9,6 +9,7 @@ import { errorCode } from "../cli/cli_run.js";
 import { addRepository, needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
+import { expectEverywhere, expectReplaced } from "./cluster/restore_commit.js";
 import { copyFiles, psqlRestored, queryCopy, restore, restoreCommand, restoreTo } from "./cluster/restored_copy.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
@@ -156,6 +157,21 @@ describe("a restored copy", await needsRepository("directory"), () => {
     expect(failed).toMatchObject({ exitCode: 1, error: { code: "target_not_reached" }, nodes: [{ copy: null }] });
     expect(failed.error?.message).toContain(segment);
     expect(await copyFiles(cluster, follower)).toEqual([]);
+  });
+
+  test("is committed from within a transaction that prevents hot standby", async (context) => {
+    const { cluster, leader, query, write } = await clusterWithBackup(context);
+    cluster.losesCommits = true;
+    await write("insert into orders values (1)");
+    const subtransaction = "begin insert into orders values (2); exception when others then raise; end;";
+    const loop = `do $$ begin for i in 1..70 loop ${subtransaction} end loop; end $$`;
+    const batch = await query(`${loop}; checkpoint; delete from orders; select pg_current_xact_id()`);
+    const { first_omitted_commit } = await restoreTo(cluster, "--to-xid", batch, "--before");
+    expect(first_omitted_commit?.xid).toBe(Number(batch));
+    expect((await restore(cluster, "--status")).nodes).toMatchObject(Array(2).fill({ copy: { readable: false } }));
+    expect(await psqlRestored(cluster, leader, ROWS)).toMatchObject({ code: 4 });
+    await expectReplaced(cluster, "--commit");
+    await expectEverywhere(cluster, ROWS, "1");
   });
 
   test("touches none of the node's tablespaces, WAL and hooks", async (context) => {

@@ -52,6 +52,7 @@ async function sidecar(id: string, peers: readonly ReturnType<typeof address>[] 
     membership: (each) => roles[each] ?? "none",
     report: async () => "{}",
     backup: async () => "{}",
+    restoredCopy: async () => "{}",
     settings: {
       read: async () => ({ versions: [] }),
       validate: async () => ({ node: id, refusals: [], needsRestart: [], overridden: [], lockedOut: [] }),
@@ -106,8 +107,9 @@ test.each([
     await sendAdminRequest(to, SIDECAR_CALLS.validateSettings, { settings: {}, hba: null, ident: null }),
     await sendAdminRequest(to, SIDECAR_CALLS.changeSettings, { kind: "confirm", version: 1, author: "" }),
     await sendAdminRequest(to, SIDECAR_CALLS.backup, "{}"),
+    await sendAdminRequest(to, SIDECAR_CALLS.restoredCopy, "{}"),
   ];
-  expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes, changes]);
+  expect(replies.map(({ ok }) => ok)).toEqual([reads, changes, changes, changes, changes]);
 });
 
 test("only poolers, members and administrators can register as a pooler", async () => {

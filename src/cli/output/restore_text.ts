@@ -41,7 +41,10 @@ function describeCommit(commit: CommitJson | null): string {
 
 function renderCopy(copy: CopyJson, on: string): string {
   return renderFields([
-    ["restored copy", `on ${on}, read-only, from backup ${copy.backup}`],
+    [
+      "restored copy",
+      `on ${on}, ${copy.readable ? "read-only" : "not readable at this position"}, from backup ${copy.backup}`,
+    ],
     ["recovery target", describeTarget(copy.target)],
     ["position", `timeline ${copy.timeline}, LSN ${copy.lsn}`],
     ["last transaction", describeCommit(copy.last_commit)],

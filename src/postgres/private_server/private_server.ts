@@ -2,9 +2,11 @@
  * A private server runs PostgreSQL on a directory that is not in service, such as a restored backup. It has no TCP port
  * and affects nothing outside that directory: docs/development/postgres.md#private-servers
  */
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
+import { writeFileDurably } from "../../platform/durable_files.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { withTimeout } from "../../platform/polling.js";
 import { HAS_PROC, listChildren, signal, title } from "../../platform/proc_table.js";
@@ -12,6 +14,7 @@ import { readControlData } from "../data_directory/control_data.js";
 import { historyAt } from "../data_directory/history_file.js";
 import { readPostmasterPid } from "../data_directory/postmaster_pid.js";
 import { parseSegmentName } from "../data_directory/segment_name.js";
+import { findWalEnd } from "../data_directory/wal_end.js";
 import { readLogPart } from "../server/collector_log.js";
 import { readLogErrorsSince } from "../server/log_files.js";
 import { LocalConnector } from "../session/local_connector.js";
@@ -32,6 +35,9 @@ const LOG_TAIL_BYTES = 64 * 1024;
 /** A repository may fail for a moment. The count restarts when replay advances. */
 const FETCH_ATTEMPTS = 3;
 const FETCH_RETRY_MS = 1_000;
+const OUT_OF_WAL = /consistent recovery state reached.*waiting for WAL to become available/s;
+/** The postmaster needs far less to enable hot standby, if it can. */
+const HOT_STANDBY_MS = 5_000;
 const SEGMENT_IN_TITLE = /\bstartup\s+recovering ([0-9A-F]{24})\b/;
 
 const REPLAY_STATE = `
@@ -39,7 +45,10 @@ const REPLAY_STATE = `
     EXISTS (SELECT FROM pg_stat_activity
       WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval') AS lacks_wal`;
 
-/** Starts a hot standby, and resolves when it accepts connections. After a failure no process is left. */
+/**
+ * Starts a hot standby, and resolves when it accepts connections. After a failure no process is left. Without a
+ * `restoreCommand`, it also resolves if the WAL ends before hot standby can begin: see `acceptsConnections`.
+ */
 export async function startPrivateServer(options: PrivateServerOptions): Promise<PrivateServer> {
   const server = await PrivateServer.launch(options, null);
   await server.waitUntilReady();
@@ -68,6 +77,7 @@ export class PrivateServer {
   private reachedInRun: Lsn = -1n;
   private advancedMs = performance.now();
   private trackedMs = 0;
+  private outOfWalMs: number | null = null;
   private failedFetches = 0;
   private ending: Promise<void> | null = null;
   private readonly onAbort = () => this.run.postmaster !== null && signal(this.run.postmaster, "SIGQUIT");
@@ -94,6 +104,23 @@ export class PrivateServer {
 
   get isRunning(): boolean {
     return this.run.child.exitStatus() === null;
+  }
+
+  /**
+   * Hot standby does not begin while a transaction with more than 64 subtransactions, which was open at the last
+   * checkpoint, is still open. If the WAL ends there, only `promote` makes the server accessible.
+   */
+  async acceptsConnections(): Promise<boolean> {
+    const file = await readPostmasterPid(this.options.dir);
+    return this.isRunning && file?.pid === this.run.child.pid && file.status === "ready";
+  }
+
+  /** Requests the promotion as `pg_ctl promote` does, and waits until the server accepts connections. */
+  async promote(): Promise<void> {
+    const { dir, user } = this.options;
+    await writeFileDurably({ path: join(dir, "promote"), content: "", user, sync: "none" });
+    if (this.run.postmaster !== null) signal(this.run.postmaster, "SIGUSR1");
+    await this.supervise(async () => (await this.acceptsConnections()) || undefined);
   }
 
   /** Opens a superuser session, which the caller closes. */
@@ -191,10 +218,9 @@ export class PrivateServer {
     }
   }
 
-  /** Returns null while the server does not accept connections. */
+  /** Returns null while the server is starting. */
   private async replayState(): Promise<{ lsn: Lsn; lacksWal: boolean } | null> {
-    const file = await readPostmasterPid(this.options.dir);
-    if (!this.isRunning || file?.pid !== this.run.child.pid || file.status !== "ready") return null;
+    if (!(await this.acceptsConnections())) return this.stateWithoutHotStandby();
     let row: { lsn: string | null; in_recovery: boolean; lacks_wal: boolean };
     try {
       this.session ??= await this.connect();
@@ -208,6 +234,16 @@ export class PrivateServer {
     if (!row.in_recovery || row.lsn === null)
       throw new CodedError("private_server_promoted", `PostgreSQL on ${this.options.dir} is no longer in recovery`);
     return { lsn: parseLsn(row.lsn), lacksWal: row.lacks_wal };
+  }
+
+  private async stateWithoutHotStandby(): Promise<{ lsn: Lsn; lacksWal: boolean } | null> {
+    const { dir, restoreCommand } = this.options;
+    if (restoreCommand !== undefined || !this.isRunning || !OUT_OF_WAL.test(await this.log())) return null;
+    this.outOfWalMs ??= performance.now();
+    if (performance.now() - this.outOfWalMs < HOT_STANDBY_MS) return null;
+    const { checkpointTimeline, checkpointLsn } = await readControlData(dir);
+    const end = await findWalEnd(dir, { timeline: checkpointTimeline, lsn: checkpointLsn });
+    return end && { lsn: end.lsn, lacksWal: true };
   }
 
   /** A hot standby pauses or exits at a record that raises one of them, after writing it to pg_control. */

@@ -52,7 +52,7 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const leader = own !== null && [null, Number(own.history.timeline)].includes(request.timeline) ? own : null;
   const { history, branch } =
     leader === null ? await archivedHistory(options) : { history: leader.history, branch: null };
-  const candidates = candidateBackups(contents.backups, history, request.backup);
+  const candidates = candidateBackups(contents.backups, history, branch, request.backup);
   const from = timeOf(Math.min(...candidates.map(({ stoppedAtMs }) => stoppedAtMs)));
   const backup = backupFor(candidates, request.target);
   const point = (await leader?.flush()) ?? null;
@@ -113,8 +113,13 @@ async function readArchivedHistory(repository: ReadOnlyRepository, timeline: Ter
 }
 
 /** The backups that a restore may begin with, newest first. Never empty. */
-export function candidateBackups(backups: readonly BaseBackup[], history: History, label: string | null): BaseBackup[] {
-  const usable = usableBackups(backups, history, { kind: "latest" });
+export function candidateBackups(
+  backups: readonly BaseBackup[],
+  history: History,
+  branch: Lsn | null,
+  label: string | null,
+): BaseBackup[] {
+  const usable = usableBackups(backups, history, branch === null ? { kind: "latest" } : { kind: "lsn", lsn: branch });
   const chosen = usable.filter((backup) => label === null || backup.label === label);
   if (chosen.length > 0) return chosen;
   const hint = "Hint: run quorate backup list";

@@ -63,6 +63,7 @@ export async function prepareCopy(job: Preparation): Promise<CopyMarker & { read
   const backups = candidateBackups(
     (await repository.list(signal))?.backups ?? [],
     historyOf(plan),
+    plan.branch_lsn === null ? null : parseLsn(plan.branch_lsn),
     plan.request.backup,
   );
   const resumed = store.marker?.plan.id === plan.id ? store.marker.stop : null;

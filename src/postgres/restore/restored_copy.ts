@@ -150,8 +150,10 @@ export class RestoredCopy {
         throw outcome;
       }
       const marker = await this.requireIntact(null);
-      if (outcome?.isRunning === true && (await exists(outcome.socketDir)))
+      if (outcome?.isRunning === true && (await exists(outcome.socketDir))) {
+        if (!(await outcome.acceptsConnections())) throw notReadable();
         return { directory: outcome.socketDir, port: outcome.port, superuser: this.options.superuser };
+      }
       await this.killServer();
       this.startServer(marker);
       return null;
@@ -285,7 +287,8 @@ export class RestoredCopy {
     const opening = this.startServer(marker, job.abort);
     await opening.settled;
     if (opening.outcome instanceof Error) throw opening.outcome;
-    await store.write(marker);
+    const readable = (await opening.outcome?.acceptsConnections()) === true;
+    await store.write({ ...marker, reached: { ...marker.reached, readable } });
     this.job = null;
     const { timeline, lsn } = marker.reached;
     host.logger.info({ mark: "restore_prepared", id: plan.id }, `the restored copy is ready at ${timeline}:${lsn}`);
@@ -335,6 +338,15 @@ export class RestoredCopy {
     await opening?.settled;
     if (opening?.outcome != null && !(opening.outcome instanceof Error)) await opening.outcome.kill();
   }
+}
+
+function notReadable(): CodedError {
+  return new CodedError(
+    "restored_copy_not_readable",
+    "could not connect to the restored copy: hot standby cannot begin while a transaction with more than 64 " +
+      "subtransactions is open. The copy can still be committed. Hint: to inspect one, choose a target before or " +
+      "well after that transaction.",
+  );
 }
 
 function notReady(): CodedError {

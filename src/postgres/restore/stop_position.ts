@@ -34,6 +34,7 @@ export async function findReached(wal: WalSource, control: Replayed, stop: StopP
     lsn: formatLsn(lsn),
     last_commit: await commitBefore(wal, lsn),
     first_omitted_commit: await commitAfter(wal, lsn),
+    readable: true,
   };
 }
 

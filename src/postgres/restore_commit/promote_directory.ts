@@ -106,6 +106,7 @@ async function promoteAndWrite(server: PrivateServer, promotion: Promotion): Pro
   await checkEnd(promotion, end);
   await promotion.beforePromotion();
   await preparePromotion(promotion, end);
+  if (!(await server.acceptsConnections())) await server.promote();
   let session = await server.connect();
   try {
     if ((await endRecovery(session, deadlineAfter(END_RECOVERY_MS))) === undefined)

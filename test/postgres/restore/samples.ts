@@ -39,4 +39,5 @@ export const COPY: CopyJson = {
   lsn: "0/5000",
   last_commit: { xid: 700, time: "2026-03-01T01:00:00.000000Z", lsn: "0/4F00" },
   first_omitted_commit: null,
+  readable: true,
 };
