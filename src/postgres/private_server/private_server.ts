@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { lookUp } from "../../core/lookup.js";
 import { formatLsn, type Lsn, maxLsn, parseLsn } from "../../core/wal/lsn.js";
 import type { Position } from "../../core/wal/position.js";
 import { writeFileDurably } from "../../platform/durable_files.js";
@@ -249,7 +250,7 @@ export class PrivateServer {
   /** A hot standby pauses or exits at a record that raises one of them, after writing it to pg_control. */
   private async needsHigherParameters(): Promise<boolean> {
     const { primarySettings } = await readControlData(this.options.dir);
-    return Object.entries(this.run.minimums).some(([name, value]) => value < (primarySettings[name] ?? 0));
+    return Object.entries(this.run.minimums).some(([name, value]) => value < (lookUp(primarySettings, name) ?? 0));
   }
 
   private async restart(wasRunning: boolean): Promise<void> {

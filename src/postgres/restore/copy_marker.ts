@@ -47,6 +47,8 @@ export class CopyStore {
   constructor(
     readonly dataDir: string,
     private readonly user: OsUser,
+    /** Once it aborts, the marker belongs to the next sidecar. */
+    private readonly closed: AbortSignal,
   ) {}
 
   async load(): Promise<void> {
@@ -65,6 +67,7 @@ export class CopyStore {
   }
 
   async write(marker: CopyMarker): Promise<CopyMarker> {
+    this.closed.throwIfAborted();
     const content = `${JSON.stringify(marker)}\n`;
     await writeFileDurably({ path: copyMarkerPath(this.dataDir), content, user: this.user });
     this.marker = marker;
@@ -87,6 +90,7 @@ export class CopyStore {
       await rm(join(dir, "global", "pg_control"), { force: true });
     });
     await removeRestored(dir);
+    this.closed.throwIfAborted();
     await rm(copyMarkerPath(dataDir), { force: true });
     await syncDirectory(dirname(dataDir));
     this.marker = null;

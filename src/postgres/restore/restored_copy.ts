@@ -13,6 +13,7 @@ import type { History } from "../../core/wal/history.js";
 import type { Position } from "../../core/wal/position.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
+import { withTimeout } from "../../platform/polling.js";
 import { hasData } from "../data_directory/data_dir.js";
 import { historyAt } from "../data_directory/history_file.js";
 import { killPrivateServer } from "../private_server/launch.js";
@@ -22,6 +23,9 @@ import { checkFreeSpace, whileSpaceRemains } from "./free_space.js";
 import type { RestoreSource } from "./plan.js";
 import { type CopyHost, prepareCopy, sealCopy, startCopy } from "./prepare_copy.js";
 import { Progress } from "./progress.js";
+
+/** Removing a large copy takes longer, and must not delay a restart of the sidecar. */
+const CLOSE_MS = 2_000;
 
 export interface ReadyCopy {
   /** The same on all nodes whose copies were prepared together. */
@@ -72,7 +76,7 @@ export class RestoredCopy {
   private queue: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly options: RestoredCopyOptions) {
-    this.store = new CopyStore(options.dataDir, options.user);
+    this.store = new CopyStore(options.dataDir, options.user, this.closed.signal);
   }
 
   /** Reads the marker, and resumes what the previous sidecar left unfinished. An interrupted swap must be complete. */
@@ -185,9 +189,8 @@ export class RestoredCopy {
   /** The next sidecar resumes a preparation. */
   async close(): Promise<void> {
     this.closed.abort(new CodedError("sidecar_stopping", "the sidecar is shutting down"));
-    await this.queue;
-    await this.job?.ended;
-    await this.killServer();
+    const ended = Promise.all([this.killServer(), this.queue, this.job?.ended]);
+    await withTimeout(ended, CLOSE_MS, () => undefined);
   }
 
   private serially<T>(work: () => Promise<T>): Promise<T> {
@@ -284,6 +287,7 @@ export class RestoredCopy {
     const marker = await whileSpaceRemains(host.dataDir, aborted, (signal) =>
       prepareCopy({ host, store, repository, plan, progress, signal }),
     );
+    aborted.throwIfAborted();
     const opening = this.startServer(marker, job.abort);
     await opening.settled;
     if (opening.outcome instanceof Error) throw opening.outcome;

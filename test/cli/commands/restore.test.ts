@@ -61,7 +61,7 @@ describe("quorate restore --to", () => {
     });
   });
 
-  test("prints the transactions around the target", async () => {
+  test("prints the transactions around the target", { tags: ["wording"] }, async () => {
     const { run } = await cluster(sidecar(READY), sidecar(READY), sidecar(READY));
     expect((await run("--to", "latest")).stdout).toMatch(/on n1, n2, n3.*last transaction +700, committed at 2026/s);
   });
