@@ -25,8 +25,8 @@ nodes:
 `;
 
 /** BASE with one key set to a YAML value. */
-function withKey(path: string, value: string): string {
-  const document = parseDocument(BASE);
+function withKey(path: string, value: string, base = BASE): string {
+  const document = parseDocument(base);
   document.setIn(path.split("."), parse(value));
   return document.toString();
 }
@@ -73,6 +73,7 @@ describe("the JSON Schema of quorate.yaml", () => {
     ["postgres.hba", "[host all all 10.0.0.0/8 scram-sha-256]"],
     ["log.level", "WARNING"],
     ["founded", "Yes"],
+    ["backup", "{ tool: pgbackrest, repository: { path: /backup }, schedule: off, options: { process-max: 4 } }"],
     ["cluster", "2026"],
     ["x-node", "{ port: 7433 }"],
     ["nodes.n1", "10.0.0.1"],
@@ -115,19 +116,30 @@ describe("the JSON Schema of quorate.yaml", () => {
   });
 });
 
+/** BASE with the keys that the section of this key requires. */
+function baseFor(path: string): string {
+  const [section = "", key] = path.split(".");
+  if (section !== "backup" && section !== "restore_from") return BASE;
+  const writing = section === "backup" ? ", archive: a %p, backup: b" : "";
+  return key === "commands"
+    ? withKey(section, `{ tool: command, commands: { fetch: f %p, list: l, restore: r${writing} } }`)
+    : withKey(section, "{ tool: pgbackrest, stanza: s, repository: { s3: { bucket: b, region: r } } }");
+}
+
 test("writing a documented default changes nothing", async () => {
   const load = await loader();
-  const implicit = await load(BASE);
   const defaults = configurationKeys(annotatedSchema()).flatMap(({ path, scope, schema: { keyDefault } }) =>
     typeof keyDefault === "object" && "value" in keyDefault
       ? [{ path: scope === "node" ? `nodes.n1.${path}` : path, value: String(keyDefault.value) }]
       : [],
   );
-  expect(implicit.kind).toBe("loaded");
   expect(defaults.length).toBeGreaterThan(10);
   // BASE needs `insecure: true`.
   for (const { path, value } of defaults.filter(({ path }) => path !== "insecure")) {
-    const explicit = await load(withKey(path, value));
+    const base = baseFor(path);
+    const implicit = await load(base);
+    expect(implicit.kind, path).toBe("loaded");
+    const explicit = await load(withKey(path, value, base));
     expect(explicit, path).toMatchObject({ ...implicit, warnings: expect.anything() });
   }
 });
