@@ -228,7 +228,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     const replicationStopped = ctx.postgres.finalPosition !== null;
     const streaming = ctx.postgres.receiver !== null && observation.streaming;
     trackStreaming(ctx, streaming);
-    if (observation.cannotWrite === true) resetUnservedTimeout(ctx);
+    if (observation.cannotWrite === true || observation.fetchesWal === true) resetUnservedTimeout(ctx);
     ctx.setPostgres({
       flushLsn: observation.flushLsn,
       replayLsn: observation.replayLsn,

@@ -95,6 +95,8 @@ export class PostgresModel {
   /** The first LSN of a witness that has removed older WAL. */
   private walFrom: Lsn | null = null;
   cannotWrite = false;
+  /** `on`, `off` or `advancing`. */
+  archive = "off";
   rewindsNothing = false;
   /** The timeline of the last checkpoint (docs/development/postgres.md#trap-8). */
   checkpointed: Term = 1n;
@@ -225,6 +227,7 @@ export class PostgresModel {
       rulesets,
       syncStandbyNames: this.foreignNames,
       senders: [...senders, ...this.extraSenders],
+      fetchesWal: this.archive === "advancing" && this.receiver !== null,
       ...(this.cannotWrite && this.receiver !== null ? { cannotWrite: true } : {}),
       ...this.beginning,
     };
@@ -381,7 +384,7 @@ export class PostgresModel {
     const rejoinFields =
       this.bytes === null
         ? {}
-        : { rejoinOptions: { bytes: this.bytes, noRewind: this.noRewind, noClone: this.noClone } };
+        : { rejoinOptions: { bytes: this.bytes, noRewind: this.noRewind, noClone: this.noClone, hasArchive: this.archive !== "off" } };
     return {
       kind: "revoked",
       op,

@@ -66,6 +66,7 @@ import { World } from "./world.js";
  *   damaged-wal N on|off                       while N is down: damage its WAL so that it cannot start; restore it
  *   damaged-wal N restored                     while N is down: report its data as a backup restored in place
  *   remove-damaged N                           remove the damaged data that a clone has replaced
+ *   archive N on|advancing|off                 N has a WAL archive; it also provides WAL (needs `data-size`)
  *   other-system N                             while N is down: give its data another system identifier
  *   vote N                                     print whether N is a voter, and if not, why
  *   corrupt-pages N                            clones of N fail because its data has corrupt pages
@@ -332,6 +333,9 @@ export class Script {
       case "damaged-wal":
         first().postgres.walDamaged = args[1] !== "off";
         first().postgres.restoredInPlace = args[1] === "restored";
+        return;
+      case "archive":
+        first().postgres.archive = args[1] ?? "off";
         return;
       case "remove-damaged":
         first().postgres.keepsDamaged = false;

@@ -378,8 +378,8 @@ export class World {
       leading?.change?.stage,
       ...transferState,
       ...observed,
-      // A witness reports this repeatedly.
-      postgres.cannotWrite ? this.clock.nowMs : 0,
+      // These are reported repeatedly.
+      postgres.cannotWrite || postgres.archive === "advancing" ? this.clock.nowMs : 0,
     ].join();
     if (key === machine.lastObservation) return false;
     machine.lastObservation = key;

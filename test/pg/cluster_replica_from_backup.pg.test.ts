@@ -25,7 +25,7 @@ const RETAINED_SEGMENTS = 16;
 const PLAN = {
   settings: { ...LOW_MEMORY_SETTINGS, log_replication_commands: "on" },
   sections: { rejoin: { keep_wal: "256MB" } },
-  detect: "3s",
+  detect: "2s",
 };
 
 /** A cluster with one backup, and the steps that the tests share. */
@@ -68,6 +68,19 @@ class Fixture {
     }
     for (let i = 0; i < 2; i++) await this.cluster.queryValue(leader, "checkpoint");
     await this.insert(leader);
+  }
+
+  /** Removes the leader's current segment from the archive. Returns a function that puts it back. */
+  async breakArchive(leader: string): Promise<() => Promise<void>> {
+    const { cluster, repository } = this;
+    await this.insert(leader);
+    const segment = await cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_lsn())");
+    await repository.archiveAll(leader);
+    const files = await readdir(repository.directory, { recursive: true });
+    const path = join(repository.directory, files.find((name) => name.includes(`/${segment}-`)) ?? "missing");
+    const hidden = join(cluster.home.dir, "hidden");
+    await rename(path, hidden);
+    return () => rename(hidden, path);
   }
 
   async backUp(): Promise<void> {
@@ -153,35 +166,34 @@ describe("a replica from a repository in a directory", await needsRepository("di
     await fixture.expectJoined(leader);
   });
 
-  it("rebuilds a node whose WAL the leader has removed", async () => {
+  it("fetches only the missing WAL for a lagging node, across a timeline switch", async () => {
     const { cluster } = fixture;
-    const { leader, node } = await fixture.roles();
+    const { leader, node, other } = await fixture.roles();
     await cluster.killNode(node);
-    await fixture.outrunRetention(leader);
-    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    await fixture.insert(leader);
+    expect(await quorate(["switchover", "--to", other, "-c", cluster.home.config])).toMatchObject({ code: 0 });
+    await fixture.outrunRetention(other);
+    const clones = cluster.logEvents(node, "cloning").length;
     cluster.start(node);
-    await waitFor("a clone", HEAL_MS, () => events().length > 0);
     await fixture.expectJoined(node);
-    expect(events()).toEqual(["clone_source backup"]);
-    expect(await fixture.baseBackups(leader)).toBe(before);
+    expect(cluster.logEvents(node, "fetching_wal")).toHaveLength(1);
+    expect(cluster.logEvents(node, "cloning")).toHaveLength(clones);
+    const name = `${Number((await cluster.status())?.term).toString(16).toUpperCase().padStart(8, "0")}.history`;
+    const historyOf = (id: string) => readFile(join(cluster.node(id).dataDir, "pgdata/pg_wal", name), "utf8");
+    expect(await historyOf(node)).toBe(await historyOf(other));
   });
 
   it("clones the leader once if the archive has a gap", async () => {
-    const { cluster, repository } = fixture;
-    const { leader, node } = await fixture.roles();
+    const { cluster } = fixture;
+    const { leader, node, dataDir } = await fixture.roles();
     await fixture.backUp();
     await fixture.wipe(node);
-    await fixture.insert(leader);
-    const segment = (await cluster.queryValue(leader, "select pg_walfile_name(pg_current_wal_lsn())")) ?? "";
+    const repair = await fixture.breakArchive(leader);
     await fixture.outrunRetention(leader);
-    const files = await readdir(repository.directory, { recursive: true });
-    const path = join(repository.directory, files.find((name) => name.includes(`/${segment}-`)) ?? "missing");
-    const hidden = join(cluster.home.dir, "hidden");
-    await rename(path, hidden);
     const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
     cluster.start(node);
-    await waitFor("the swap", HEAL_MS, () => existsSync(join(cluster.node(node).dataDir, "pgdata/PG_VERSION")));
-    await rename(hidden, path);
+    await waitFor("the swap", HEAL_MS, () => existsSync(join(dataDir, "PG_VERSION")));
+    await repair();
     await fixture.expectJoined(node);
     expect(events()).toEqual(["clone_source backup", "clone_source_failed backup"]);
     expect(await fixture.baseBackups(leader)).toBe(before + 1);
@@ -288,29 +300,35 @@ describe("a replica with a tablespace", firstSkip(await needsRepository("directo
     disks = await PrivateDisks.create(cluster);
   });
 
-  it("needs a backup that has the tablespace, and keeps it on its disk", async () => {
+  it("clones the leader if the backup lacks the tablespace", async () => {
     const { cluster } = fixture;
-    const { leader, node, other, dataDir } = await fixture.roles();
-    await cluster.killNode(node);
+    const { leader, node } = await fixture.roles();
+    await fixture.wipe(node);
     await cluster.queryValue(leader, `create tablespace fast location '${disks.path}'`);
     await cluster.queryValue(leader, "alter table t set tablespace fast");
     await fixture.outrunRetention(leader);
-    let events = fixture.watch(node);
+    const events = fixture.watch(node);
     cluster.start(node);
-    await waitFor("a clone", HEAL_MS, () => events().length > 0);
     await fixture.expectJoined(node);
     expect(events()).toEqual(["clone_source backup", "clone_source_failed backup"]);
+  });
 
+  it("rebuilds a lagging node on its own disks, if only a later backup covers a gap in the archive", async () => {
+    const { cluster } = fixture;
+    const { leader, node, other, dataDir } = await fixture.roles();
     await cluster.killNode(node);
+    const repair = await fixture.breakArchive(leader);
     await fixture.backUp();
     await fixture.outrunRetention(leader);
-    events = fixture.watch(node);
+    const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
     cluster.start(node);
     await waitFor("a clone", HEAL_MS, () => events().length > 0);
+    await repair();
     await fixture.expectJoined(node);
     expect(events()).toEqual(["clone_source backup"]);
+    expect(await fixture.baseBackups(leader)).toBe(before);
     const [oid = ""] = await readdir(join(dataDir, "pg_tblspc"));
     expect(await readlink(join(dataDir, "pg_tblspc", oid))).toBe(disks.path);
-    expect(await readdir(disks.of(node))).toEqual(await readdir(disks.of(other)));
+    await expect.poll(() => readdir(disks.of(node)), { timeout: HEAL_MS }).toEqual(await readdir(disks.of(other)));
   });
 });

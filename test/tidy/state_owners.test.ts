@@ -18,6 +18,7 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
+    postgres.archiveTerm
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.repository
     postgres.clusterSettings`,

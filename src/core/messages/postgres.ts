@@ -61,6 +61,8 @@ export type PostgresAction =
        * (docs/development/protocol.md#replay-lag).
        */
       readonly interimFrom?: Position;
+      /** The interim receiver reads from the WAL archive what the leader has removed. */
+      readonly withArchive?: true;
     }
   /**
    * Stream from the source up to exactly this position, then stop replication and report. Both nodes must have stopped
@@ -303,6 +305,8 @@ export interface Observation {
   readonly walFrom?: Lsn;
   /** Witness only: the leader is sending WAL that cannot be written to disk. */
   readonly cannotWrite?: true;
+  /** Standby only: the interim receiver is advancing with WAL from the archive. */
+  readonly fetchesWal?: boolean;
 }
 
 export interface WalSenderInfo {

@@ -143,6 +143,8 @@ export interface RejoinOptions {
   readonly noRewind: string | null;
   /** Why a clone would not fit beside the data. Null if no reason is known, and absent if not checked. */
   readonly noClone?: string | null;
+  /** Whether WAL that the leader has removed may be read from the backup repository. */
+  readonly hasArchive?: boolean;
 }
 
 /** Written by a leader's sidecar or fencing watchdog, so that the next sidecar can reattach to the running primary. */

@@ -110,7 +110,7 @@ export function trackStreaming(ctx: StepContext, streaming: boolean): void {
 
 /**
  * Restarts the timeout for being served, because the leader has the WAL that this witness needs. A new copy would not
- * fit on the disk either, and might begin later than the current one.
+ * fit on the disk either, and might begin later than the current one. Also called while the archive provides the WAL.
  */
 export function resetUnservedTimeout(ctx: StepContext): void {
   const { receiver } = ctx.postgres;

@@ -28,6 +28,7 @@ import { restartReasonForRecruitment, restartReasonForTimelines } from "../view/
 import { contains } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
+import { tryArchiveFirst } from "./archived_wal.js";
 import { cloneSource, failuresInLastHour, isCloneDue, withFailure } from "./clone_retry.js";
 import { mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
@@ -199,6 +200,7 @@ function isServed(ctx: StepContext, { calledMs }: Following): boolean {
 function rejoinLeader(ctx: StepContext, following: Following): void {
   const { finalPosition } = ctx.postgres;
   if (finalPosition === null || following.ready === null) return;
+  tryArchiveFirst(ctx, following);
   const unserved = ctx.postgres.slotLostInTerm === following.term;
   if (ctx.postgres.delay !== "none") {
     const { history } = following.ready;
@@ -256,7 +258,9 @@ function connectToLeader(ctx: StepContext, following: Following, timelineStart: 
   const local = ctx.postgres.finalPosition;
   const endsAtTimelineStart =
     local?.partialRecord === false && local.position.timeline < term && local.position.lsn === timelineStart;
-  if (local !== null && needsInterimReceiver(local, following))
+  if (local !== null && ctx.postgres.archiveTerm === term)
+    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position, withArchive: true }, term);
+  else if (local !== null && needsInterimReceiver(local, following))
     ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position }, term);
   else ctx.operate({ kind: "follow", leader, term, begins: endsAtTimelineStart ? timelineStart : null }, term);
   ctx.setPostgres({
@@ -374,6 +378,7 @@ function finishRejoin(ctx: StepContext): void {
   if (postgres.receiver === null || !postgres.streaming) return;
   // A stream also starts if the required WAL is gone, and then ends immediately.
   const isSteady = hasPassed(ctx, postgres.receiver.streamsSinceMs ?? ctx.nowMs, ctx.config.timings.detectMs);
+  if (postgres.archiveTerm !== TERM_NONE && isSteady) ctx.setPostgres({ archiveTerm: TERM_NONE });
   if (postgres.delay === "unserved" && isSteady) ctx.setPostgres({ delay: "active", slotLostInTerm: TERM_NONE });
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
     ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);

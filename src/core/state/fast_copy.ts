@@ -65,6 +65,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     receiver: p.receiver,
     slotLostInTerm: p.slotLostInTerm,
     rewindTerm: p.rewindTerm,
+    archiveTerm: p.archiveTerm,
     delay: p.delay,
     rejoinOptions: p.rejoinOptions,
     streaming: p.streaming,

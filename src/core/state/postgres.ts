@@ -60,6 +60,8 @@ export interface LocalPostgres {
   readonly slotLostInTerm: Term;
   /** The last term in which this node attempted a rewind. It makes one attempt per term. */
   readonly rewindTerm: Term;
+  /** The term in which the WAL archive is tried before a clone, until this node streams again. */
+  readonly archiveTerm: Term;
   /**
    * `none` unless PostgreSQL runs with an apply delay (`standby/delayed.ts`). `discarding`: diverged WAL is being
    * removed. `diverged`, `unserved`: the node cannot stream, and keeps its data.
@@ -158,6 +160,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     receiver: null,
     slotLostInTerm: TERM_NONE,
     rewindTerm: TERM_NONE,
+    archiveTerm: TERM_NONE,
     delay: "none",
     rejoinOptions: null,
     streaming: false,

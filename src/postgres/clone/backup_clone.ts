@@ -3,6 +3,7 @@ import { symlinkSync } from "node:fs";
 import { mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import type { BaseBackup, ReadOnlyRepository } from "../../backup/repository.js";
+import { shellFetchCommand } from "../../backup/restore_command.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { readAutoConf } from "../data_directory/auto_conf.js";
@@ -111,7 +112,7 @@ export async function recoverInPlace(label: string, origin: string, context: Rep
   await checkContained(dir, { timeline, lsn }, state);
   // Without `backup`, the tool that restored the directory has configured how to reach its archive.
   const { restore_command: command = "" } = await readAutoConf(dir);
-  const fetch = (await start.repository?.fetchCommand()) ?? (command === "" ? null : { command, notFoundCode: 1 });
+  const fetch = (await start.repository?.fetchCommand()) ?? (command === "" ? null : shellFetchCommand(command));
   await markRecoveryBegun(dir, label, user);
   return { kind: "in_place", dir, position: await replayAndCatchUp({ dir, origin, fetch }, context) };
 }

@@ -37,6 +37,7 @@ export interface LeaderServer {
 export interface LeaderState {
   readonly systemIdentifier: bigint;
   readonly history: History;
+  readonly historyFile: Buffer;
   readonly flushed: Position;
 }
 
@@ -58,10 +59,11 @@ function inspectOnce(leader: LeaderServer): Promise<LeaderState> {
     const { systemid, timeline, xlogpos } = await queryReplicationRow(client, "IDENTIFY_SYSTEM");
     if (BigInt(String(timeline)) !== term) throw new Error(`the leader is on timeline ${timeline}, expected ${term}`);
     const { content } = await queryReplicationRow(client, `TIMELINE_HISTORY ${term}`);
-    const file = parseHistoryFile(term, Buffer.isBuffer(content) ? content : Buffer.from(String(content)));
+    const historyFile = Buffer.isBuffer(content) ? content : Buffer.from(String(content));
+    const file = parseHistoryFile(term, historyFile);
     if (file.kind !== "history") throw new Error(`the leader sent no valid history file for timeline ${term}`);
     const flushed = { timeline: term, lsn: parseLsn(String(xlogpos)) };
-    return { systemIdentifier: BigInt(String(systemid)), history: file.history, flushed };
+    return { systemIdentifier: BigInt(String(systemid)), history: file.history, historyFile, flushed };
   };
   return withConnection(leader, (client) =>
     withTimeout(read(client), QUERY_TIMEOUT_MS, () => {

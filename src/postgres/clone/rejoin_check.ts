@@ -41,7 +41,7 @@ export class RejoinCheck {
 
   /** @param limitBytes measuring stops at this size, because the core does not distinguish larger ones. */
   constructor(
-    private readonly start: Pick<SafeStartOptions, "binaries" | "dataDir">,
+    private readonly start: Pick<SafeStartOptions, "binaries" | "dataDir" | "repository">,
     private readonly limitBytes: number,
   ) {}
 
@@ -68,7 +68,8 @@ export class RejoinCheck {
     const noRewind = await this.rewindBlocker(position).catch(
       (error: unknown) => `could not inspect the data directory: ${error}`,
     );
-    return { bytes: this.bytes, noRewind, noClone: this.noClone() };
+    const hasArchive = this.start.repository?.config.replicas === true;
+    return { bytes: this.bytes, noRewind, noClone: this.noClone(), hasArchive };
   }
 
   /** Based on the measured size. For larger data, the clone checks the free space itself. */

@@ -14,6 +14,7 @@ import { slotName } from "../replication/slots.js";
 import type { Instance } from "../server/instance.js";
 import { InterimReceiver } from "../wal_stream/interim_receiver.js";
 import { PgWalSink } from "../wal_stream/pg_wal_sink.js";
+import { ArchiveSupply } from "./archive_supply.js";
 
 /**
  * Replay has caught up once it reaches what was flushed one check earlier. At the handover, commits wait for the
@@ -32,6 +33,7 @@ export interface InterimStart {
   readonly from: Position;
   /** On a delayed observer, the walreceiver never takes over. */
   readonly isPermanent?: boolean;
+  readonly withArchive?: boolean | undefined;
 }
 
 /** Either the walreceiver can take over, or PostgreSQL must be restarted. */
@@ -46,12 +48,15 @@ export class InterimStreaming {
     private readonly sink: PgWalSink,
     private readonly receiver: InterimReceiver,
     private readonly warn: LocalPostgresOptions["warn"],
+    private readonly archive: ArchiveSupply | null,
   ) {}
 
   static async start(options: LocalPostgresOptions, started: InterimStart): Promise<InterimStreaming> {
     const { self: id, incarnation, start, credentials, addressOf, warn } = options;
     const { instance, leader, term, from } = started;
     const sink = await PgWalSink.open(start.dataDir, start.user, from, term);
+    const repository = started.withArchive === true ? start.repository : undefined;
+    const archive = repository === undefined ? null : new ArchiveSupply(options, repository, { leader, term, sink });
     const receiver = new InterimReceiver({
       leader,
       name: followerName(id, term),
@@ -62,8 +67,9 @@ export class InterimStreaming {
       addressOf,
       sink,
       warn,
+      onWalRemoved: archive?.supply,
     });
-    return new InterimStreaming(started, sink, receiver, warn);
+    return new InterimStreaming(started, sink, receiver, warn, archive);
   }
 
   get flushedTo(): Lsn {
@@ -78,11 +84,13 @@ export class InterimStreaming {
   /** Adds this receiver's state to an observation, since no PostgreSQL view shows it. */
   amendObservation(observation: Observation): Observation {
     const flushLsn = maxLsn(this.flushedTo, observation.replayLsn ?? this.flushedTo);
-    return { ...observation, flushLsn, streaming: this.receiver.streaming, receiverBusy: this.sink.isWriting };
+    const amended = { ...observation, flushLsn, streaming: this.receiver.streaming, receiverBusy: this.sink.isWriting };
+    return this.archive?.isAdvancing === true ? { ...amended, fetchesWal: true } : amended;
   }
 
   end(): Promise<void> {
     this.stopping.abort();
+    this.archive?.end();
     return this.receiver.end();
   }
 
@@ -97,7 +105,9 @@ export class InterimStreaming {
       if (this.failure !== null) return { kind: "failed", reason: errorMessage(this.failure) };
       const { replayLsn = null, startupWait } = (await this.replayState()) ?? {};
       if (replayLsn === null) continue;
-      const mayHandOver = checks >= CHECKS_BEFORE_HANDOVER && this.started.isPermanent !== true;
+      this.archive?.observe(replayLsn, startupWait === WAIT_END_OF_WAL, this.receiver.streaming);
+      const needsArchive = this.archive !== null && !this.receiver.streaming;
+      const mayHandOver = checks >= CHECKS_BEFORE_HANDOVER && this.started.isPermanent !== true && !needsArchive;
       if (mayHandOver && replayLsn >= flushedBefore && this.isOnLeadersTimeline(replayLsn))
         return { kind: "caught_up" };
       if (await isStuck(replayLsn, startupWait === WAIT_END_OF_WAL && replayLsn < this.flushedTo))

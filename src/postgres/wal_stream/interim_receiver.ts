@@ -19,6 +19,8 @@ export interface InterimReceiverOptions extends LeaderConnectionOptions {
   readonly systemIdentifier: string;
   readonly sink: PgWalSink;
   readonly warn: (text: string, cause: unknown) => void;
+  /** Appends WAL from another source to the sink. The receiver stops only after this has settled. */
+  readonly onWalRemoved?: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
 
 export class InterimReceiver {
@@ -39,16 +41,20 @@ export class InterimReceiver {
   }
 
   private async receive(): Promise<void> {
-    const { leader, sink, warn } = this.options;
+    const { leader, sink, warn, onWalRemoved } = this.options;
     const { signal } = this.stopping;
     let lastError: unknown = null;
     while (!signal.aborted && this.failure === null) {
-      const error: unknown = await this.connect(hasCode(lastError, WAL_REMOVED)).then(
+      const error: unknown = await this.connect(onWalRemoved !== undefined || hasCode(lastError, WAL_REMOVED)).then(
         () => null,
         (cause: unknown) => cause,
       );
       this.streaming = false;
       if (error instanceof WalNotStored) this.failure = error;
+      else if (onWalRemoved !== undefined && hasCode(error, WAL_REMOVED) && !signal.aborted)
+        await onWalRemoved(signal).catch((cause: unknown) => {
+          this.failure = cause instanceof WalNotStored ? cause : new WalNotStored(cause);
+        });
       else if (error !== null && !signal.aborted && errorMessage(error) !== errorMessage(lastError))
         warn(`could not receive WAL from ${leader}: ${errorMessage(error)}`, error);
       lastError = error;

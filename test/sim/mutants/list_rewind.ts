@@ -87,6 +87,14 @@ export const REWIND_MUTANTS: readonly Mutant[] = [
     script: "restored_in_place.txt",
   },
   {
+    name: "tries-the-archive-forever",
+    file: "src/core/standby/archived_wal.ts",
+    find: " || archiveTerm === term",
+    replace: "",
+    why: "A follower that the WAL archive does not help is cloned (docs/development/protocol.md#rejoining)",
+    script: "wal_from_the_archive.txt",
+  },
+  {
     name: "reclones-without-quorum",
     file: DAMAGED_WAL,
     find: "clone?.term === following.term || hasQuorumWithoutSelf(ctx.state(), following)",
