@@ -384,7 +384,14 @@ export class PostgresModel {
     const rejoinFields =
       this.bytes === null
         ? {}
-        : { rejoinOptions: { bytes: this.bytes, noRewind: this.noRewind, noClone: this.noClone, hasArchive: this.archive !== "off" } };
+        : {
+            rejoinOptions: {
+              bytes: this.bytes,
+              noRewind: this.noRewind,
+              noClone: this.noClone,
+              hasArchive: this.archive !== "off",
+            },
+          };
     return {
       kind: "revoked",
       op,

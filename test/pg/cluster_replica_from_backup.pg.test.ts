@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, readlink, rename, rm, symlink } from "node:fs/promises";
+import { mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
+import { configText, LOW_MEMORY_SETTINGS } from "../../src/local_cluster/plan.js";
 import { chooseOsUser, chownToUser, spawnIdentity } from "../../src/platform/os_user.js";
 import { firstSkip, skipUnless } from "../setup/skip.js";
 import {
@@ -178,7 +178,10 @@ describe("a replica from a repository in a directory", await needsRepository("di
     await fixture.expectJoined(node);
     expect(cluster.logEvents(node, "fetching_wal")).toHaveLength(1);
     expect(cluster.logEvents(node, "cloning")).toHaveLength(clones);
-    const name = `${Number((await cluster.status())?.term).toString(16).toUpperCase().padStart(8, "0")}.history`;
+    const name = `${Number((await cluster.status())?.term)
+      .toString(16)
+      .toUpperCase()
+      .padStart(8, "0")}.history`;
     const historyOf = (id: string) => readFile(join(cluster.node(id).dataDir, "pgdata/pg_wal", name), "utf8");
     expect(await historyOf(node)).toBe(await historyOf(other));
   });
@@ -216,18 +219,27 @@ describe("a replica from a repository in a directory", await needsRepository("di
 describe("a node restored with pgbackrest --delta", await needsRepository("directory"), () => {
   const fixture = new Fixture("directory");
 
-  it("catches up in place with --type=standby", async () => {
+  it("catches up in place with --type=standby, across a crash, with only the tool's own restore_command", async () => {
     const { cluster } = fixture;
     const { leader, node, dataDir } = await fixture.roles();
     await fixture.outrunRetention(leader);
     await cluster.stopSidecar(node, "SIGHUP");
     await fixture.restoreInPlace(leader, dataDir, "--type=standby");
     const [before, events] = [await fixture.baseBackups(leader), fixture.watch(node)];
+    const config = join(cluster.home.dir, "no-backup.yaml");
+    await writeFile(config, configText({ ...cluster.plan, sections: PLAN.sections }));
+    cluster.start(node, ["-c", config]);
+    await waitFor("recovery to begin", HEAL_MS, () => !existsSync(join(dataDir, "backup_label")));
+    await cluster.killNode(node);
+    cluster.start(node, ["-c", config]);
+    await cluster.untilStatus(`${node} to vote`, ({ nodes }) =>
+      nodes.some(({ id, voter, streaming }) => id === node && voter && streaming) && cluster.logEvents(node, "caught_up_from_the_past").length > 0,
+    );
+    await cluster.stopSidecar(node, "SIGHUP");
     cluster.start(node);
     await fixture.expectJoined(node);
-    expect(events()).toEqual(["clone_source in_place"]);
+    expect(new Set(events())).toEqual(new Set(["clone_source in_place"]));
     expect(await fixture.baseBackups(leader)).toBe(before);
-    expect(cluster.logEvents(node, "caught_up_from_the_past")).toHaveLength(1);
     expect(existsSync(`${dataDir}.damaged`)).toBe(false);
   });
 
@@ -268,7 +280,7 @@ describe("a node restored with pgbackrest --delta", await needsRepository("direc
 describe("a replica from a repository on S3", await needsRepository("s3"), () => {
   const fixture = new Fixture("s3");
 
-  it("takes no base backup from the primary", async () => {
+  it("takes no base backup from the primary", { tags: ["gate"] }, async () => {
     const { leader, node } = await fixture.roles();
     await fixture.wipe(node);
     await fixture.outrunRetention(leader);

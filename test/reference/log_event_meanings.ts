@@ -133,7 +133,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
   },
   "Clone and rewind": {
     cloning: "The node starts a clone: a base backup from another node, unless `clone_source` follows.",
-    fetching_wal: "Streaming does not start. The follower reads missing WAL from the archive, and clones if that fails.",
+    fetching_wal:
+      "Streaming does not start. The follower reads missing WAL from the archive, and clones if that fails.",
     clone_source:
       "A clone is built without a base backup from another node. `source` is `backup`, `local` or `in_place`.",
     clone_source_skipped: "A clone does not use the backup repository, for the reason in `code`.",

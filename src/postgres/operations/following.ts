@@ -72,12 +72,21 @@ export class Following {
     this.followed = as.kind === "standby" ? { ...as, begins: null } : null;
   }
 
-  async follow({ leader, term, begins, interimFrom: from, withArchive }: Omit<ActionOf<"follow">, "kind">): Promise<void> {
+  async follow({
+    leader,
+    term,
+    begins,
+    interimFrom: from,
+    withArchive,
+  }: Omit<ActionOf<"follow">, "kind">): Promise<void> {
     await this.backlog.stop();
     const startWalreceiver = () => this.startWalreceiver({ leader, term, begins });
     if (from === undefined) return startWalreceiver();
     const instance = this.lifecycle.requireInstance();
-    await this.backlog.receive({ instance, leader, term, from, withArchive, isPermanent: this.delayed.isActive }, startWalreceiver);
+    await this.backlog.receive(
+      { instance, leader, term, from, withArchive, isPermanent: this.delayed.isActive },
+      startWalreceiver,
+    );
     this.followed = { leader, term, begins: null };
     this.configuredAddress = null;
   }
