@@ -232,8 +232,11 @@ describe("a node restored with pgbackrest --delta", await needsRepository("direc
     await waitFor("recovery to begin", HEAL_MS, () => !existsSync(join(dataDir, "backup_label")));
     await cluster.killNode(node);
     cluster.start(node, ["-c", config]);
-    await cluster.untilStatus(`${node} to vote`, ({ nodes }) =>
-      nodes.some(({ id, voter, streaming }) => id === node && voter && streaming) && cluster.logEvents(node, "caught_up_from_the_past").length > 0,
+    await cluster.untilStatus(
+      `${node} to vote`,
+      ({ nodes }) =>
+        nodes.some(({ id, voter, streaming }) => id === node && voter && streaming) &&
+        cluster.logEvents(node, "caught_up_from_the_past").length > 0,
     );
     await cluster.stopSidecar(node, "SIGHUP");
     cluster.start(node);
