@@ -211,19 +211,13 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     expect(JSON.stringify(objects["StatefulSet/pg-witness"])).not.toContain("projected");
   });
 
-  test.each([
-    ["theirs", [false, true]],
-    ["mine", [false]],
-  ])("mounts each claim once, and read-only unless it receives backups: %s", async (existingClaim, readOnly) => {
-    const objects = render({ backup: { existingClaim: "mine" }, restoreFrom: { existingClaim, stanza: "shop" } });
+  test("mounts the claim of restoreFrom read-only", async () => {
+    const objects = render({ backup: { existingClaim: "a" }, restoreFrom: { existingClaim: "b", stanza: "shop" } });
     const { backup, restore_from } = (await configOf(objects)).nodes[0]!;
-    const paths = [backup, restore_from].map((each) =>
-      each && "path" in each.repository ? each.repository.path : undefined,
-    );
-    expect(objects["StatefulSet/pg"].spec.template.spec.containers[0].volumeMounts.slice(6)).toMatchObject(
-      readOnly.map((readOnly, index) => ({ mountPath: paths[index], readOnly })),
-    );
-    expect(new Set(paths).size).toBe(readOnly.length);
+    expect(objects["StatefulSet/pg"].spec.template.spec.containers[0].volumeMounts.slice(-2)).toMatchObject([
+      { mountPath: backup?.repository.path, readOnly: false },
+      { mountPath: restore_from?.repository.path, readOnly: true },
+    ]);
   });
 
   test("neither bootstraps nor blocks Helm while it waits for a restore", async () => {
@@ -262,6 +256,7 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     ["configSecret", { backup: { configSecret: "mine", passphraseSecret: "mine" } }],
     ["stanza", { restoreFrom: { s3: S3 } }],
     ["schedule", { restoreFrom: { s3: S3, stanza: "shop", schedule: "off" } }],
+    ["s3.path", { backup: { s3: S3 }, restoreFrom: { s3: { ...S3, path: "/" }, stanza: "shop" } }],
     ["waitForRestore", { waitForRestore: true }],
     ["data_dir", { config: { data_dir: "/tmp/elsewhere" } }],
   ])("rejects a wrong value and names it: %s in %j", (name, values) => {

@@ -26,7 +26,6 @@ must not keep PostgreSQL from starting. The sidecar reports it.
 {{- define "quorate.repositoryVolumes" -}}
 {{- $volumes := list }}
 {{- $mounts := list }}
-{{- $claims := list }}
 {{- range $name, $values := dict "backup" .Values.backup "restore-from" .Values.restoreFrom }}
   {{- with $values }}
     {{- $s3 := .s3 | default dict }}
@@ -47,9 +46,7 @@ must not keep PostgreSQL from starting. The sidecar reports it.
       {{- $volumes = append $volumes (dict "name" (print $name "-files") "projected" (dict "sources" $sources "defaultMode" 0440)) }}
       {{- $mounts = append $mounts (dict "name" (print $name "-files") "mountPath" (print "/run/quorate/" $name)) }}
     {{- end }}
-    {{- /* The kubelet cannot mount one claim as two volumes. */}}
-    {{- if and .existingClaim (not (has .existingClaim $claims)) }}
-      {{- $claims = append $claims .existingClaim }}
+    {{- if .existingClaim }}
       {{- $claim := dict "claimName" .existingClaim "readOnly" (ne $name "backup") }}
       {{- $volumes = append $volumes (dict "name" (print $name "-repository") "persistentVolumeClaim" $claim) }}
       {{- $mounts = append $mounts (dict "name" (print $name "-repository") "mountPath" (print "/mnt/" .existingClaim) "readOnly" $claim.readOnly) }}

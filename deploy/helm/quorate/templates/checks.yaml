@@ -39,6 +39,16 @@
     {{- end }}
   {{- end }}
 {{- end }}
+{{- if and .Values.backup .Values.restoreFrom }}
+  {{- $locations := list }}
+  {{- range list .Values.backup .Values.restoreFrom }}
+    {{- $s3 := .s3 | default dict }}
+    {{- $locations = append $locations (list .existingClaim .configSecret $s3.endpoint $s3.bucket ($s3.path | default "" | trimAll "/")) }}
+  {{- end }}
+  {{- if deepEqual (first $locations) (last $locations) }}
+    {{- fail "backup would write to the repository of restoreFrom. Hint: give a copy another s3.path or claim. To recover a lost release, set waitForRestore instead of restoreFrom." }}
+  {{- end }}
+{{- end }}
 {{- if and .Values.waitForRestore (not .Values.backup) (not .Values.restoreFrom) }}
   {{- fail "waitForRestore needs the repository to restore from. Hint: set backup as in the lost release." }}
 {{- end }}

@@ -32,7 +32,7 @@ argument_specs:
         description:
           - Top-level keys of quorate.yaml; see docs/reference/configuration.md. C(policy) defaults to C(majority).
           - The role sets C(cluster), C(nodes), C(tls) and C(founded). C(--diff) and C(-v) print values of the file.
-          - With C(backup) or C(restore_from), the data nodes get pgBackRest. Mount a C(repository.path) on them first.
+          - If C(backup) or C(restore_from) uses pgBackRest, the data nodes get it. Mount a C(repository.path) on them first.
         type: dict
         default: {}
       quorate_node_config:

@@ -44,8 +44,10 @@ quorate_pooler_arguments: >-
       '--console', quorate_pgbouncer_all_settings.unix_socket_dir,
       '--port', quorate_pgbouncer_all_settings.listen_port | default(6432) | string] + quorate_pooler_options }}
 
-quorate_repositories: "{{ ['backup', 'restore_from'] | select('in', quorate_config) | list }}"
-quorate_extra_packages: "{{ quorate_postgresql_extra_packages + (['pgbackrest'] if quorate_repositories else []) }}"
+quorate_repositories: "{{ ['backup', 'restore_from'] | select('in', quorate_config) | map('extract', quorate_config) | list }}"
+quorate_extra_packages: >-
+  {{ quorate_postgresql_extra_packages
+     + (['pgbackrest'] if 'pgbackrest' in quorate_repositories | map(attribute='tool', default='') else []) }}
 quorate_secrets:
   backup: "{{ quorate_backup_secrets }}"
   restore_from: "{{ quorate_restore_from_secrets }}"
@@ -86,7 +88,7 @@ quorate_host_query:
   postgresql_data_dir: "{{ quorate_merged_config.postgres.data_dir | default('') }}"
   postgresql_port: "{{ quorate_merged_config.postgres.port | default(5432) }}"
   postgresql_packages: "{{ quorate_platform.packages + quorate_extra_packages }}"
-  repository_paths: "{{ quorate_repositories | map('extract', quorate_config) | map(attribute='repository.path', default='') | select | list }}"
+  repository_paths: "{{ quorate_repositories | map(attribute='repository.path', default='') | select | list }}"
 
 # The text of quorate.yaml in the directory quorate_dir. Converting to JSON first decrypts values from Ansible Vault.
 quorate_dir: /etc/quorate
