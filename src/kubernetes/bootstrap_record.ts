@@ -59,16 +59,20 @@ export async function lookUpRecord(context: AdapterContext): Promise<RecordLooku
  */
 export function dataLostProblem({ api, objects, config }: AdapterContext): Problem {
   const kubectl = `kubectl -n ${api.namespace}`;
-  const podsAndVolumes = config.nodes.map(({ id }) => `pvc/data-${id} pod/${id}`).join(" ");
+  const deletion = (nodes: readonly { readonly id: string }[]) =>
+    `\`${kubectl} delete ${nodes.map(({ id }) => `pvc/data-${id} pod/${id}`).join(" ")}\`, then `;
+  const witnesses = config.nodes.filter(({ witness }) => witness);
   const hasRepository = config.nodes.some((node) => (node.backup ?? node.restore_from) !== undefined);
   const pod = config.nodes.find(({ witness }) => !witness)?.id;
-  const fromBackup = `, or run \`${kubectl} exec -it ${pod} -- quorate restore --to latest --commit\``;
+  const fromBackup =
+    `, or run ${witnesses.length === 0 ? "" : deletion(witnesses)}` +
+    `\`${kubectl} exec -it ${pod} -- quorate restore --to latest --commit\``;
   return {
     code: "all_volumes_lost",
     text: "all volumes are lost: the cluster was bootstrapped before, but none of the configured nodes has its data",
     next:
       `restore the volumes${hasRepository ? fromBackup : ""}. To start an empty cluster instead, run ` +
-      `\`${kubectl} delete ${podsAndVolumes}\`, then ` +
+      deletion(config.nodes) +
       `\`${kubectl} patch configmap ${objects.bootstrap_config_map} --type merge -p '{"data":null}'\``,
   };
 }
