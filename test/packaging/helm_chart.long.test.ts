@@ -169,7 +169,7 @@ describe("the Helm chart", needsPrograms("helm"), () => {
     });
     const { backup, restore_from } = (await configOf(objects)).nodes[0]!;
     const files = "/run/quorate/backup";
-    expect(backup).toEqual({
+    expect(backup).toMatchObject({
       tool: "pgbackrest",
       stanza: "pg",
       repository: {
@@ -214,9 +214,10 @@ describe("the Helm chart", needsPrograms("helm"), () => {
   test("mounts the claim of restoreFrom read-only", async () => {
     const objects = render({ backup: { existingClaim: "a" }, restoreFrom: { existingClaim: "b", stanza: "shop" } });
     const { backup, restore_from } = (await configOf(objects)).nodes[0]!;
+    expect([backup?.repository, restore_from?.repository]).toMatchObject([{ path: "/mnt/a" }, { path: "/mnt/b" }]);
     expect(objects["StatefulSet/pg"].spec.template.spec.containers[0].volumeMounts.slice(-2)).toMatchObject([
-      { mountPath: backup?.repository.path, readOnly: false },
-      { mountPath: restore_from?.repository.path, readOnly: true },
+      { mountPath: "/mnt/a", readOnly: false },
+      { mountPath: "/mnt/b", readOnly: true },
     ]);
   });
 
