@@ -19,6 +19,8 @@ import { makePrivateDirectory, writeIfChanged } from "./tool_files.js";
 const ANNOTATION = { cluster: "quorate-cluster", copy: "quorate-copy" } as const;
 /** In the data directory of a cluster that was made from `restore_from`, and thus in its clones and backups. */
 const COPY_MARKER = "quorate_copy_id";
+/** Next to it: a digest of the archive_command with which the original took the backup. */
+const ORIGINAL_COMMAND = "quorate_original_archive";
 
 export interface Owner {
   readonly cluster: string;
@@ -39,13 +41,30 @@ export function markAsCopy(dataDir: string, id: string, user: OsUser): Promise<v
 }
 
 /** Returns null unless the data descends from `restore_from`. */
-export async function readCopyId(dataDir: string): Promise<string | null> {
+export function readCopyId(dataDir: string): Promise<string | null> {
+  return readLine(join(dataDir, COPY_MARKER));
+}
+
+export function recordOriginalCommand(dataDir: string, archiveCommand: string, user: OsUser): Promise<void> {
+  return writeFileDurably({ path: join(dataDir, ORIGINAL_COMMAND), content: `${digest(archiveCommand)}\n`, user });
+}
+
+/** Whether this data is a copy, and the command is its original's. Nothing else identifies a command's archive. */
+export async function isOriginalCommand(dataDir: string, archiveCommand: string): Promise<boolean> {
+  return (await readLine(join(dataDir, ORIGINAL_COMMAND))) === digest(archiveCommand);
+}
+
+async function readLine(path: string): Promise<string | null> {
   try {
-    return (await readFile(join(dataDir, COPY_MARKER), "utf8")).trim();
+    return (await readFile(path, "utf8")).trim();
   } catch (error) {
     if (hasCode(error, "ENOENT")) return null;
     throw error;
   }
+}
+
+function digest(text: string): string {
+  return createHash("sha256").update(text.trim()).digest("hex").slice(0, 12);
 }
 
 export function ownerAnnotations({ cluster, copy }: Owner): Record<string, string> {
@@ -107,6 +126,5 @@ export function withOwnershipCheck(repository: Repository, claimant: Claimant): 
 
 /** The name depends on the location, so that a reload cannot redirect the archiver to an unchecked repository. */
 function confirmationPath(stateDir: string, config: RepositoryConfig): string {
-  const digest = createHash("sha256").update(describeRepository(config)).digest("hex").slice(0, 12);
-  return join(stateDir, "backup", `owned.${digest}`);
+  return join(stateDir, "backup", `owned.${digest(describeRepository(config))}`);
 }

@@ -5,6 +5,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { isOriginalCommand } from "../backup/ownership.js";
 import { type NodeConfig, type NodeDirectories, postgresDirOf } from "../config/cluster_config.js";
 import type { Durable } from "../core/state/durable.js";
 import { hasCode } from "../platform/errors.js";
@@ -12,6 +13,7 @@ import type { OsUser } from "../platform/os_user.js";
 import { swapMarkerPath } from "../postgres/clone/rejoin.js";
 import { readControlData } from "../postgres/data_directory/control_data.js";
 import { hasDataOrIsEmpty } from "../postgres/data_directory/data_dir.js";
+import { archiveCommandOf } from "../postgres/server/archiving.js";
 import { STATE_FILE_NAME } from "../store/state_file.js";
 import { StartRefused } from "./state.js";
 
@@ -45,6 +47,20 @@ export async function checkDataDirLocation(node: NodeDirectories & Pick<NodeConf
         "mounted.",
     );
   }
+}
+
+/**
+ * The configuration refuses an archive_command together with `restore_from`, but that section may have been removed.
+ * @throws {StartRefused}
+ */
+export async function checkArchiveOfCopy({ id, postgres }: NodeConfig, dataDir: string): Promise<void> {
+  const command = archiveCommandOf(postgres.settings);
+  if (command === null || !(await isOriginalCommand(dataDir, command))) return;
+  throw new StartRefused(
+    `archive_command of ${id} would write to the archive of the cluster that this one is a copy of. ` +
+      `${NOTHING_CHANGED}. Hint: remove archive_command, or name another archive in it.`,
+    "archive_of_original",
+  );
 }
 
 /** Returns the ancestor directories, nearest first. */

@@ -20,6 +20,7 @@ import { isLocked, lockData, lockDirectory } from "../store/lock.js";
 import { STATE_FILE_NAME } from "../store/state_file.js";
 import { parseState } from "../store/state_format.js";
 import type { Log } from "../telemetry/log.js";
+import { checkArchiveOfCopy } from "./data_dir_checks.js";
 import { stateReserve } from "./reserves.js";
 import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
 
@@ -39,6 +40,7 @@ export async function openEnvironment(
 ) {
   const stateDir = join(node.data_dir, "state");
   const dataDir = await findDataDir(node);
+  await checkArchiveOfCopy(node, dataDir);
   await mkdir(stateDir, { recursive: true, mode: 0o711 });
   const reserve = stateReserve(stateDir);
   const locked = await reserve.retryOnDiskFull(() => lockDirectory(stateDir));

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
-import { findOtherOwner, type Owner, ownerAnnotations } from "../../src/backup/ownership.js";
+import { findOtherOwner, type Owner, ownerAnnotations, recordOriginalCommand } from "../../src/backup/ownership.js";
+import { chooseOsUser } from "../../src/platform/os_user.js";
+import { checkArchiveOfCopy } from "../../src/sidecar/data_dir_checks.js";
 import { loadText, VALID_CONFIG } from "../config/config_text.js";
+import { withBlocks } from "../config/shared_block.js";
+import { tempDir } from "../temp_dir.js";
 
 const SHOP: Owner = { cluster: "shop", copy: null };
 const SHOP_COPY: Owner = { cluster: "shop", copy: "a" };
@@ -52,4 +56,14 @@ test("the file of a copy may have neither the original's repository nor an archi
   expect(await refused("postgres: { settings: { archive_command: cp %p /backup/%f } }\n")).toEqual([
     "postgres.settings.archive_command",
   ]);
+});
+
+test("a copy does not start with the archive_command of its original", async () => {
+  const dataDir = await tempDir();
+  const check = async (archive_command: string) =>
+    checkArchiveOfCopy((await withBlocks({ settings: { archive_command } })).node, dataDir);
+  await check("cp %p /original/%f");
+  await recordOriginalCommand(dataDir, "cp %p /original/%f", { ...(await chooseOsUser({})), drop: false });
+  await check("cp %p /copy/%f");
+  await expect(check("cp %p /original/%f")).rejects.toMatchObject({ code: "archive_of_original" });
 });

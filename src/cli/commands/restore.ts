@@ -36,6 +36,10 @@ interrupted or a sidecar restarts; repeat the command to follow it. Inspect the 
 data until --remove-previous, so a second --undo reverses the first. After a crash at any step, the cluster continues
 with either the old or the new data, and quorate history shows which.
 
+If no node has data, --to latest --commit bootstraps the cluster from its backups, with the parameters and hba rules
+that are stored with them (quorate backup config). With restore_from, the result is a copy of another cluster. The same
+command refreshes a copy that has no section backup.
+
 Exit codes: 0 success, 1 failure or unknown outcome, 3 no sidecar responded, 4 refused, 130 interrupted.`;
 
 interface RestoreFlags extends CommitFlags, TargetFlags {

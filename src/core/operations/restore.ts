@@ -53,12 +53,9 @@ function checkRequest(ctx: StepContext, request: CommitRestoreRequest, term: Ter
   });
   const { stopping, notMember, election, leaderTransfer } = ctx.volatile;
   if (stopping) return refusal("stopping", `${ctx.self} is shutting down`, "retry when its sidecar is running");
-  if (notMember)
-    return refusal(
-      "not_member",
-      `${ctx.self} is not a member`,
-      "use a member of the cluster. If the data of every data node is lost, also start the witnesses with an empty data_dir",
-    );
+  // Empty nodes are no members if a node with the old data has survived, which the refusal should name.
+  const survivor = notMember && request.bootstrap ? checkNodes(ctx, request, term) : null;
+  if (notMember) return survivor ?? refusal("not_member", `${ctx.self} is not a member`, "use a member of the cluster");
   const running = restoreInProgress(ctx);
   if (running !== null) return running;
   if (request.lastRestoreTerm !== (ctx.durable.restoreTerm ?? TERM_NONE))

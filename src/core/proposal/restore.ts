@@ -81,7 +81,10 @@ function decideBootstrap(replies: readonly RestoreReply[], { self, term, initial
       "cluster_exists",
       `cannot bootstrap the cluster from a backup: there is data on ${holders.join(" and ")}`,
       holders,
-      "check quorate status, then repeat the command",
+      holders.every((id) => initial.nodes.some((node) => node.id === id && node.witness === true))
+        ? "a witness's WAL is not restored, and may have commits that the archive lacks. To accept their loss, " +
+            `start ${holders.join(" and ")} with an empty data_dir, then repeat the command`
+        : "check quorate status, then repeat the command",
     );
   const ruleset = buildInitialRuleset(initial, replies);
   const obstacle = checkMembers(ruleset, replies, self);

@@ -176,7 +176,8 @@ async function restoreFiles(job: Preparation, { label, databaseBytes }: BaseBack
     checkFreeSpace(dir, databaseBytes * (1 - fraction)).catch((error: unknown) => full.abort(error));
   };
   const transfer = { signal: AbortSignal.any([signal, full.signal]), onProgress };
-  await restoreBackup({ repository, label, dir, user: host.user, nodeDataDir: host.dataDir, ...transfer });
+  const isForeign = plan.source === "restore_from";
+  await restoreBackup({ repository, label, dir, isForeign, user: host.user, nodeDataDir: host.dataDir, ...transfer });
   return store.write({ ...marker, backup: label });
 }
 

@@ -2,6 +2,7 @@
 import { accessSync, constants, readdirSync } from "node:fs";
 import { readdir, rm, symlink } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join } from "node:path";
+import { recordOriginalCommand } from "../../backup/ownership.js";
 import type { ReadOnlyRepository, Tablespace, Transfer } from "../../backup/repository.js";
 import { syncDirectory } from "../../platform/durable_files.js";
 import { CodedError } from "../../platform/errors.js";
@@ -9,7 +10,7 @@ import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { isTablespacesDir, newTablespacesDir } from "../clone/clone_marker.js";
 import { removeIfEmpty } from "../clone/part_exchange.js";
-import { writeAutoConf } from "../data_directory/auto_conf.js";
+import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import {
   type ExternalDir,
   listExternalDirs,
@@ -21,10 +22,13 @@ import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
 import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
 import { killPrivateServer } from "../private_server/launch.js";
 import { makeOwnDirectory, RESTORED_SUBDIR_PREFIX } from "../private_server/tablespaces.js";
+import { archiveCommandOf } from "../server/archiving.js";
 
 export interface RestoreBackupOptions extends Transfer {
   readonly repository: ReadOnlyRepository;
   readonly label: string;
+  /** The backup is from `restore_from`. */
+  readonly isForeign?: boolean;
   /** Must not exist. If it is swapped in later, its name must never be used again. */
   readonly dir: string;
   readonly user: OsUser;
@@ -61,6 +65,8 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<void
     await checkLinks(dir, parts);
     // PostgreSQL would replace the links with those that this file lists.
     await rm(join(dir, "tablespace_map"), { force: true });
+    const original = options.isForeign === true ? archiveCommandOf(await readAutoConf(dir)) : null;
+    if (original !== null) await recordOriginalCommand(dir, original, user);
     await writeAutoConf(dir, Object.fromEntries(REMOVED_PARAMETERS.map((name) => [name, null])), user);
     const wal = own.find(({ link }) => link === WAL_LINK);
     if (wal !== undefined) await linkWal(dir, join(wal.path, subdirectory), user);
