@@ -41,10 +41,11 @@ const OUT_OF_WAL = /consistent recovery state reached.*waiting for WAL to become
 const HOT_STANDBY_MS = 5_000;
 const SEGMENT_IN_TITLE = /\bstartup\s+recovering ([0-9A-F]{24})\b/;
 
+/** The LSN is read last. Otherwise replay could advance to the end of the WAL in between, and seem to end earlier. */
 const REPLAY_STATE = `
-  SELECT pg_last_wal_replay_lsn()::text AS lsn, pg_is_in_recovery() AS in_recovery,
-    EXISTS (SELECT FROM pg_stat_activity
-      WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval') AS lacks_wal`;
+  SELECT EXISTS (SELECT FROM pg_stat_activity
+      WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval') AS lacks_wal,
+    pg_last_wal_replay_lsn()::text AS lsn, pg_is_in_recovery() AS in_recovery`;
 
 /**
  * Starts a hot standby, and resolves when it accepts connections. After a failure no process is left. Without a
