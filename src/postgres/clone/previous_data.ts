@@ -63,6 +63,8 @@ export async function listPreviousData(dataDir: string): Promise<PreviousData[]>
 async function listMarked(dataDir: string): Promise<PreviousData[]> {
   const found = new Map<string, Term>();
   for (const suffix of await listSuffixes(dataDir)) {
+    // The marker is written first, so a directory without one belongs to an operator.
+    if (!suffix.endsWith(".json")) continue;
     const [, id, term] = NAME.exec(suffix) ?? [];
     if (id !== undefined && term !== undefined) found.set(id, BigInt(term));
   }
@@ -79,7 +81,7 @@ async function listSuffixes(dataDir: string): Promise<string[]> {
   return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 }
 
-/** A directory without a readable marker is still listed, so that it is neither overwritten nor overlooked. */
+/** A directory with a damaged marker is still listed, so that it is not overlooked. */
 async function read(id: string, term: Term, dir: string): Promise<PreviousData> {
   try {
     const { timeline, lsn, promoted_to, archived } = MARKER.parse(JSON.parse(await readFile(markerPath(dir), "utf8")));
