@@ -12,7 +12,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import { privileged } from "../../platform/deployment.js";
 import { hasCode } from "../../platform/errors.js";
 import { shellQuote } from "../../platform/shell_quote.js";
-import { type ExternalDir, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
+import { type ExternalDir, isInside, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
 import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
 import { isTablespacesDir } from "./clone_marker.js";
@@ -109,10 +109,6 @@ function chooseLocation(
 
 function stagedLocation({ tablespacesDir }: CloneLayout, link: string, path: string): CloneLocation {
   return { link, path, root: join(path, stagedName(tablespacesDir)) };
-}
-
-function isInside(path: string, directory: string | null): boolean {
-  return directory !== null && `${path}/`.startsWith(`${directory}/`);
 }
 
 /**

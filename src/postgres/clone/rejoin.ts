@@ -12,7 +12,7 @@ import { exists } from "../../platform/exists.js";
 import type { OsUser } from "../../platform/os_user.js";
 import { shellQuote } from "../../platform/shell_quote.js";
 import { clearRewindMarker } from "../data_directory/data_dir.js";
-import { type ExternalDir, linkTarget, listExternalDirs } from "../data_directory/external_dirs.js";
+import { type ExternalDir, isInside, linkTarget, listExternalDirs } from "../data_directory/external_dirs.js";
 import { isTablespacesDir, readCloneMarker, removeCloneMarker } from "./clone_marker.js";
 import {
   checkNoForeignData,
@@ -96,7 +96,8 @@ async function beginSwap(
   const hadData = await isNonEmpty(dataDir);
   // Previous data also vacates the tablespaces that the new data lacks, so that they can be created again.
   const vacated = (oldPart.startsWith(PREVIOUS_SUBDIR_PREFIX) ? await listExternalDirs(dataDir) : []).filter(
-    ({ path }) => !isTablespacesDir(dirname(path)) && !parts.some((part) => part.path === path),
+    ({ path }) =>
+      !isTablespacesDir(dirname(path)) && !isInside(path, dataDir) && !parts.some((part) => part.path === path),
   );
   for (const part of [...parts, ...vacated]) await checkNoForeignData(dataDir, part, oldPart);
   const intent: Intent = { cloneDir, oldDir, oldPart, hadData, parts, staged, vacated };
@@ -130,12 +131,14 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   const { cloneDir, oldDir, oldPart, hadData, parts, staged, vacated } = intent;
   if (await exists(cloneDir)) {
     if (hadData && !(await exists(oldDir))) await renameDurably(data, oldDir);
+    await redirectInnerLinks(oldDir, data, oldDir);
     for (const part of vacated) await moveAside({ oldDir, oldPart, part, user });
     for (const part of parts) {
       await exchangeContents({ oldDir, oldPart, part, staged, user });
       const link = join(cloneDir, part.link);
       if ((await linkTarget(link)) === join(part.path, staged)) await replaceLink(link, part.path);
     }
+    await redirectInnerLinks(cloneDir, cloneDir, data);
     // The rename replaces an empty directory and fails on a nonempty one.
     await renameDurably(cloneDir, data);
   }
@@ -151,6 +154,12 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
   await rm(swapMarkerPath(data), { force: true });
   await syncDirectory(dirname(data));
   return "finished";
+}
+
+/** A tablespace inside a data directory moves with it, but its link is absolute. Safe to repeat. */
+async function redirectInnerLinks(dir: string, from: string, to: string): Promise<void> {
+  for (const { link, path } of await listExternalDirs(dir))
+    if (isInside(path, from)) await replaceLink(join(dir, link), to + path.slice(from.length));
 }
 
 /** Deletes the data that a clone replaced. Refuses if a swap is pending or `oldDir` may be the only copy. */

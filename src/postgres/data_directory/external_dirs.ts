@@ -20,6 +20,10 @@ export function tablespaceLink(oid: string): string {
   return join(TABLESPACE_LINKS, oid);
 }
 
+export function isInside(path: string, directory: string | null): boolean {
+  return directory !== null && `${path}/`.startsWith(`${directory}/`);
+}
+
 /** Returns the linked WAL directory and the tablespaces. Empty if the data directory does not exist. */
 export async function listExternalDirs(dataDir: string): Promise<ExternalDir[]> {
   const tablespaces = (await listDirectory(join(dataDir, TABLESPACE_LINKS))).map(tablespaceLink);

@@ -14,7 +14,7 @@ import { hasCode } from "../../platform/errors.js";
 import { exists } from "../../platform/exists.js";
 import { chownToUser, type OsUser } from "../../platform/os_user.js";
 import { crc32c } from "../data_directory/crc32c.js";
-import { linkTarget, listExternalDirs, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
+import { isInside, linkTarget, listExternalDirs, tablespaceLink, WAL_LINK } from "../data_directory/external_dirs.js";
 import { isTablespaceVersionDir } from "../data_directory/missing_disks.js";
 import { directoryKeyAt, tablespacesOfOtherServers } from "../data_directory/other_postgres.js";
 import { segmentName } from "../data_directory/segment_name.js";
@@ -103,7 +103,8 @@ export async function makeOwnDirectory(path: string, user: OsUser): Promise<void
 async function chooseLocation({ dir, nodeDataDir }: PrivateServerOptions, oid: string): Promise<string> {
   const own = nodeDataDir === undefined ? [] : await listExternalDirs(nodeDataDir);
   const disk = own.find(({ link }) => link === tablespaceLink(oid))?.path;
-  if (disk === undefined || isGenerated(disk)) return join(`${dir}.tablespaces.${randomBytes(6).toString("hex")}`, oid);
+  if (disk === undefined || isGenerated(disk) || isInside(disk, nodeDataDir ?? null))
+    return join(`${dir}.tablespaces.${randomBytes(6).toString("hex")}`, oid);
   // A swap expects the same subdirectory name on every disk.
   const used = (await listExternalDirs(dir)).map(({ path }) => basename(path));
   const subdirectory = used.find((name) => name.startsWith(RESTORED_SUBDIR_PREFIX));

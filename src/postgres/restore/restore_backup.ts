@@ -13,6 +13,7 @@ import { removeIfEmpty } from "../clone/part_exchange.js";
 import { readAutoConf, writeAutoConf } from "../data_directory/auto_conf.js";
 import {
   type ExternalDir,
+  isInside,
   listExternalDirs,
   listOtherLinks,
   tablespaceLink,
@@ -68,7 +69,7 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<void
     const original = options.isForeign === true ? archiveCommandOf(await readAutoConf(dir)) : null;
     if (original !== null) await recordOriginalCommand(dir, original, user);
     await writeAutoConf(dir, Object.fromEntries(REMOVED_PARAMETERS.map((name) => [name, null])), user);
-    const wal = own.find(({ link }) => link === WAL_LINK);
+    const wal = own.find(({ link, path }) => link === WAL_LINK && !isInside(path, nodeDataDir));
     if (wal !== undefined) await linkWal(dir, join(wal.path, subdirectory), user);
     await makeOwnDirectory(join(dir, WAL_LINK, "archive_status"), user);
     for (const path of [dir, dirname(dir)]) await syncDirectory(path);
@@ -86,7 +87,7 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<void
 function diskFor({ oid, path }: Tablespace, nodeDataDir: string, own: readonly ExternalDir[]): string | null {
   const local = own.find(({ link }) => link === tablespaceLink(oid))?.path;
   const disk = local ?? path;
-  if (!isAbsolute(disk) || isTablespacesDir(dirname(disk)) || `${disk}/`.startsWith(`${nodeDataDir}/`)) return null;
+  if (!isAbsolute(disk) || isTablespacesDir(dirname(disk)) || isInside(disk, nodeDataDir)) return null;
   if (tablespacesOfOtherServers(nodeDataDir).has(directoryKeyAt(disk) ?? "")) return null;
   return local !== undefined || isVacant(disk) ? disk : null;
 }

@@ -214,6 +214,39 @@ describe("swapping in a restored copy or previous data", () => {
     expect((await fs.readdir(rootDir, { recursive: true })).filter((name) => name.includes("previous"))).toEqual([]);
   });
 
+  it("keeps a tablespace inside the data directory with its data, also after a crash", async () => {
+    const file = `pg_tblspc/16390/${VERSION}/5/16391`;
+    for (let changes = 0, isComplete = false; !isComplete; changes += 1) {
+      await setUp();
+      const [{ dataDir }, copy] = [paths(), await createCopy()];
+      for (const link of [`${copy}/pg_wal`, `${dataDir}/pg_wal`, `${dataDir}/pg_tblspc/16384`]) await fs.rm(link);
+      await write(join(dataDir, "inside", VERSION, "5/16391"), "old");
+      await fs.symlink(join(dataDir, "inside"), join(dataDir, "pg_tblspc/16390"));
+      crashBudget.left = changes;
+      isComplete = await swapIn(copy, 5n).then(
+        () => true,
+        () => false,
+      );
+      crashBudget.left = Number.POSITIVE_INFINITY;
+      await finishSwap(dataDir, user);
+      if ((await listPreviousData(dataDir)).length === 0) await swapIn(copy, 5n);
+      expect(await fs.readFile(join(`${dataDir}.previous.5`, file), "utf8")).toBe("old");
+    }
+    const { dataDir } = paths();
+    await swapIn(`${dataDir}.previous.5`, 7n);
+    expect(await fs.readFile(join(dataDir, file), "utf8")).toBe("old");
+    expect(await fs.readlink(join(dataDir, "pg_tblspc/16390"))).toBe(join(dataDir, "inside"));
+  });
+
+  it("does not take an operator's directory for previous data, but lists one with a damaged marker", async () => {
+    const { dataDir } = paths();
+    for (const name of ["20260301/PG_VERSION", "3/PG_VERSION", "3.json"])
+      await write(`${dataDir}.previous.${name}`, "");
+    expect(await listPreviousData(dataDir)).toMatchObject([{ id: "3", replacedAt: null }]);
+    const { oldDir } = await markPreviousData({ dataDir, user }, { term: 20260301n, position });
+    expect(oldDir).toBe(`${dataDir}.previous.20260301-2`);
+  });
+
   it("returns the data of an undo that lost the election to its name, and overwrites no directory", async () => {
     const { dataDir } = paths();
     await swapIn(await createCopy(), 5n);
