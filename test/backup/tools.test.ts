@@ -6,6 +6,7 @@ import { openRepository } from "../../src/backup/open.js";
 import { runTool } from "../../src/backup/tool_process.js";
 import { readEntry } from "../../src/local_cluster/proc_files.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
+import { checkBackupTools } from "../../src/sidecar/reload/dry_run.js";
 import { loadText, VALID_CONFIG } from "../config/config_text.js";
 
 const user = await chooseOsUser({ root: false });
@@ -32,6 +33,15 @@ test("the host check finds a missing or old tool, a missing directory and a miss
   await mkdir(join(directory, "mnt"));
   expect(await codes(15)).toEqual([]);
   expect(await codes(16)).toEqual(["backup_tool_too_old"]);
+});
+
+test("a missing repository refuses a reload only if its section changes", async () => {
+  const { config } = await loadText(`${VALID_CONFIG}backup: { tool: pgbackrest, repository: { path: mnt } }\n`);
+  const node = config?.nodes[0];
+  if (node === undefined) throw new Error("the configuration is invalid");
+  expect(await checkBackupTools(node, user, 15, structuredClone(node))).toEqual([]);
+  const added = await checkBackupTools(node, user, 15, { ...node, backup: undefined });
+  expect(added.map(({ code }) => code)).toContain("backup_path_unusable");
 });
 
 test("secrets reach only the generated file, which follows their rotation", async () => {

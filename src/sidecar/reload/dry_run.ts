@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { checkHost } from "../../backup/host_check.js";
 import { type NodeConfig, type PostgresConfig, postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
@@ -17,9 +18,14 @@ import { buildStartOptions } from "../start_options.js";
  * PostgreSQL accepts the settings, combined with the cluster-wide ones that the node has cached.
  * On a data node, permanently drops root privileges, if any.
  * @param wholeFile also validate the values that cluster-wide settings override. `quorate config apply` would use them.
+ * @param running the configuration that a reload replaces.
  * @throws if no PostgreSQL binaries are available.
  */
-export async function validateNode(node: NodeConfig, wholeFile = false): Promise<readonly Refusal[]> {
+export async function validateNode(
+  node: NodeConfig,
+  wholeFile = false,
+  running?: NodeConfig,
+): Promise<readonly Refusal[]> {
   const unreadable = await checkTlsFileAccess(node);
   // A witness host may have no PostgreSQL.
   if (unreadable.length > 0 || node.witness) return unreadable;
@@ -44,14 +50,20 @@ export async function validateNode(node: NodeConfig, wholeFile = false): Promise
           next: `the value is from settings version ${version.version}; change it with quorate config edit`,
         },
   );
-  return [...settings, ...(await checkBackupTools(node, user, binaries.major))];
+  return [...settings, ...(await checkBackupTools(node, user, binaries.major, running))];
 }
 
-async function checkBackupTools(node: NodeConfig, user: OsUser, major: number): Promise<readonly Refusal[]> {
+/** Skips a section that is already in use: an outage of the repository must not block a change of other keys. */
+export async function checkBackupTools(
+  node: NodeConfig,
+  user: OsUser,
+  major: number,
+  running?: NodeConfig,
+): Promise<readonly Refusal[]> {
   const refusals: Refusal[] = [];
   for (const name of ["backup", "restore_from"] as const) {
     const config = node[name];
-    if (config === undefined) continue;
+    if (config === undefined || isDeepStrictEqual(config, running?.[name])) continue;
     for (const { key, code, message } of await checkHost(config, {
       user,
       major,
