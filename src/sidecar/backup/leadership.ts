@@ -216,6 +216,8 @@ export class BackupLeadership {
     logger.info({ mark: "backup_started", type, cause, slot }, `started a backup of type ${type}`);
     const onProgress = (fraction: number | null) => job.progress(`${type} backup in progress`, fraction);
     onProgress(null);
+    // The existing backups may be the only copy of a history that a restore has just abandoned, perhaps by mistake.
+    const startsHistory = this.situation().backups.length > 0 && whyFullIsRequired(this.situation()) !== null;
     const backup = await repository.backup({ type, annotations, signal, onProgress });
     await this.awaitQuorum(job, backup);
     job.backup = backupJson(backup, true);
@@ -225,7 +227,8 @@ export class BackupLeadership {
     );
     await catalog.refresh(signal);
     // A full backup follows every restore and undo, so a few attempts would expire all backups from before the mistake.
-    if (this.view().keepsPreviousData !== true && mayExpire(this.situation())) await this.expire(job, backup);
+    if (startsHistory || this.view().keepsPreviousData === true) return;
+    if (mayExpire(this.situation())) await this.expire(job, backup);
   }
 
   /** Until a quorum has its last record, a failover can make the backup useless, so no other may be removed for it. */

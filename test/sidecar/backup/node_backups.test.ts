@@ -34,6 +34,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     leads: true,
     quorumLsn: 9999n,
     keepsPreviousData: false,
+    restoreTerm: 0n,
     archiving: "on" as Archiving,
     /** Null if no annotation is ever outdated. */
     configuration: null as string | null,
@@ -80,7 +81,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     view: () => ({
       history: HISTORY,
       systemIdentifier: "7",
-      restoreTerm: 0n,
+      restoreTerm: world.restoreTerm,
       flushLsn: 1n,
       quorumLsn: world.quorumLsn,
       keepsPreviousData: world.keepsPreviousData,
@@ -198,6 +199,13 @@ describe("the leader", () => {
     world.keepsPreviousData = true;
     await node.handle({ ...NOW, type: "full" });
     await vi.waitFor(async () => expect(await poll("a")).toMatchObject({ job: { state: "succeeded" } }), 10_000);
+    expect(world.calls).toEqual(["full"]);
+  });
+
+  test("expires nothing for the backup that follows a restore on empty nodes", async () => {
+    const { world } = start([FULL]);
+    world.restoreTerm = 4n;
+    await pass(30);
     expect(world.calls).toEqual(["full"]);
   });
 
