@@ -27,7 +27,10 @@ export class BackrestRepository extends BackrestReader implements Repository {
   }
 
   get archiveCommand(): string {
-    return `${commandText([PROGRAM, ...this.cli.commonArgs, `--pg1-path=${this.server.dataDir}`, "archive-push"])} %p`;
+    // Above this limit, pgBackRest discards the whole queue and reports success. A new leader queues all its WAL again.
+    const unlimited = this.config.repository.kind === "config_file" ? ["--reset-archive-push-queue-max"] : [];
+    const args = [...this.cli.commonArgs, `--pg1-path=${this.server.dataDir}`, ...unlimited];
+    return `${commandText([PROGRAM, ...args, "archive-push"])} %p`;
   }
 
   configure(): Promise<void> {
