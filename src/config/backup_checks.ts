@@ -83,7 +83,7 @@ function conflictingKeys(section: FileRepository): readonly Finding[] {
 const REFUSED_OPTIONS: readonly (readonly [RegExp, string])[] = [
   [/[^a-z0-9-]|^-|^$/, "not a valid option name; use the name from pgbackrest.conf, such as process-max"],
   [
-    /-(key|key-secret|token|cipher-pass|customer-key)$/,
+    /-(key|key-secret|token|cipher-pass|passphrase|customer-key)$/,
     "this file must not contain secrets; use key_file, secret_file and passphrase_file, or config_file",
   ],
   [/^(pg\d*-|stanza$|config|expire-auto$)/, "the sidecar sets this option; remove it"],
