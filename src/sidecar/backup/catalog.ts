@@ -6,6 +6,8 @@ import { CodedError, errorMessage } from "../../platform/errors.js";
 import { codeOf } from "./job.js";
 
 const LIST_DEADLINE_MS = 60_000;
+/** `commands.list` prints every archived file. If it never completed, no backup would be taken, and none would expire. */
+const COMMAND_LIST_DEADLINE_MS = 30 * 60_000;
 
 export class Catalog {
   /** Null until the repository has been read. `contents` is null if it has no stanza. */
@@ -26,7 +28,7 @@ export class Catalog {
     const call = new AbortController();
     const abort = () => call.abort(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
-    const timer = setTimeout(() => call.abort(this.timeoutError()), LIST_DEADLINE_MS);
+    const timer = setTimeout(() => call.abort(this.timeoutError()), this.deadlineMs);
     try {
       const contents = await this.repository.list(call.signal);
       if (number > this.applied) {
@@ -51,8 +53,12 @@ export class Catalog {
     }
   }
 
+  private get deadlineMs(): number {
+    return this.repository.config.tool === "command" ? COMMAND_LIST_DEADLINE_MS : LIST_DEADLINE_MS;
+  }
+
   private timeoutError(): Error {
-    const message = `could not list ${describeRepository(this.repository.config)} within ${LIST_DEADLINE_MS / 1000} s`;
+    const message = `could not list ${describeRepository(this.repository.config)} within ${this.deadlineMs / 1000} s`;
     return new CodedError("backup_repository_timeout", message);
   }
 }
