@@ -44,22 +44,26 @@ export class CommandReader implements ReadOnlyRepository {
   ) {}
 
   async list(signal: AbortSignal): Promise<RepositoryContents> {
-    const names = await this.archivedNames(signal);
+    let [first, last] = ["", ""];
+    const names = await this.archivedNames(signal, (segment) => {
+      if (first === "" || segment < first) first = segment;
+      if (segment > last) last = segment;
+    });
     const manifests = await this.manifests(names, signal);
-    const segments = prefixes(names, SEGMENT);
-    const [first, last, newest] = [segments.at(0), segments.at(-1), manifests.at(-1)];
+    const newest = manifests.at(-1);
     return {
       systemIdentifier: newest?.systemIdentifier ?? null,
       major: newest?.major ?? null,
       backups: manifests.filter((each) => each.systemIdentifier === newest?.systemIdentifier).map((m) => m.backup),
-      archive: first === undefined || last === undefined ? null : { first, last },
+      archive: first === "" ? null : { first, last },
     };
   }
 
   async timelines(signal: AbortSignal): Promise<ArchivedTimelines> {
-    const names = await this.archivedNames(signal);
+    const withWal = new Set<string>();
+    const names = await this.archivedNames(signal, (segment) => withWal.add(segment.slice(0, 8)));
     const timelinesOf = (files: readonly string[]) => prefixes(files, /^.{8}/).map((digits) => BigInt(`0x${digits}`));
-    return { withHistory: timelinesOf(prefixes(names, HISTORY_FILE)), withWal: timelinesOf(prefixes(names, SEGMENT)) };
+    return { withHistory: timelinesOf(prefixes(names, HISTORY_FILE)), withWal: timelinesOf([...withWal]) };
   }
 
   historyFile(timeline: Term, signal: AbortSignal): Promise<Uint8Array | null> {
@@ -67,7 +71,9 @@ export class CommandReader implements ReadOnlyRepository {
   }
 
   async segments(signal: AbortSignal): Promise<readonly string[]> {
-    return prefixes(await this.archivedNames(signal), SEGMENT);
+    const segments = new Set<string>();
+    await this.archivedNames(signal, (segment) => segments.add(segment));
+    return [...segments].sort();
   }
 
   async restore({ label, directory, signal }: RestoreRequest): Promise<void> {
@@ -92,13 +98,20 @@ export class CommandReader implements ReadOnlyRepository {
     return shellFetchCommand(this.commands.fetch ?? "", this.commands.not_found_code);
   }
 
-  /** The base names of all archived files, with any suffix that the storage adds. */
-  protected async archivedNames(signal: AbortSignal): Promise<readonly string[]> {
-    const { stdout } = await this.run("list", { signal });
-    return stdout
-      .toString()
-      .split("\n")
-      .map((line) => line.trim().split(/[\s/]/).at(-1) ?? "");
+  /**
+   * The base names of the archived files other than segments, with any suffix that the storage adds. Parsing a million
+   * lines at once would block the sidecar for seconds.
+   */
+  protected async archivedNames(signal: AbortSignal, onSegment?: (name: string) => void): Promise<readonly string[]> {
+    const names: string[] = [];
+    const onLine = (line: string) => {
+      const name = line.trim().split(/[\s/]/).at(-1) ?? "";
+      const [segment] = SEGMENT.exec(name) ?? [];
+      if (segment === undefined) names.push(name);
+      else onSegment?.(segment);
+    };
+    await this.run("list", { signal, onLine });
+    return names;
   }
 
   /** The latest revision for each backup, oldest backup first. */

@@ -43,9 +43,9 @@ export class BackrestCli {
     await writeIfChanged(this.configFile, await configFileText(this.config, directory), user);
   }
 
-  /** Returns the standard output. */
-  run(command: string, args: readonly string[], signal: AbortSignal): Promise<Buffer> {
-    return this.execute(command, ["--log-level-console=off", ...args], signal);
+  /** Returns the standard output, unless `onLine` receives it. */
+  run(command: string, args: readonly string[], signal: AbortSignal, onLine?: (line: string) => void): Promise<Buffer> {
+    return this.execute(command, ["--log-level-console=off", ...args], signal, onLine);
   }
 
   /** Runs a command that copies files. It logs each one, so it also ends when the sidecar no longer reads the log. */

@@ -17,11 +17,12 @@ import { describeRepository, type RepositoryConfig } from "../settings.js";
 import { makeEmptyDirectory } from "../tool_files.js";
 import { BackrestCli, PROGRAM } from "./cli.js";
 
-/** A user's configuration file could otherwise restore only some databases, or write through the original links. */
+/** A user's file could otherwise restore only some databases, write through the original links, or turn archiving off. */
 const PLAIN_RESTORE = [
   "--type=none",
   "--no-delta",
   "--no-link-all",
+  "--reset-archive-mode",
   ...["link-map", "db-include", "db-exclude", "recovery-option", "tablespace-map-all"].map((name) => `--reset-${name}`),
 ];
 
@@ -40,7 +41,7 @@ export class BackrestReader implements ReadOnlyRepository {
   }
 
   async timelines(signal: AbortSignal): Promise<ArchivedTimelines> {
-    const names = await this.listArchive([], signal);
+    const names = await this.listArchive(/^[0-9A-F].*/, [], signal);
     const matching = (pattern: RegExp) => {
       const digits = names.filter((name) => pattern.test(name)).map((name) => name.slice(0, 8));
       return [...new Set(digits)].sort().map((each) => BigInt(`0x${each}`));
@@ -68,8 +69,7 @@ export class BackrestReader implements ReadOnlyRepository {
   }
 
   async segments(signal: AbortSignal): Promise<readonly string[]> {
-    const paths = await this.listArchive(["--recurse"], signal);
-    return [...new Set(paths.flatMap((path) => /^[0-9A-F]{24}(?=-[0-9a-f]{40})/.exec(basename(path)) ?? []))].sort();
+    return this.listArchive(/^[0-9A-F]{24}(?=-[0-9a-f]{40})/, ["--recurse"], signal);
   }
 
   async restore(request: RestoreRequest): Promise<void> {
@@ -105,8 +105,15 @@ export class BackrestReader implements ReadOnlyRepository {
     return info === null ? null : `archive/${this.config.stanza}/${info.archiveId}`;
   }
 
-  private async listArchive(args: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+  /** The distinct matches, sorted. Parsing a million lines at once would block the sidecar for seconds. */
+  private async listArchive(pattern: RegExp, args: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const archive = await this.archivePath(signal);
-    return archive === null ? [] : (await this.cli.run("repo-ls", [...args, archive], signal)).toString().split("\n");
+    if (archive === null) return [];
+    const names = new Set<string>();
+    await this.cli.run("repo-ls", [...args, archive], signal, (line) => {
+      const [name] = pattern.exec(basename(line)) ?? [];
+      if (name !== undefined) names.add(name);
+    });
+    return [...names].sort();
   }
 }

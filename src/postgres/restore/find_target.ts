@@ -67,11 +67,14 @@ export async function findArchiveEnd(
 ): Promise<ExactTarget> {
   const size = BigInt(wal.segmentBytes);
   const limit = limitOf(plan);
-  const starts = segments
-    .filter((name) => isSegmentInHistory(name, wal.history, size))
-    .flatMap((name) => parseSegmentName(name, size) ?? [])
-    .map(({ number }) => (limit === null ? number * size : minLsn(number * size, limit - 1n)));
-  for (const from of new Set(starts.sort((a, b) => Number(b - a)))) {
+  let tried: Lsn | null = null;
+  // Along one history, the names sort like the WAL. Parsing all of a large archive would block the sidecar for seconds.
+  for (const name of [...segments].reverse()) {
+    const segment = isSegmentInHistory(name, wal.history, size) ? parseSegmentName(name, size) : null;
+    if (segment === null) continue;
+    const from: Lsn = limit === null ? segment.number * size : minLsn(segment.number * size, limit - 1n);
+    if (from === tried) continue;
+    tried = from;
     let last: Lsn | null = null;
     await scanWal(wal, from, ({ start, end }) => {
       if (limit !== null && end > limit) return true;

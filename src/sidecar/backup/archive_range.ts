@@ -1,11 +1,15 @@
 /** The segments that recovery from a backup needs, up to the end of the archive. */
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { BaseBackup } from "../../backup/repository.js";
 import { isSegmentInHistory } from "../../backup/restore_command.js";
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { parseSegmentName, segmentName } from "../../postgres/data_directory/segment_name.js";
 import { segmentTimeline } from "../../postgres/data_directory/wal_scan.js";
+
+/** The sidecar's event loop runs between two batches. */
+const BATCH = 5000;
 
 export interface ArchiveRange {
   readonly lastSegment: string;
@@ -16,23 +20,25 @@ export interface ArchiveRange {
   readonly missing: string | null;
 }
 
-export function archiveRange(
+/** @param archived sorted, which along one history is the order of the WAL. */
+export async function archiveRange(
   archived: readonly string[],
   { start, stop }: Pick<BaseBackup, "start" | "stop">,
   history: History,
   segmentBytes: bigint,
-): ArchiveRange {
-  const present = new Set(archived.filter((name) => isSegmentInHistory(name, history, segmentBytes)));
-  const first = start.lsn / segmentBytes;
-  let last = (stop.lsn - 1n) / segmentBytes;
-  for (const name of present) {
-    const number = parseSegmentName(name, segmentBytes)?.number ?? 0n;
-    if (number > last) last = number;
-  }
+): Promise<ArchiveRange> {
   const nameOf = (number: bigint) =>
     segmentName({ timeline: segmentTimeline(history, number, segmentBytes), number }, segmentBytes);
+  const first = start.lsn / segmentBytes;
+  let last = (stop.lsn - 1n) / segmentBytes;
   let number = first;
-  while (number <= last && present.has(nameOf(number))) number++;
+  for (const [index, name] of archived.entries()) {
+    if (index % BATCH === 0) await nextTurn();
+    if (!isSegmentInHistory(name, history, segmentBytes)) continue;
+    const found = parseSegmentName(name, segmentBytes)?.number ?? 0n;
+    if (found > last) last = found;
+    if (found === number && name === nameOf(number)) number++;
+  }
   return {
     lastSegment: nameOf(last),
     end: (last + 1n) * segmentBytes,

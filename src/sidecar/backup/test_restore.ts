@@ -123,7 +123,8 @@ export class ScratchRestore implements TestRestore {
     job.progress("listing the WAL archive");
     let previous: string | null = null;
     for (;;) {
-      const range = archiveRange(await this.options.repository.segments(signal), backup, history, segmentBytes);
+      const archived = await this.options.repository.segments(signal);
+      const range = await archiveRange(archived, backup, history, segmentBytes);
       const { missing, lastSegment } = range;
       if (missing === null) return range;
       if (missing === previous)

@@ -21,8 +21,8 @@ describe("the segments that a backup needs", () => {
     ["2:3 2:4 2:5 2:6 3:7", "2:4", null],
     ["2:3 2:4 2:5 4:6", "4:6", "4:5"],
     ["2:3", "2:4", "2:4"],
-  ] as const)("of %s end with %s, and lack %s", ([archived, last, missing]) => {
-    expect(archiveRange(archived.split(" ").map(name), backup, history, MB)).toMatchObject({
+  ] as const)("of %s end with %s, and lack %s", async ([archived, last, missing]) => {
+    expect(await archiveRange(archived.split(" ").map(name), backup, history, MB)).toMatchObject({
       lastSegment: name(last),
       missing: missing && name(missing),
     });
