@@ -88,6 +88,8 @@ export interface ClusterOptions {
   readonly walSegment?: string;
   /** The failure detection timeout. Omit it for the default. */
   readonly detect?: string;
+  /** Further top-level sections of the configuration. */
+  readonly sections?: Readonly<Record<string, unknown>>;
   /** Called with each data directory before any node starts. */
   readonly prepare?: (dataDir: string) => Promise<void>;
 }
@@ -109,6 +111,7 @@ export async function startCluster(
     settings,
     binDir: binaries.binDir,
     password: null,
+    sections: options.sections ?? {},
     detect: options.detect ?? `${DETECT_DEFAULT_MS}ms`,
     ...(options.walSegment === undefined ? {} : { walSegment: options.walSegment }),
   };
