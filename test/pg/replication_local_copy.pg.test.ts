@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { comparePositions, type Position } from "../../src/core/wal/position.js";
@@ -57,8 +57,16 @@ describe("a clone from a local directory, under a leader that waits for this fol
     }
     await truncateWal(leader.dataDir, fork, cluster.user);
     await leader.start({ standby: true });
+    await leader.promote(TERM - 1n);
+    await leader.stop();
+    // With archiving, the second promotion in this segment renames the file of the first.
+    await leader.start({ standby: true, settings: { archive_mode: "on", archive_command: "false" } });
     await leader.promote(TERM, { names: `ANY 1 ("n3@${TERM}")`, followers: ["n3"] });
     await leader.write("insert into public.t values (3)");
+    const segments = (await readdir(join(leader.dataDir, "pg_wal"))).filter((name) =>
+      /^00000004[0-9A-F]{16}/.test(name),
+    );
+    expect(segments[0]).toMatch(/\.partial$/);
   });
   afterAll(() => cluster?.destroy());
 

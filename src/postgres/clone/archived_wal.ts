@@ -8,10 +8,9 @@ import { runTool } from "../../backup/tool_process.js";
 import type { Lsn } from "../../core/wal/lsn.js";
 import { CodedError } from "../../platform/errors.js";
 import type { OsUser } from "../../platform/os_user.js";
-import { historyAt } from "../data_directory/history_file.js";
 import { segmentName } from "../data_directory/segment_name.js";
 import { pageHeader } from "../data_directory/wal_records.js";
-import type { PgWalSink } from "../wal_stream/pg_wal_sink.js";
+import { segmentTimeline } from "../data_directory/wal_scan.js";
 import type { LeaderState } from "./leader_wal.js";
 
 /** PostgreSQL removes files with this prefix after a crash. */
@@ -31,7 +30,7 @@ export async function fetchSegment(archive: ArchivedWal, lsn: Lsn, segmentBytes:
   const { repository, dataDir, user, leader, signal } = archive;
   const size = BigInt(segmentBytes);
   const number = lsn / size;
-  const name = segmentName({ timeline: historyAt(leader.history, (number + 1n) * size - 1n).timeline, number }, size);
+  const name = segmentName({ timeline: segmentTimeline(leader.history, number, size), number }, size);
   // The tool of an earlier receiver may still be exiting.
   const path = `${TEMPORARY}.${randomBytes(6).toString("hex")}`;
   const command = guardedRestoreCommand(leader.history, size, await repository.fetchCommand()).replace(
@@ -54,31 +53,4 @@ export async function fetchSegment(archive: ArchivedWal, lsn: Lsn, segmentBytes:
   } finally {
     await rm(join(dataDir, path), { force: true });
   }
-}
-
-/** Stores the rest of the segment in which the sink ends, and switches timelines as streaming would. */
-export async function appendSegment(sink: PgWalSink, segment: Buffer, leader: LeaderState): Promise<void> {
-  const { ancestors } = leader.history;
-  const start = sink.flushedTo - (sink.flushedTo % BigInt(segment.length));
-  const end = start + BigInt(segment.length);
-  while (sink.flushedTo < end) {
-    const index = ancestors.findIndex(({ timeline }) => timeline === sink.timeline);
-    const switchPoint = ancestors[index]?.end ?? end;
-    if (switchPoint < sink.flushedTo) throw new Error("the local WAL is not in the leader's timeline history");
-    if (switchPoint > sink.flushedTo) {
-      const until = switchPoint < end ? switchPoint : end;
-      await sink.append(sink.timeline, [segment.subarray(Number(sink.flushedTo - start), Number(until - start))]);
-      continue;
-    }
-    const timeline = ancestors[index + 1]?.timeline ?? leader.history.timeline;
-    const history = { timeline, ancestors: ancestors.slice(0, index + 1) };
-    await sink.branch(history, switchPoint, firstEntries(leader.historyFile, index + 1));
-  }
-}
-
-/** A history file begins with that of its parent. The bytes matter, since this node may later archive the file. */
-function firstEntries(historyFile: Buffer, count: number): Buffer {
-  const text = historyFile.toString("latin1");
-  const last = [...text.matchAll(/^[ \t]*\d.*\n/gm)][count - 1];
-  return last === undefined ? historyFile : historyFile.subarray(0, last.index + last[0].length);
 }

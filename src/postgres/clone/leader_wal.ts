@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { contains, type History } from "../../core/wal/history.js";
+import { contains } from "../../core/wal/history.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { comparePositions, formatPosition, type Position, type Term } from "../../core/wal/position.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
@@ -19,6 +19,7 @@ import type { Source } from "../session/sources.js";
 import { connectToLeader, queryReplicationRow } from "../wal_stream/leader_client.js";
 import { PgWalSink, WalNotStored } from "../wal_stream/pg_wal_sink.js";
 import { streamWal, WAL_REMOVED } from "../wal_stream/stream.js";
+import { alongHistory, type LeaderHistory, segmentStartOf } from "./along_history.js";
 import { cleanHistoryFiles, removeRecoverySettings } from "./history_files.js";
 
 const QUERY_TIMEOUT_MS = 30_000;
@@ -34,10 +35,8 @@ export interface LeaderServer {
   readonly signal: AbortSignal;
 }
 
-export interface LeaderState {
+export interface LeaderState extends LeaderHistory {
   readonly systemIdentifier: bigint;
-  readonly history: History;
-  readonly historyFile: Buffer;
   readonly flushed: Position;
 }
 
@@ -140,7 +139,7 @@ export async function appendLeaderWal(leader: LeaderServer, options: AppendOptio
   await checkContained(dataDir, end, state);
   await cleanHistoryFiles(dataDir, state.history, user);
   await normalize(dataDir);
-  await streamUntil(leader, state.flushed, options);
+  await streamUntil(leader, state, options);
   const position = await readWalEnd(dataDir);
   if (position.timeline !== leader.term)
     throw new Error(`the WAL in ${dataDir} ends at ${formatPosition(position)}, before timeline ${leader.term}`);
@@ -148,7 +147,8 @@ export async function appendLeaderWal(leader: LeaderServer, options: AppendOptio
   return position;
 }
 
-async function streamUntil(leader: LeaderServer, target: Position, options: AppendOptions): Promise<void> {
+async function streamUntil(leader: LeaderServer, state: LeaderState, options: AppendOptions): Promise<void> {
+  const target = state.flushed;
   const { dataDir, user, end, onProgress } = options;
   const sink = await PgWalSink.open(dataDir, user, end, leader.term);
   const isDone = () => sink.timeline === target.timeline && sink.flushedTo >= target.lsn;
@@ -159,16 +159,20 @@ async function streamUntil(leader: LeaderServer, target: Position, options: Appe
     if (isDone()) done.abort();
   };
   try {
-    for (let attempt = 1; !isDone(); attempt++) {
+    for (let failures = 0; !isDone(); ) {
+      const from = segmentStartOf(sink);
       const error: unknown = await withConnection(leader, (client) =>
-        streamWal({ client, log: sink, slot: null, signal, moved }),
+        streamWal({ client, log: alongHistory(sink, state), slot: null, signal, moved }),
       ).then(
         () => null,
         (cause: unknown) => cause,
       );
       leader.signal.throwIfAborted();
-      if (error instanceof WalNotStored || hasCode(error, WAL_REMOVED)) throw error;
-      if (!isDone() && attempt === ATTEMPTS) throw error ?? new Error("the leader closed the connection");
+      if (error instanceof WalNotStored) throw error;
+      // A later segment may exist under another timeline's name.
+      if (isDone() || segmentStartOf(sink) > from) continue;
+      if (hasCode(error, WAL_REMOVED) || ++failures === ATTEMPTS)
+        throw error ?? new Error("the leader closed the connection");
     }
   } finally {
     await sink.close();

@@ -6,7 +6,8 @@ import { formatLsn, type Lsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import { formatBytes } from "../../platform/format.js";
-import { appendSegment, fetchSegment } from "../clone/archived_wal.js";
+import { appendWal, segmentStartOf } from "../clone/along_history.js";
+import { fetchSegment } from "../clone/archived_wal.js";
 import { inspectLeader } from "../clone/leader_wal.js";
 import type { LocalPostgresOptions } from "../local_options.js";
 import { Sources } from "../session/sources.js";
@@ -80,7 +81,7 @@ export class ArchiveSupply {
       }
       const segment = await untilAborted(fetchSegment(archive, sink.flushedTo, sink.segmentBytes), signal);
       if (segment === null) return count;
-      await appendSegment(sink, segment, leader);
+      await appendWal(sink, segmentStartOf(sink), segment, leader);
       signal.throwIfAborted();
       this.activeUntilMs = performance.now() + FETCH_MS;
       if (count > 0) continue;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { appendSegment } from "../../../src/postgres/clone/archived_wal.js";
+import { appendWal } from "../../../src/postgres/clone/along_history.js";
 import type { PgWalSink } from "../../../src/postgres/wal_stream/pg_wal_sink.js";
 
 const SECOND = '1\t0/4\tat restore point "a"\n';
@@ -11,10 +11,8 @@ const ends = [
   [5n, 16n],
 ] as const;
 const leader = {
-  systemIdentifier: 1n,
   history: { timeline: 6n, ancestors: ends.map(([timeline, end]) => ({ timeline, end })) },
   historyFile: Buffer.from(SIXTH),
-  flushed: { timeline: 6n, lsn: 100n },
 };
 
 function recordingSink(timeline: bigint, flushedTo: bigint) {
@@ -36,13 +34,13 @@ function recordingSink(timeline: bigint, flushedTo: bigint) {
 
 test("switches timelines within a segment and at its boundary, with the leader's own history files", async () => {
   const { calls, sink } = recordingSink(1n, 2n);
-  for (const segment of ["0123456789abcdef", "ghijklmnopqrstuv"])
-    await appendSegment(sink, Buffer.from(segment), leader);
+  await appendWal(sink, 0n, Buffer.from("0123456789abcdef"), leader);
+  await appendWal(sink, 16n, Buffer.from("ghijklmnopqrstuv"), leader);
   expect(calls).toEqual(["1: 23", SECOND, "2: 456789", FIFTH, "5: abcdef", SIXTH, "6: ghijklmnopqrstuv"]);
 });
 
 test("stores nothing after WAL that has diverged", async () => {
   const { calls, sink } = recordingSink(2n, 11n);
-  await expect(appendSegment(sink, Buffer.alloc(16), leader)).rejects.toThrow();
+  await expect(appendWal(sink, 0n, Buffer.alloc(16), leader)).rejects.toThrow();
   expect(calls).toEqual([]);
 });
