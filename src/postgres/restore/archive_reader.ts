@@ -6,6 +6,7 @@ import { guardedRestoreCommand } from "../../backup/restore_command.js";
 import { runTool } from "../../backup/tool_process.js";
 import type { History } from "../../core/wal/history.js";
 import { CodedError, hasCode } from "../../platform/errors.js";
+import { exists } from "../../platform/exists.js";
 import { chownToUser } from "../../platform/os_user.js";
 import { readControlData } from "../data_directory/control_data.js";
 import type { WalSource } from "../data_directory/wal_scan.js";
@@ -34,10 +35,11 @@ export async function withArchive<T>(options: ArchiveReaderOptions, use: (wal: W
     const expanded = command.replace(/%[fp%]/g, (key) => (key === "%f" ? name : key === "%p" ? FETCHED : "%"));
     const args = ["-c", `cd "$1" || exit 255; shift; ${expanded}`, "sh", scratch];
     await rm(join(scratch, FETCHED), { force: true });
-    const { status, stderr } = await runTool({ program: "/bin/sh", args, user, signal });
+    const { status, stdout, stderr } = await runTool({ program: "/bin/sh", args, user, signal });
     if (status === 0) return readFile(join(scratch, FETCHED));
     if (status === 1) return null;
-    throw new CodedError("wal_fetch_failed", `could not read ${name} from the WAL archive: ${stderr.trim()}`);
+    const detail = stderr.trim() || stdout.toString().trim();
+    throw new CodedError("wal_fetch_failed", `could not read ${name} from the WAL archive: ${detail}`);
   };
   const read = async (name: string) => {
     signal.throwIfAborted();
@@ -46,7 +48,9 @@ export async function withArchive<T>(options: ArchiveReaderOptions, use: (wal: W
   await rm(scratch, { recursive: true, force: true });
   try {
     for (const name of ["global", "pg_wal"]) await makeOwnDirectory(join(scratch, name), user);
-    for (const name of ["PG_VERSION", "global/pg_control"]) {
+    // Recent versions of pgBackRest reject the pg_control of a restored backup without its backup_label.
+    const label = (await exists(join(controlDir, "backup_label"))) ? ["backup_label"] : [];
+    for (const name of ["PG_VERSION", "global/pg_control", ...label]) {
       await copyFile(join(controlDir, name), join(scratch, name));
       await chownToUser(user, join(scratch, name));
     }
