@@ -124,6 +124,11 @@ export function withOwnershipCheck(repository: Repository, claimant: Claimant): 
   return Object.create(repository, { list: { value: list }, archiveCommand: { value: archiveCommand } });
 }
 
+/** Whether the data is a copy, and this node has not confirmed that the repository is the copy's own. */
+export async function isUnconfirmedCopy(dataDir: string, stateDir: string, config: RepositoryConfig): Promise<boolean> {
+  return (await readCopyId(dataDir)) !== null && !(await exists(confirmationPath(stateDir, config)));
+}
+
 /** The name depends on the location, so that a reload cannot redirect the archiver to an unchecked repository. */
 function confirmationPath(stateDir: string, config: RepositoryConfig): string {
   return join(stateDir, "backup", `owned.${digest(describeRepository(config))}`);

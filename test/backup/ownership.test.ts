@@ -1,5 +1,15 @@
 import { expect, test } from "vitest";
-import { findOtherOwner, type Owner, ownerAnnotations, recordOriginalCommand } from "../../src/backup/ownership.js";
+import {
+  findOtherOwner,
+  isUnconfirmedCopy,
+  markAsCopy,
+  type Owner,
+  ownerAnnotations,
+  recordOriginalCommand,
+  withOwnershipCheck,
+} from "../../src/backup/ownership.js";
+import type { Repository } from "../../src/backup/repository.js";
+import type { BackupConfig } from "../../src/backup/settings.js";
 import { chooseOsUser } from "../../src/platform/os_user.js";
 import { checkArchiveOfCopy } from "../../src/sidecar/data_dir_checks.js";
 import { loadText, VALID_CONFIG } from "../config/config_text.js";
@@ -66,4 +76,17 @@ test("a copy does not start with the archive_command of its original", async () 
   await recordOriginalCommand(dataDir, "cp %p /original/%f", { ...(await chooseOsUser({})), drop: false });
   await check("cp %p /copy/%f");
   await expect(check("cp %p /original/%f")).rejects.toMatchObject({ code: "archive_of_original" });
+});
+
+test("a copy's repository is unconfirmed until it has been listed", async () => {
+  const [dataDir, user] = [await tempDir(), { ...(await chooseOsUser({})), drop: false }];
+  const config = { stanza: "staging", repository: { kind: "path", path: "/backup" } } as BackupConfig;
+  const isUnconfirmed = () => isUnconfirmedCopy(dataDir, dataDir, config);
+  expect(await isUnconfirmed()).toBe(false);
+  await markAsCopy(dataDir, "b", user);
+  expect(await isUnconfirmed()).toBe(true);
+  const repository: Pick<Repository, "config" | "list"> = { config, list: async () => null };
+  const claimant = { cluster: "staging", dataDir, stateDir: dataDir, user, hasRestoreFrom: true };
+  await withOwnershipCheck(repository as Repository, claimant).list(new AbortController().signal);
+  expect(await isUnconfirmed()).toBe(false);
 });

@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { copyFile, type FileHandle, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { isUnconfirmedCopy } from "../../backup/ownership.js";
 import { applyDelayOf } from "../../config/apply_delay.js";
 import { postgresDirOf } from "../../config/cluster_config.js";
 import { effectivePostgres } from "../../config/cluster_settings.js";
@@ -76,6 +77,14 @@ export async function leaveCluster(request: LeaveRequest): Promise<LeaveOutcome>
         "settings_cache_damaged",
         damage,
         "start the sidecar, which fetches the cluster-wide settings again",
+      );
+    const { backup } = request.node;
+    // The standalone server's archive_command has no ownership check.
+    if (backup && stateDir === state && (await isUnconfirmedCopy(postgresDirOf(request.node), state, backup)))
+      return refuse(
+        "repository_not_owned",
+        "the data is a copy of another cluster, and the repository in the section backup may be the original's",
+        "remove the section backup, or start the sidecar, which checks the repository",
       );
     const node = { ...request.node, postgres: effectivePostgres(request.node, version?.document ?? null) };
     return await convertToStandalone({ ...request, node }, rootOwnedFiles);
