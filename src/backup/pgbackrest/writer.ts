@@ -46,7 +46,8 @@ export class BackrestRepository extends BackrestReader implements Repository {
     const before = new Set((await this.list(signal))?.backups.map(({ label }) => label));
     const notes = annotationArgs(annotations);
     // An aborted backup is not resumed: a former leader's process may still be writing to its directory.
-    const mode = [`--type=${TYPES[type]}`, "--no-expire-auto", "--no-resume"];
+    // A user's file may ask for a standby, with which every backup would fail.
+    const mode = [`--type=${TYPES[type]}`, "--no-expire-auto", "--no-resume", "--reset-backup-standby"];
     const args = [...this.serverArgs, ...this.retentionArgs, ...mode, ...notes];
     await this.cli.transfer("backup", args, request);
     const created = (await this.list(signal))?.backups.findLast(({ label }) => !before.has(label));
