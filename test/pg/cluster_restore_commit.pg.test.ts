@@ -9,6 +9,7 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cl
 import { Ledger } from "../../src/local_cluster/ledger.js";
 import { dataNodes, HOST, withLastAsWitness } from "../../src/local_cluster/plan.js";
 import { Writer } from "../../src/local_cluster/writer.js";
+import { PRIVATE_CLUSTER_NAME } from "../../src/postgres/private_server/options.js";
 import { errorCode } from "../cli/cli_run.js";
 import { firstSkip, skipUnless } from "../setup/skip.js";
 import { needsRepository } from "./cluster/backup_repository.js";
@@ -252,25 +253,24 @@ describe("two data nodes and a witness", await needsRepository("directory"), () 
     const leader = await cluster.leader();
     const run = (sql: string) => cluster.queryValue(leader, `do $do$ begin ${sql}; end $do$`);
     await run(`
-      create table calls (tag text);
+      create table calls (tag text, server text default current_setting('cluster_name'));
       create function record_call() returns event_trigger language plpgsql
         as $$ begin insert into public.calls values (tg_tag); end $$;
       create event trigger spy on ddl_command_start execute function record_call();
       create role alice login`);
     await cluster.queryValue(
       leader,
-      "create subscription orders connection 'host=/nonexistent' publication p with (connect = false)",
+      "create subscription orders connection 'host=/nonexistent' publication p with (connect = false, synchronous_commit = on)",
     );
     await cluster.queryValue(leader, "alter subscription orders enable");
     // The leader repairs all this at once, so only a restore to exactly this transaction has it.
     await run(`
       alter role quorate_replication password 'outdated';
       drop schema quorate cascade;
-      drop owned by quorate_sidecar;
-      drop role quorate_sidecar, quorate_feed;
+      alter role quorate_sidecar nologin;
+      drop role quorate_feed;
       alter event trigger spy enable always;
-      create table target as select pg_current_xact_id()::text as xid;
-      delete from calls`);
+      create table target as select pg_current_xact_id()::text as xid`);
     const xid = await cluster.queryValue(leader, "select xid from target");
     await run("drop event trigger spy; drop role alice");
     await prepareCopy(cluster, "--to-xid", xid ?? "");
@@ -287,7 +287,8 @@ describe("two data nodes and a witness", await needsRepository("directory"), () 
 
     const { restore } = await expectReplaced(cluster, "--commit");
     expect(restore.disabled_subscriptions).toEqual(["orders"]);
-    const effects = `select concat_ws(' ', (select count(*) from calls), (select evtenabled from pg_event_trigger),
+    const effects = `select concat_ws(' ', (select count(*) from calls where server = '${PRIVATE_CLUSTER_NAME}'),
+                            (select evtenabled from pg_event_trigger),
                             (select subenabled from pg_subscription), to_regrole('alice'))`;
     await expectEverywhere(cluster, effects, "0 A f alice");
     for (const id of dataNodeIds(cluster)) expect((await historyOn(cluster, id)).restores?.at(-1)).toEqual(restore);
