@@ -225,19 +225,20 @@ for (const kind of ["directory", "s3"] as const)
 describe("two data nodes and a witness", await needsRepository("directory"), () => {
   const shared = sharedBackedUpCluster("directory", withLastAsWitness);
 
-  test("a restore and its undo replace the data, and the witness still counts", LONG, async () => {
+  test("a restore and its undo replace the data, and the witness still counts", {
+    ...LONG,
+    tags: ["gate"],
+  }, async () => {
     const { cluster } = shared();
     await cluster.queryValue(await cluster.leader(), "create table steps (id serial, name text)");
     await addStep(cluster, "a");
     await addStep(cluster, "b");
     const { restore } = await expectReplaced(cluster, "--to-name", "a", "--commit");
     await expectEverywhere(cluster, STEPS, "a");
-    const status = statusShape.parse(JSON.parse((await runJson(cluster, "status")).stdout));
-    for (const { id, troubles } of status.nodes.filter(({ role }) => role !== "witness"))
-      expect(
-        troubles?.map(({ code }) => code),
-        id,
-      ).toContain("previous_data_kept");
+    await waitFor("status to show the previous data of both data nodes", HEAL_MS, async () => {
+      const { nodes } = statusShape.parse(JSON.parse((await runJson(cluster, "status")).stdout));
+      return nodes.filter(({ troubles }) => troubles?.some(({ code }) => code === "previous_data_kept")).length === 2;
+    });
     expect((await expectReplaced(cluster, "--undo")).restore.position).toEqual(restore.previous);
     const leader = await expectEverywhere(cluster, STEPS, "a b");
     await cluster.killNode(leader);
