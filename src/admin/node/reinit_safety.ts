@@ -44,6 +44,12 @@ export function checkDataRemoval(responses: readonly StatusResponse[], node: str
       "wait until the change is complete (see quorate status), then try again",
     );
   if (status.paused) return refuse("paused", "automatic failover is paused", "run quorate resume, then try again");
+  if (mayHoldReplacedData(status, node))
+    return refuse(
+      "previous_data_needed",
+      `${node} has not rejoined since the last restore, so quorate restore --undo may need its data`,
+      `wait until ${node} is streaming, or give up the undo with quorate restore --remove-previous`,
+    );
   const others = ruleset.cohort.filter((id) => id !== node);
   for (const id of others) {
     const defect = describeUnhealthy(status, id);
@@ -64,6 +70,13 @@ export function checkDataRemoval(responses: readonly StatusResponse[], node: str
     `the node is needed for the quorum (${reason})`,
     "add another node first, or change the durability policy",
   );
+}
+
+/** After a restore, a node's data directory becomes previous data only when its clone is swapped in. */
+function mayHoldReplacedData({ nodes }: StatusJson, id: string): boolean {
+  const keeping = nodes.filter(({ troubles }) => troubles?.some(({ code }) => code === "previous_data_kept"));
+  const node = nodes.find((each) => each.id === id);
+  return keeping.length > 0 && node?.reachable === true && node.streaming !== true && !keeping.includes(node);
 }
 
 function describeUnhealthy({ nodes, leader, term }: StatusJson, id: string): string | null {

@@ -39,6 +39,13 @@ test.each<[string, string | null, Partial<StatusJson>, Readonly<Record<string, P
   ["another member is not streaming", "others_amiss", {}, { n3: { streaming: false } }],
   ["another member is a non-voter", "others_amiss", {}, { n3: { voter: false } }],
   ["the leader has corrupt pages", "others_amiss", {}, { n1: withProblem("corrupt_pages") }],
+  [
+    "the node has not rejoined since a restore",
+    "previous_data_needed",
+    {},
+    { n1: withProblem("previous_data_kept"), n2: { streaming: false } },
+  ],
+  ["the node has rejoined since a restore", null, {}, { n1: withProblem("previous_data_kept") }],
   ["WAL archiving is behind", null, {}, { n1: withProblem("archive_behind") }],
   [
     "the policy requires every node",
