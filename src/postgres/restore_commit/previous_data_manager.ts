@@ -109,9 +109,10 @@ export class PreviousDataManager {
       if (this.closing.aborted) return;
       const isKept = await this.checkOnce().catch((error: unknown) => {
         this.options.warn("could not inspect the previous data that quorate restore has kept", error);
-        return false;
+        return null;
       });
-      if (isKept) this.timer = setTimeout(() => void this.check(), CHECK_INTERVAL_MS).unref();
+      if (isKept === false) return;
+      this.timer = setTimeout(() => void this.check(), isKept ? CHECK_INTERVAL_MS : ARCHIVE_PAUSE_MS).unref();
     });
     return this.checking;
   }
@@ -124,8 +125,10 @@ export class PreviousDataManager {
   private async checkOnce(): Promise<boolean> {
     if (this.held.size === 0) await finishRemovals(this.options.start.dataDir);
     const all = await this.list();
-    for (const previous of all)
-      if (!this.sizes.has(previous.id)) this.sizes.set(previous.id, await measurePreviousData(previous));
+    const unmeasured = all.filter(({ id }) => !this.sizes.has(id));
+    // The problem keeps backups from expiring, so it must not wait for the measurement.
+    if (unmeasured.length > 0) this.options.reportProblems("previous_data", [this.keptProblem(all)]);
+    for (const previous of unmeasured) this.sizes.set(previous.id, await measurePreviousData(previous));
     const unarchived = all.find(({ archived, replacedAt }) => !archived && replacedAt !== null);
     if (unarchived === undefined) this.archiveFailure = null;
     else this.startArchiving(unarchived);
@@ -136,7 +139,10 @@ export class PreviousDataManager {
   }
 
   private keptProblem(all: readonly PreviousData[]): Problem {
-    const directories = all.map((previous) => `${previous.dir} (${formatBytes(this.sizeOf(previous) ?? 0)})`);
+    const directories = all.map((previous) => {
+      const bytes = this.sizeOf(previous);
+      return bytes === null ? previous.dir : `${previous.dir} (${formatBytes(bytes)})`;
+    });
     return {
       code: "previous_data_kept",
       text: `the data that quorate restore replaced is kept in ${directories.join(" and ")}`,
