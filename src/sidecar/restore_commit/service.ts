@@ -9,6 +9,7 @@ import { formatLsn } from "../../core/wal/lsn.js";
 import type { Term } from "../../core/wal/position.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { LocalPostgres } from "../../postgres/local_postgres.js";
+import { checkpoint } from "../../postgres/replication/promote.js";
 import { inspectDatabase, sharedEnd } from "../../postgres/restore_commit/inspection.js";
 import { undoes } from "../../postgres/restore_commit/sources.js";
 import { positionJson, restoreJson } from "../../runtime/history_json.js";
@@ -38,6 +39,7 @@ export class RestoreCommitService {
     const copy = request.source.kind === "restored" ? this.postgres.restores.sources.copies?.ready() : null;
     const obstacle = copy && (await this.recovery.review(copy, request.bootstrap)).refusal;
     if (obstacle) return refuse("not_possible", obstacle.reason, obstacle.nextStep);
+    if (!request.dryRun) await this.checkpointLeader();
     try {
       const forCopy = copy ? await this.recovery.minTerm(copy, request.bootstrap) : 0n;
       const terms = [request.minTerm, forCopy, (await this.highestArchivedTimeline()) + 1n];
@@ -48,6 +50,14 @@ export class RestoreCommitService {
       const reason = `could not list the timelines in the WAL archive: ${errorMessage(error)}`;
       return refuse("source_not_ready", reason, "make the repository reachable, then retry");
     }
+  }
+
+  /** The restore fences the leader, and then waits for its crash recovery. */
+  private async checkpointLeader(): Promise<void> {
+    if (this.state()?.volatile.leading?.stage !== "established") return;
+    await this.postgres.instance
+      ?.withSession(checkpoint)
+      .catch((error: unknown) => this.postgres.restores.options.warn("could not checkpoint before the restore", error));
   }
 
   private async highestArchivedTimeline(): Promise<Term> {
