@@ -3,8 +3,11 @@ import { existsSync, watch } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
+import { firstSkip, skipUnless } from "../setup/skip.js";
 import { needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
+import { powerCutUnsupportedReason } from "./cluster/loop_disk.js";
+import { type CutPower, onLoopDisks } from "./cluster/power.js";
 import {
   directoriesOf,
   expectEverywhere,
@@ -68,6 +71,8 @@ const VICTIMS: Readonly<Record<string, (restore: Restore) => readonly string[]>>
 interface Crash {
   readonly step: (restore: Restore) => Trigger;
   readonly victims: (restore: Restore) => readonly string[];
+  /** Without it, the processes are only killed. */
+  readonly cutPower?: CutPower | undefined;
 }
 
 const CRASHES = Object.entries(STEPS).flatMap(([when, step]) =>
@@ -75,7 +80,7 @@ const CRASHES = Object.entries(STEPS).flatMap(([when, step]) =>
 );
 
 /** Returns the command's result, which it may obtain only after the victims have restarted. */
-async function crashDuring(cluster: TestCluster, action: "--commit" | "--undo", { step, victims }: Crash) {
+async function crashDuring(cluster: TestCluster, action: "--commit" | "--undo", { step, victims, cutPower }: Crash) {
   const restoring = await cluster.leader();
   const [follower = ""] = cluster.others(restoring);
   const source = directoriesOf(cluster, restoring, action === "--commit" ? "restored" : "previous").at(-1) ?? "";
@@ -93,7 +98,7 @@ async function crashDuring(cluster: TestCluster, action: "--commit" | "--undo", 
   const { term } = await cluster.untilStatus("the term", ({ established }) => established);
   const command = replaceData(cluster, action, "--yes", "--on", restoring);
   await within(`a change of ${file}`, HEAL_MS, frozen);
-  await cluster.killNodes(victims(restore));
+  await (cutPower?.(victims(restore)) ?? cluster.killNodes(victims(restore)));
   // The other nodes decide alone, so that the victim returns to a cluster that has moved on.
   if (sidecars.length === 1) {
     const killed = victims(restore);
@@ -121,29 +126,48 @@ async function prepareStates(cluster: TestCluster): Promise<readonly string[]> {
   return target;
 }
 
-describe("a kill -9", await needsRepository("directory"), () => {
+async function crashCommit(cluster: TestCluster, crash: Crash): Promise<void> {
+  const target = await prepareStates(cluster);
+  const { ok } = await crashDuring(cluster, "--commit", crash);
+  await expectEverywhere(cluster, STATE, ok ? "kept" : "kept replaced");
+  await expectReplaced(cluster, ...(ok ? ["--undo"] : [...target, "--commit"]));
+  await expectEverywhere(cluster, STATE, ok ? "kept replaced" : "kept");
+  await removeAllPrevious(cluster);
+}
+
+async function crashUndo(cluster: TestCluster, crash: Crash): Promise<void> {
+  await prepareStates(cluster);
+  await expectReplaced(cluster, "--commit");
+  await cluster.queryValue(await cluster.leader(), "insert into steps (name) values ('added')");
+  const { ok } = await crashDuring(cluster, "--undo", crash);
+  await expectEverywhere(cluster, STATE, ok ? "kept replaced" : "kept added");
+  await expectReplaced(cluster, "--undo");
+  await expectEverywhere(cluster, STATE, ok ? "kept added" : "kept replaced");
+  await removeAllPrevious(cluster);
+}
+
+const OPTIONS = { timeout: 4 * HEAL_MS };
+const NEEDS_REPOSITORY = await needsRepository("directory");
+const NO_POWER_CUTS = await powerCutUnsupportedReason();
+
+describe("a kill -9", NEEDS_REPOSITORY, () => {
   const shared = sharedBackedUpCluster("directory");
-  const options = { timeout: 4 * HEAL_MS };
 
-  test.for(CRASHES)("of %s during the %s of a commit", options, async ([, , crash]) => {
-    const { cluster } = shared();
-    const target = await prepareStates(cluster);
-    const { ok } = await crashDuring(cluster, "--commit", crash);
-    await expectEverywhere(cluster, STATE, ok ? "kept" : "kept replaced");
-    await expectReplaced(cluster, ...(ok ? ["--undo"] : [...target, "--commit"]));
-    await expectEverywhere(cluster, STATE, ok ? "kept replaced" : "kept");
-    await removeAllPrevious(cluster);
-  });
-
-  test.for(CRASHES)("of %s during the %s of an undo", options, async ([, , crash]) => {
-    const { cluster } = shared();
-    await prepareStates(cluster);
-    await expectReplaced(cluster, "--commit");
-    await cluster.queryValue(await cluster.leader(), "insert into steps (name) values ('added')");
-    const { ok } = await crashDuring(cluster, "--undo", crash);
-    await expectEverywhere(cluster, STATE, ok ? "kept replaced" : "kept added");
-    await expectReplaced(cluster, "--undo");
-    await expectEverywhere(cluster, STATE, ok ? "kept added" : "kept replaced");
-    await removeAllPrevious(cluster);
-  });
+  test.for(CRASHES)("of %s during the %s of a commit", OPTIONS, ([, , crash]) => crashCommit(shared().cluster, crash));
+  test.for(CRASHES)("of %s during the %s of an undo", OPTIONS, ([, , crash]) => crashUndo(shared().cluster, crash));
 });
+
+describe(
+  "a power failure",
+  firstSkip(NEEDS_REPOSITORY, skipUnless(NO_POWER_CUTS === null, NO_POWER_CUTS ?? "")),
+  () => {
+    let cutPower: CutPower | undefined;
+    const shared = sharedBackedUpCluster("directory", undefined, async (cluster) => {
+      cutPower = await onLoopDisks(cluster);
+    });
+
+    test.for(Object.entries(STEPS))("of all nodes during the %s of a commit", OPTIONS, ([, step]) =>
+      crashCommit(shared().cluster, { step, victims: ({ cluster }) => cluster.ids, cutPower }),
+    );
+  },
+);
