@@ -14,6 +14,7 @@ import type { StepContext } from "../state/step_context.js";
 import { canOutbid, nextTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
 import { isFresh, peerRecordOf } from "../view/peers.js";
+import { finalPositionOf } from "../view/postgres.js";
 import { comparePositions, TERM_NONE, type Term } from "../wal/position.js";
 import { acceptsUnreplayed, anyNodeHasReplayLag, hasReplayed, withRecruitDue } from "./awaiting_replay.js";
 import { executeProposal } from "./catching_up.js";
@@ -172,6 +173,8 @@ function concludeRecruitment(ctx: StepContext, election: Recruiting): void {
   const state = ctx.state();
   const worthWaiting = outstanding.filter((id) => {
     if (!hasPassed(ctx, election.awaitAllUntilMs)) return true;
+    // Only this node has the restored data, so faster replies from the others would elect the replaced state.
+    if (id === ctx.self && ctx.volatile.restore?.swapStarted === true) return finalPositionOf(ctx) !== null;
     const peer = lookUp(ctx.volatile.peers, id);
     return !hasPassed(ctx, election.graceUntilMs) && isFresh(state, peer) && peer.status.postgres === "running";
   });
