@@ -155,7 +155,7 @@ async function restoresDeletedRows(shared: BackedUpCluster): Promise<void> {
   expect(acked.filter((n) => !kept.has(n))).toEqual([]);
   expect(undone.split(",").filter((n) => deleted.split(",").includes(n))).toEqual([]);
   // Undoing the undo returns every row that was written after the restore.
-  await expectReplaced(cluster, "--undo");
+  expect((await expectReplaced(cluster, "--undo")).discarded).toMatchObject({ physical_slots: [] });
   await expectEverywhere(cluster, rowsSql(), restored);
   await expectArchiving(shared);
   expect(await archivedHistories(shared)).toMatchObject(histories);

@@ -92,12 +92,16 @@ async function prepareFiles({ dir, position, isExact, start }: Promotion): Promi
   const timeline = isExact ? position.timeline : (await normalize(dir)).timeline;
   const file = await readHistory(dir, timeline);
   if (file.kind !== "history") throw new Error(`could not read the history file of timeline ${timeline} in ${dir}`);
-  // Their consumers may have received changes of the state that is now replaced.
+  await removeSlots(dir);
+  return file.history;
+}
+
+/** The consumers of the slots may have received changes of the state that is now replaced. */
+export async function removeSlots(dir: string): Promise<void> {
   const slots = join(dir, "pg_replslot");
   for (const name of await readdir(slots))
     if (name !== ARCHIVE_SLOT) await rm(join(slots, name), { recursive: true, force: true });
   await syncDirectory(slots);
-  return file.history;
 }
 
 async function promoteAndWrite(server: PrivateServer, promotion: Promotion): Promise<History> {

@@ -12,6 +12,7 @@ import { readRestores } from "../rulesets/restore_table.js";
 import type { Instance } from "../server/instance.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 import type { PreviousDataManager } from "./previous_data_manager.js";
+import { removeSlots } from "./promote_directory.js";
 
 interface FoundSource {
   readonly id: string;
@@ -97,11 +98,20 @@ export class RestoreSources {
         name: "previous data",
         dir,
         endsAt: null,
-        take: async () => void (await this.previous.take(id)),
+        take: () => this.takeWithoutSlots(id),
         release: async () => this.previous.release(id),
       });
     }
     return offers;
+  }
+
+  /** No leader has these slots any more, so the node would never advance or drop them. */
+  private async takeWithoutSlots(id: string): Promise<void> {
+    const { dir } = await this.previous.take(id);
+    await removeSlots(dir).catch((error: unknown) => {
+      this.previous.release(id);
+      throw error;
+    });
   }
 }
 
