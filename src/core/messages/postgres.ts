@@ -45,6 +45,8 @@ export type PostgresAction =
       readonly acceptsUnreplayed?: true;
       /** Delayed observer only: first discard the WAL outside this history, unless some of it has been replayed. */
       readonly discardOutside?: History;
+      /** If hot standby is blocked: append this leader's WAL before the start, without acknowledging it. */
+      readonly appendFrom?: { readonly leader: NodeId; readonly term: Term };
     }
   /**
    * Stream from this leader in this term. Allowed only after `revoke`, and only if the position is contained in the

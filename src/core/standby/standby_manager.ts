@@ -30,7 +30,7 @@ import type { Lsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { tryArchiveFirst } from "./archived_wal.js";
 import { cloneSource, failuresInLastHour, isCloneDue, withFailure } from "./clone_retry.js";
-import { mayReclone, swapDamaged } from "./damaged_wal.js";
+import { mayAppend, mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
 import { describeDivergence, tryRewind } from "./rewind.js";
 
@@ -107,7 +107,11 @@ function stopReplication(ctx: StepContext): void {
   const restartOption = ctx.postgres.restartFirst ? ({ restartFirst: true } as const) : {};
   // Before the first ruleset, only a complete replay shows whether the data counts at all.
   const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
-  ctx.operate({ kind: "revoke", ...promotionSettings(ctx), ...restartOption, ...early }, promise.term);
+  const action = { kind: "revoke", ...promotionSettings(ctx), ...restartOption, ...early } as const;
+  const { following, pending } = ctx.volatile;
+  if (following !== null && pending === null && mayAppend(ctx, following) && isServed(ctx, following))
+    ctx.operate({ ...action, appendFrom: { leader: following.leader, term: following.term } }, promise.term);
+  else ctx.operate(action, promise.term);
   ctx.setPostgres({ receiver: null, streaming: false });
 }
 

@@ -20,6 +20,7 @@ import type { OtherName, State } from "../state/state.js";
 import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
+import { blockedStandbyProblems } from "../view/blocked_standby.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
 import { knownQuorumLsn } from "../view/leadership.js";
@@ -194,6 +195,7 @@ function collectProblems(state: State): readonly Problem[] {
     ...configDriftProblems(state),
     ...applyDelayProblems(state),
     ...restoredDataProblems(state),
+    ...blockedStandbyProblems(state),
   ];
   const { troubles: problems } = state.volatile.postgres;
   return own.length === 0 ? problems : [...own, ...problems];
@@ -208,8 +210,8 @@ function whyNot(state: State): string | null {
     return `this node was force-removed and no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
-  const [restored] = restoredDataProblems(state);
-  if (restored !== undefined) return `${restored.text}. Hint: ${restored.next}`;
+  const [problem] = [...restoredDataProblems(state), ...blockedStandbyProblems(state)];
+  if (problem !== undefined) return `${problem.text}. Hint: ${problem.next}`;
   const { data, unadopted: unmanaged, walDamage } = state.volatile.postgres;
   if (data === "wal_damaged" && walDamage !== null) return describeWalDamage(state, walDamage);
   if (unmanaged !== null) return describeUnmanaged(unmanaged, isBootstrapDisabled(state));

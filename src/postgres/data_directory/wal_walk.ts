@@ -15,8 +15,10 @@ const PREVIOUS_RECORD_OFFSET = 8;
 const CRC_OFFSET = 20;
 const RMGR_XLOG = 0;
 const RMGR_XACT = 1;
+const RMGR_STANDBY = 8;
 const RMGR_MESSAGE = 21;
 const INFO_SHUTDOWN = 0x00;
+const INFO_RUNNING_XACTS = 0x10;
 const INFO_SWITCH = 0x40;
 const INFO_RESTORE_POINT = 0x70;
 const INFO_END_OF_RECOVERY = 0x90;
@@ -39,7 +41,7 @@ export interface WalkedRecord {
   readonly xid: number;
   readonly rmgr: number;
   readonly info: number;
-  /** The main data of a transaction record, a restore point or a message. Otherwise null. */
+  /** The main data of a transaction record, a list of running transactions, a restore point or a message. Otherwise null. */
   readonly data: Buffer | null;
 }
 
@@ -222,7 +224,8 @@ export class WalWalk {
 
   private isRelevant(): boolean {
     const rmgr = this.head.readUInt8(17);
-    if (rmgr === RMGR_XACT) return this.options.onRecord !== undefined;
+    if (rmgr === RMGR_XACT || isRunningTransactions(rmgr, this.head.readUInt8(16)))
+      return this.options.onRecord !== undefined;
     if (this.length > KEPT_BYTES_MAX) return false;
     return (
       rmgr === RMGR_MESSAGE || (rmgr === RMGR_XLOG && (this.head.readUInt8(16) & INFO_MASK) === INFO_RESTORE_POINT)
@@ -277,6 +280,14 @@ export class WalWalk {
     } else if ((info & INFO_MASK) === INFO_END_OF_RECOVERY || (info & INFO_MASK) === INFO_SHUTDOWN)
       onEvent({ kind: "timeline_begins", xid, end });
   }
+}
+
+export function isRunningTransactions(rmgr: number, info: number): boolean {
+  return rmgr === RMGR_STANDBY && (info & INFO_MASK) === INFO_RUNNING_XACTS;
+}
+
+export function isShutdownCheckpoint(rmgr: number, info: number): boolean {
+  return rmgr === RMGR_XLOG && (info & INFO_MASK) === INFO_SHUTDOWN;
 }
 
 /** Returns how far a continued record extends into a segment, according to the header of the segment's first page. */

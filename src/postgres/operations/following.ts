@@ -24,6 +24,7 @@ import { conninfo, TCP_KEEPALIVES } from "../session/conninfo.js";
 import { scramOnly } from "../session/scram_client.js";
 import { libpqTarget, type ServerAddress } from "../session/server_address.js";
 import type { Sources } from "../session/sources.js";
+import { supplyLeaderWal } from "./blocked_standby.js";
 import type { ClientAccessManager } from "./client_access.js";
 import { DelayedStandby } from "./delayed_standby.js";
 import type { ServerLifecycle } from "./lifecycle.js";
@@ -224,6 +225,11 @@ export class Following {
     if (lifecycle.maybePrimary || lifecycle.instance === null || lifecycle.instance === this.failedInstance)
       await lifecycle.fence();
     await this.delayed.stopIfNeeded(revocation);
+    const { appendFrom } = revocation;
+    if (appendFrom !== undefined && lifecycle.instance === null) {
+      const source = this.sources.of(appendFrom, "clone");
+      await supplyLeaderWal(this.options.start, { source, term: appendFrom.term, signal: lifecycle.closing.signal });
+    }
     const instance = lifecycle.instance ?? (await lifecycle.start());
     syncNames.setVerified(null);
     this.followed = null;

@@ -1,0 +1,26 @@
+/** Supplies the WAL without which hot standby cannot begin: docs/development/protocol.md#blocked-hot-standby */
+import { errorMessage, hasCode } from "../../platform/errors.js";
+import { appendLeaderWal, type LeaderServer, readWalEnd } from "../clone/leader_wal.js";
+import { withStallGuard } from "../clone/stall_guard.js";
+import { DamagedWal } from "../data_directory/wal_damage.js";
+import type { SafeStartOptions } from "../server/start_options.js";
+import { WAL_REMOVED } from "../wal_stream/stream.js";
+
+const STALL_MS = 30_000;
+
+/**
+ * Appends all WAL that the leader has now. PostgreSQL must be stopped.
+ * @throws {DamagedWal} if the leader cannot continue this node's WAL, so that only a clone helps.
+ */
+export async function supplyLeaderWal({ dataDir, user }: SafeStartOptions, leader: LeaderServer): Promise<void> {
+  const end = await readWalEnd(dataDir);
+  const guard = { what: "fetching WAL from the leader", signal: leader.signal, limitMs: () => STALL_MS };
+  try {
+    await withStallGuard(guard, (signal, onProgress) =>
+      appendLeaderWal({ ...leader, signal }, { dataDir, user, end, onProgress }),
+    );
+  } catch (error) {
+    if (!(error instanceof Error) || !hasCode(error, WAL_REMOVED, "not_in_history")) throw error;
+    throw new DamagedWal(`hot standby needs later WAL, which the leader cannot supply (${errorMessage(error)})`, error);
+  }
+}
