@@ -62,6 +62,19 @@ describe("a transaction with more than 64 subtransactions is open", () => {
     expect(cluster.logEvents(victim, "cloning")).toHaveLength(clones);
   });
 
+  test("a node that is cloned meanwhile joins once the transaction ends", async () => {
+    const cluster = shared();
+    const { leader, client } = await openTransaction(cluster);
+    const [victim = ""] = cluster.others(leader);
+    await cluster.killNode(victim);
+    await rm(cluster.node(victim).dataDir, { recursive: true });
+    cluster.start(victim);
+    await untilBlocked(cluster, [victim]);
+    await client.query("rollback");
+    await cluster.untilHealthy();
+    await expectRows(cluster, 1);
+  });
+
   test("if all nodes are killed, the documented steps recover the cluster", async () => {
     const cluster = shared();
     const { leader, term } = await openTransaction(cluster);

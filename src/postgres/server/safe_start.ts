@@ -43,8 +43,8 @@ import {
 import { standbyTimeouts } from "./timeouts.js";
 
 const CHECK_MS = 1_000;
-/** The title of the startup process names the segment being replayed, regardless of locale. */
-const RECOVERING = /\bstartup\s+recovering [0-9A-F]{8}([0-9A-F]{16})\b/;
+/** The title of the startup process names the segment being replayed or awaited, regardless of locale. */
+const RECOVERING = /\bstartup\s+(?:recovering|waiting for) [0-9A-F]{8}([0-9A-F]{16})\b/;
 
 /**
  * A deadline that restarts whenever recovery reaches a new segment. Crash recovery can take arbitrarily long, and would
