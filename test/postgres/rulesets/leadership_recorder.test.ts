@@ -18,6 +18,9 @@ const EVIDENCE: TermEvidence = {
   establishMs: 5,
 };
 
+/** One for each of the three tables, and one that checks whether the table of restores exists. */
+const QUERIES_PER_READ = 4;
+
 /** A fake PostgreSQL that records statements and fails those that contain a given word. */
 function fakePostgres() {
   const statements: string[] = [];
@@ -112,7 +115,7 @@ describe("reading the history", () => {
     expect(await second).toBe(await first);
     expect(await recorder.read()).not.toBe(await first);
     expect(await recorder.read()).not.toBe(await first);
-    expect(postgres.count("select")).toBe(4);
+    expect(postgres.count("select")).toBe(2 * QUERIES_PER_READ);
   });
 
   test("fails while PostgreSQL is not running", async () => {
