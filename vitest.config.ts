@@ -24,6 +24,7 @@ const withoutPostgres: Options = {
   tags,
   setupFiles: ["test/setup/seed.ts"],
   testTimeout: UNIT_TIMEOUT_MS,
+  hookTimeout: UNIT_TIMEOUT_MS,
   expect: { poll: { timeout: UNIT_TIMEOUT_MS } },
   maxWorkers: CPUS,
 };
