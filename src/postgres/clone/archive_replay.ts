@@ -104,7 +104,12 @@ async function replayUntilWithin(reachBytes: bigint, replay: Replay, context: Re
   };
   const server = await withStallGuard(guard, async (signal, advanced) => {
     const started = await startPrivateServer({
-      ...{ binaries: start.binaries, stateDir: start.stateDir, superuser: start.hba.superuser, user, dir, signal },
+      binaries: start.binaries,
+      stateDir: start.stateDir,
+      superuser: start.hba.superuser,
+      user,
+      dir,
+      signal,
       name: "clone",
       history: state.history,
       restoreCommand: fetch === null ? undefined : guardedRestoreCommand(state.history, BigInt(walSegmentBytes), fetch),
