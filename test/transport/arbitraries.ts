@@ -179,12 +179,10 @@ const answer: fc.Arbitrary<RecruitReply> = fc.record({
 export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.record({ ok: fc.constant(true as const), answer }),
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
-  fc
-    .tuple(answer, lsn)
-    .map(([given, replayLsn]) => ({
-      ok: true as const,
-      answer: { ...given, replayLsn, partialRecord: true, restores: true },
-    })),
+  fc.tuple(answer, lsn).map(([given, replayLsn]) => ({
+    ok: true as const,
+    answer: { ...given, replayLsn, partialRecord: true, restores: true },
+  })),
   refused,
 );
 
