@@ -2,6 +2,7 @@
 import type { Problem } from "../../core/messages/postgres_facts.js";
 import { CodedError, errorMessage } from "../../platform/errors.js";
 import { formatBytes } from "../../platform/format.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import {
   finishRemovals,
   listPreviousData,
@@ -20,6 +21,9 @@ const CHECK_INTERVAL_MS = 2_000;
 /** Delay after a failure, as in PostgreSQL's archiver. */
 const ARCHIVE_PAUSE_MS = 60_000;
 const ARCHIVE_DEADLINE_MS = 3_600_000;
+/** A follower that has just begun to stream reads the leader's decided marker a little later. */
+const SETTLE_DEADLINE_MS = 15_000;
+const SETTLE_POLL_MS = 100;
 
 type Options = Pick<LocalPostgresOptions, "self" | "start" | "reportProblems" | "warn" | "isRestoreSettled">;
 
@@ -71,7 +75,9 @@ export class PreviousDataManager {
   }
 
   async remove(id: string): Promise<void> {
-    if (this.options.isRestoreSettled?.() !== true)
+    const isSettled = () => this.options.isRestoreSettled?.() === true;
+    await pollUntil(deadlineAfter(SETTLE_DEADLINE_MS), SETTLE_POLL_MS, () => isSettled() || this.closing.aborted);
+    if (!isSettled())
       throw new CodedError(
         "previous_data_needed",
         "the previous data may be the only copy of acknowledged commits, because this node does not have the data of " +
