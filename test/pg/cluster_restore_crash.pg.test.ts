@@ -171,3 +171,11 @@ describe(
     );
   },
 );
+
+describe("with S3, a kill -9", await needsRepository("s3"), () => {
+  const shared = sharedBackedUpCluster("s3");
+
+  test.for(Object.entries(STEPS))("of all nodes during the %s of a commit", OPTIONS, ([, step]) =>
+    crashCommit(shared().cluster, { step, victims: ({ cluster }) => cluster.ids }),
+  );
+});
