@@ -16,6 +16,11 @@ test("adopts a Patroni cluster under load without data loss, per docs/installati
   const cluster = await dedicatedCluster(context);
   const patroni = await startPatroni(cluster);
   const leader = await patroni.healthy();
+  // Patroni 3.0 reports a standby as running before it has connected, and the plan lists only connected standbys.
+  const streaming = "select count(*)::int from pg_stat_replication where replay_lsn is not null";
+  await waitForValue("both standbys to stream", HEAL_MS, async () =>
+    Number(await cluster.queryValue(leader, streaming)) === 2 ? true : null,
+  );
   const load = await Load.startOn(cluster, leader);
   onTestFinished(() => load.abandon());
   const planned = await quorate(["adopt", "--plan", unmanagedDataDir(cluster, leader)], HEAL_MS);
