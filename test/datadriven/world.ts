@@ -266,6 +266,7 @@ export class World {
             knowsGivenUp: false,
             knowsWitnesses: false,
             lowersParameters: false,
+            knowsRegions: false,
           }
         : statusOf(loop.state);
       const text = JSON.stringify(status, (_, v: unknown) => (typeof v === "bigint" ? `${v}` : v));

@@ -518,6 +518,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
       fc.constantFrom("unknown", "off", "unverified", "ca", "channel_binding", "ca_and_channel_binding"),
     )
     .map(([status, replicationTls]) => ({ ...status, replicationTls })),
+  withoutSettings.map((status) => ({ ...status, knowsRegions: true })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
   fc
     .tuple(withoutSettings, orNull(lsn))

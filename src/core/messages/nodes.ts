@@ -312,6 +312,8 @@ export interface NodeStatus extends Findings {
   readonly knowsWitnesses?: boolean;
   /** Capability: starts its standby safely after the primary has lowered `max_connections` or a related parameter. */
   readonly lowersParameters?: boolean;
+  /** Capability: supports a home region, relays, and the checks of a forced promotion in another region. */
+  readonly knowsRegions?: boolean;
   /** `Durable.restoreTerm`, or 0. Absent from versions that cannot take part in a restore. */
   readonly restoreTerm?: Term;
   /** Absent for a witness, and for a version without cluster-wide settings. */

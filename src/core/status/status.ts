@@ -117,6 +117,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
     knowsGivenUp: true,
     knowsWitnesses: true,
     lowersParameters: true,
+    knowsRegions: true,
     restoreTerm: durable.restoreTerm ?? TERM_NONE,
     receiverBusy: postgres.streaming && postgres.receiverBusy,
     facts: reuseIfUnchanged(before?.facts, factsOf(state)),

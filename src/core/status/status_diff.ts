@@ -79,6 +79,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   knowsGivenUp: NOT_COMPARED,
   knowsWitnesses: NOT_COMPARED,
   lowersParameters: NOT_COMPARED,
+  knowsRegions: NOT_COMPARED,
   restoreTerm: IMMEDIATE,
   witness: { shown: (witness) => witness?.from },
   unadopted: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },

@@ -107,6 +107,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   knowsGivenUp: trueOrAbsent,
   knowsWitnesses: trueOrAbsent,
   lowersParameters: trueOrAbsent,
+  knowsRegions: trueOrAbsent,
   restoreTerm: orAbsent(term),
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),
   clusterSettings: orAbsent(clusterSettings),

@@ -419,6 +419,7 @@ export interface NodeStatus {
   receiverBusy: boolean;
   knowsWitnesses: boolean;
   lowersParameters: boolean;
+  knowsRegions: boolean;
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
@@ -3533,6 +3534,7 @@ function createBaseNodeStatus(): NodeStatus {
     receiverBusy: false,
     knowsWitnesses: false,
     lowersParameters: false,
+    knowsRegions: false,
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
@@ -3717,6 +3719,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.lowersParameters !== false) {
       writer.uint32(544).bool(message.lowersParameters);
+    }
+    if (message.knowsRegions !== false) {
+      writer.uint32(800).bool(message.knowsRegions);
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4146,6 +4151,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.lowersParameters = reader.bool();
+            continue;
+          }
+          case 100: {
+            if (tag !== 800) {
+              break;
+            }
+
+            message.knowsRegions = reader.bool();
             continue;
           }
           case 69: {
