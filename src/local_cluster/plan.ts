@@ -16,6 +16,9 @@ export interface NodePlan {
   readonly httpPort: number;
   readonly dataDir: string;
   readonly zone?: string;
+  readonly region?: string;
+  /** Further keys of the node's entry, such as `lead` or `observer`. */
+  readonly keys?: Readonly<Record<string, unknown>>;
   /** A witness runs no PostgreSQL server. */
   readonly witness?: true;
 }
@@ -104,7 +107,7 @@ export function planNodes(
 
 /** Renders quorate.yaml. Data directories are relative to the file. */
 export function configText(plan: ClusterPlan): string {
-  const nodes = plan.nodes.map(({ id, pgPort, port, httpPort, zone, witness }) => [
+  const nodes = plan.nodes.map(({ id, pgPort, port, httpPort, zone, region, witness, keys }) => [
     id,
     {
       host: HOST,
@@ -112,8 +115,10 @@ export function configText(plan: ClusterPlan): string {
       data_dir: id,
       postgres: { port: pgPort },
       http: { port: httpPort },
-      ...(zone === undefined ? {} : { labels: { zone } }),
-      ...(witness === undefined ? {} : { witness }),
+      // The YAML library omits undefined values.
+      labels: zone === undefined && region === undefined ? undefined : { zone, region },
+      witness,
+      ...keys,
     },
   ]);
   const document = new Document({

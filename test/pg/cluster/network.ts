@@ -110,6 +110,12 @@ export class TestNetwork {
     for (const link of this.#links) if (link.ends.includes(id)) link.cut = true;
   }
 
+  /** Cuts the links between two groups of nodes, in both directions. */
+  partition(one: readonly string[], other: readonly string[]): void {
+    for (const link of this.#links)
+      if (link.ends.some((id) => one.includes(id)) && link.ends.some((id) => other.includes(id))) link.cut = true;
+  }
+
   /** Blocks connections from `from` to the PostgreSQL port of the given node, as a firewall would. */
   blockPostgresPort(from: string, { id, pgPort }: { readonly id: string; readonly pgPort: number }): void {
     for (const link of this.#links)
