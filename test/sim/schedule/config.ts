@@ -2,10 +2,11 @@ import { subsetsOfSize } from "../../../src/core/quorum/equivalence_classes.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { perLeader } from "../../core/policy_oracle.js";
 import { Rng } from "../world/prng.js";
+import { withRegions } from "./regions.js";
 import { withArbitraryRulesets } from "./rulesets.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
-export const CONFIG_VERSION = 8;
+export const CONFIG_VERSION = 9;
 
 /** Probabilities are per million, times are in microseconds of virtual time, and ranges are inclusive. */
 export interface SimConfig {
@@ -24,6 +25,8 @@ export interface SimConfig {
   /** Number of ruleset changes. */
   readonly changes: number;
   readonly zones: readonly string[];
+  /** The region of each machine. Empty if the nodes have no such label. */
+  readonly regions: readonly string[];
   readonly policy: Policy;
   readonly detectMs: number;
   /** Whether the cluster is bootstrapped before the faults start. */
@@ -268,7 +271,7 @@ export function drawConfig(seed: number): SimConfig {
     withRewinds(withRestarts(withWitnesses(withLeases(withQuorumsPerLeader(withSlowReplay(drawBase(seed))))))),
   );
   const slow = withSlowMachines(withDnsOutages(withFullDisks(withAdoption(withArbitraryRulesets(older)))));
-  return withLeaderFault(withUnhealthyServers(slow));
+  return withRegions(withLeaderFault(withUnhealthyServers(slow)));
 }
 
 /** In a third of the seeds that monitor progress, storage hangs or servers refuse new connections. */
@@ -367,6 +370,7 @@ export const FEATURE_DEFAULTS = {
   loweredAfterUs: 0,
   dataBytes: 0,
   observers: [],
+  regions: [],
   neverLead: 0,
   preferred: 0,
   anyRules: false,

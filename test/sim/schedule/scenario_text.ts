@@ -66,7 +66,7 @@ function valueText(value: Value): string {
   if (value === true) return "yes";
   if (Array.isArray(value)) return value.join(typeof value[0] === "number" ? ".." : " ");
   if (typeof value !== "object") return String(value);
-  return "at_least" in value ? policyText(value) : JSON.stringify(value);
+  return "at_least" in value && Object.keys(value).length === 1 ? policyText(value) : JSON.stringify(value);
 }
 
 function parseValue(words: readonly string[]): unknown {

@@ -5,6 +5,7 @@ import type { Action } from "./action.js";
 import { CHANGE_KINDS, LEADER } from "./action.js";
 import type { FaultKind, SimConfig } from "./config.js";
 import { FAULT_KINDS } from "./config.js";
+import { drawRegionFaults } from "./regions.js";
 import { drawRulesetChanges } from "./rulesets.js";
 import { drawScenes } from "./scenes.js";
 
@@ -23,7 +24,7 @@ export function drawSchedule(config: SimConfig): Action[] {
   for (let i = 0; i < config.reads; i++)
     actions.push({ at: clients.below(config.chaosUs), kind: "read", client: clients.below(4) });
   actions.push(...drawChanges(config), ...drawScenes(config), ...drawAdminRequests(config), ...drawRestarts(config));
-  actions.push(...drawRulesetChanges(config), ...drawRestores(config));
+  actions.push(...drawRulesetChanges(config), ...drawRestores(config), ...drawRegionFaults(config));
   return actions.sort((a, b) => a.at - b.at);
 }
 

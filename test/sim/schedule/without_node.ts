@@ -16,6 +16,7 @@ export function withoutNode({ config, schedule }: Scenario, removed: number): Sc
       nodes: config.nodes - 1,
       founders,
       zones,
+      regions: config.regions.filter((_, i) => i !== removed),
       witnesses: without(config.witnesses),
       neverLead: without(config.neverLead),
       preferred: without(config.preferred),

@@ -13,7 +13,7 @@ import {
   type TargetMember,
 } from "../../core/change_request.js";
 import type { Action, ChangeKind } from "../schedule/action.js";
-import { labelsIn, NO_ZONE } from "../schedule/rulesets.js";
+import { labelsOf } from "../schedule/regions.js";
 import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
 import { drawRulesetChange } from "./ruleset_changes.js";
@@ -189,11 +189,11 @@ function memberOf(world: World, id: string, rng: Rng): TargetMember {
   const again = rng.below(2) === 0;
   // The operator knows which machines are witnesses.
   const eligible = world.machineById(id)?.witness === true ? false : null;
-  const { anyRules, zones } = world.config;
+  const { anyRules, regions } = world.config;
   return {
     id,
     again,
-    labels: anyRules ? labelsIn(zones[world.machineById(id)?.index ?? 0] ?? NO_ZONE) : null,
+    labels: anyRules || regions.length > 0 ? labelsOf(world.config, world.machineById(id)?.index ?? 0) : null,
     eligible,
     priority: null,
   };

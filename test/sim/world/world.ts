@@ -6,7 +6,7 @@ import { Promises } from "../checks/promises.js";
 import { StaleReads } from "../checks/stale_reads.js";
 import { Violation } from "../checks/violation.js";
 import type { SimConfig } from "../schedule/config.js";
-import { labelsIn } from "../schedule/rulesets.js";
+import { labelsOf } from "../schedule/regions.js";
 import { AdminRequests } from "./admin_requests.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
@@ -60,11 +60,11 @@ export class World {
     this.trace = tracing ? [] : null;
     this.initial = {
       policy: config.policy,
-      nodes: config.zones.slice(0, config.founders).map((zone, i) => {
+      nodes: Array.from({ length: config.founders }, (_, i) => {
         const is = (bits: number) => (bits & (1 << i)) !== 0;
         return {
           id: `n${i + 1}`,
-          labels: labelsIn(zone),
+          labels: labelsOf(config, i),
           ...(is(config.witnesses) ? { witness: true } : is(config.neverLead) ? { lead: false } : {}),
           ...(is(config.preferred) ? { priority: 2 } : {}),
         };
