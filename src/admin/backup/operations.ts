@@ -6,9 +6,10 @@ import type { NodeConfig } from "../../config/cluster_config.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type AdminContext, type Cluster, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { NO_RESPONSE } from "../sidecars/json_request.js";
 import { requestOrigin } from "../sidecars/requests.js";
 import { abortableSleep } from "../sidecars/status_polling.js";
-import { findCandidates, firstAccepting, NO_RESPONSE, sendBackupRequest } from "./requests.js";
+import { findCandidates, firstAccepting, sendBackupRequest } from "./requests.js";
 
 const POLL_MS = 500;
 /** How long the sidecar that runs the job may be unreachable. */

@@ -3,17 +3,14 @@
 import { type BackupRequest, type BackupResponse, backupResponseShape } from "../../api/backup_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
+import { SIDECAR_CALLS } from "../../transport/admin_request_client.js";
 import type { Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { requestTarget } from "../sidecars/requests.js";
-import { fetchAllStatuses, mostCurrentStatus, parseResponse } from "../sidecars/status_query.js";
+import { sendJsonRequest } from "../sidecars/json_request.js";
+import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
 
 /** A listing waits for the repository. */
 const DEADLINE_MS = 90_000;
-
-/** The sidecar did not respond, so the outcome of the request is unknown. */
-export const NO_RESPONSE = "no_response";
 
 export interface Candidates {
   /** Null unless the leader is established and responds. */
@@ -43,27 +40,19 @@ function freeBytes({ nodes }: StatusJson, node: NodeConfig): number {
 }
 
 /** @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`. */
-export async function sendBackupRequest<Kind extends "list" | "job" | "configuration">(
-  { config, tls }: Cluster,
+export function sendBackupRequest<Kind extends "list" | "job" | "configuration">(
+  cluster: Cluster,
   node: NodeConfig,
   request: BackupRequest,
   expected: Kind,
 ): Promise<Extract<BackupResponse, { kind: Kind }>> {
-  const target = { ...requestTarget(config, node, tls), deadlineMs: DEADLINE_MS };
-  const reply = await sendAdminRequest(target, SIDECAR_CALLS.backup, JSON.stringify(request));
-  if (!reply.ok && reply.unimplemented === true)
-    throw new CommandFailed(
-      EXIT.refused,
-      "old_sidecar",
-      `the sidecar of ${node.id} does not support quorate backup. Hint: upgrade Quorate on ${node.id}.`,
-    );
-  if (!reply.ok)
-    throw new CommandFailed(EXIT.unreachable, NO_RESPONSE, `request to ${node.id} failed: ${reply.reason}`);
-  const response = parseResponse(backupResponseShape, reply.result).data;
-  if (response?.kind === "refused") throw new CommandFailed(EXIT.refused, response.code, response.message);
-  if (response?.kind !== expected)
-    throw new CommandFailed(EXIT.failed, "invalid_response", `unrecognized response format from ${node.id}`);
-  return response as Extract<BackupResponse, { kind: Kind }>;
+  const service = {
+    call: SIDECAR_CALLS.backup,
+    responseShape: backupResponseShape,
+    command: "quorate backup",
+    deadlineMs: DEADLINE_MS,
+  };
+  return sendJsonRequest<BackupResponse, Kind>(cluster, node, service, request, expected);
 }
 
 /** Sends the request to each node in turn, until one accepts it. @throws CommandFailed with every node's reason. */

@@ -9,13 +9,12 @@ import {
   type RestorePlan,
 } from "../../backup/restore_shapes.js";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { SIDECAR_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
-import { NO_RESPONSE } from "../backup/requests.js";
+import { SIDECAR_CALLS } from "../../transport/admin_request_client.js";
 import { type AdminContext, type Cluster, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { requestOrigin, requestTarget } from "../sidecars/requests.js";
+import { NO_RESPONSE, sendJsonRequest } from "../sidecars/json_request.js";
+import { requestOrigin } from "../sidecars/requests.js";
 import { abortableSleep } from "../sidecars/status_polling.js";
-import { parseResponse } from "../sidecars/status_query.js";
 
 /** A plan waits for the repository and the archiver, and a removal for the disk. */
 const DEADLINE_MS = { status: 10_000, open: 60_000, plan: 180_000, prepare: 180_000, discard: 3_600_000 };
@@ -24,27 +23,19 @@ const OPEN_POLL_MS = 200;
 const OPEN_QUIET_POLLS = 10;
 
 /** @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`. */
-export async function sendCopyRequest<Kind extends CopyResponse["kind"]>(
-  { config, tls }: Cluster,
+export function sendCopyRequest<Kind extends CopyResponse["kind"]>(
+  cluster: Cluster,
   node: NodeConfig,
   request: CopyRequest,
   expected: Kind,
 ): Promise<Extract<CopyResponse, { kind: Kind }>> {
-  const target = { ...requestTarget(config, node, tls), deadlineMs: DEADLINE_MS[request.kind] };
-  const reply = await sendAdminRequest(target, SIDECAR_CALLS.restoredCopy, JSON.stringify(request));
-  if (!reply.ok && reply.unimplemented === true)
-    throw new CommandFailed(
-      EXIT.refused,
-      "old_sidecar",
-      `the sidecar of ${node.id} does not support quorate restore. Hint: upgrade Quorate on ${node.id}.`,
-    );
-  if (!reply.ok)
-    throw new CommandFailed(EXIT.unreachable, NO_RESPONSE, `request to ${node.id} failed: ${reply.reason}`);
-  const response = parseResponse(copyResponseShape, reply.result).data;
-  if (response?.kind === "refused") throw new CommandFailed(EXIT.refused, response.code, response.message);
-  if (response?.kind !== expected)
-    throw new CommandFailed(EXIT.failed, "invalid_response", `unrecognized response format from ${node.id}`);
-  return response as Extract<CopyResponse, { kind: Kind }>;
+  const service = {
+    call: SIDECAR_CALLS.restoredCopy,
+    responseShape: copyResponseShape,
+    command: "quorate restore",
+    deadlineMs: DEADLINE_MS[request.kind],
+  };
+  return sendJsonRequest<CopyResponse, Kind>(cluster, node, service, request, expected);
 }
 
 export interface NodeCopy extends NodeCopyJson {
