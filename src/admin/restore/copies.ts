@@ -11,7 +11,7 @@ import {
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { SIDECAR_CALLS } from "../../transport/admin_request_client.js";
 import { type AdminContext, type Cluster, writeLines } from "../context.js";
-import { CommandFailed, EXIT } from "../errors.js";
+import { CommandFailed } from "../errors.js";
 import { NO_RESPONSE, sendJsonRequest } from "../sidecars/json_request.js";
 import { requestOrigin } from "../sidecars/requests.js";
 import { abortableSleep } from "../sidecars/status_polling.js";

@@ -1,6 +1,6 @@
 /** Requests to a sidecar whose body and response are JSON, distinguished by `kind`. */
 
-import type { z } from "zod";
+import type * as z from "zod";
 import type { NodeConfig } from "../../config/cluster_config.js";
 import { sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { Call } from "../../transport/calls.js";
