@@ -5,6 +5,8 @@ import type { World } from "./world.js";
 
 /** Parses the zone of a node, written as `n1/a`. */
 export function parseZone(word: string): Readonly<Record<string, string>> {
+  const [, region] = word.split("@");
+  if (region !== undefined) return { region };
   const [, zone] = word.split("/");
   return zone === undefined ? {} : { zone };
 }

@@ -1,4 +1,5 @@
 import { statusOf } from "../../src/core/status/status.js";
+import { reasonToRenew } from "../../src/core/view/rejoin.js";
 import { formatPosition } from "../../src/core/wal/position.js";
 import type { Machine } from "./machine.js";
 
@@ -53,4 +54,10 @@ export function logText(log: Machine["postgres"]["log"]): string {
       words.push(`${entry.record.state}(${entry.record.number.term},${entry.record.number.subterm})`);
   }
   return words.join(" ");
+}
+
+/** Formats whether a node would accept a new incarnation, for the `may-rejoin` command. */
+export function rejoinLine({ id, loop }: Machine): string {
+  if (loop === null) throw new Error(`${id} is not running`);
+  return `${id} reason_to_renew=${reasonToRenew(loop.state)}`;
 }

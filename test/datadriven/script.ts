@@ -9,7 +9,7 @@ import { detachSidecar } from "./detach.js";
 import { failOperation } from "./fault_injection.js";
 import { checkLostWrites, checkOneLeaderPerTerm, establishedLeaders, newestLeader } from "./invariants.js";
 import { leaseLine } from "./lease_line.js";
-import { nodeLine, voteLine } from "./node_line.js";
+import { nodeLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_model.js";
 import { parseProbe } from "./probe_text.js";
@@ -69,6 +69,7 @@ import { World } from "./world.js";
  *   archive N on|advancing|off                 N has a WAL archive; it also provides WAL (needs `data-size`)
  *   other-system N                             while N is down: give its data another system identifier
  *   vote N                                     print whether N is a voter, and if not, why
+ *   may-rejoin N                               print whether N would accept a new incarnation from `quorate rejoin`
  *   corrupt-pages N                            clones of N fail because its data has corrupt pages
  *   no-rewind N REASON                         N cannot be rewound
  *   no-clone N REASON                          N has no disk space for a clone; reset without REASON
@@ -210,6 +211,8 @@ export class Script {
       }
       case "vote":
         return this.world.print(voteLine(first()));
+      case "may-rejoin":
+        return this.world.print(rejoinLine(first()));
       case "retention":
         return this.world.print(retentionText(first()));
       case "settle":
@@ -527,7 +530,7 @@ const NODE_SUFFIXES: Readonly<Record<string, { readonly lead?: false; readonly w
 
 function configuration(words: readonly string[]): InitialRuleset {
   const nodes = words
-    .filter((w) => /^n\d[!*]?(\/\w+)?$/.test(w))
+    .filter((w) => /^n\d[!*]?([/@]\w+)?$/.test(w))
     .map((w) => ({ id: w.slice(0, 2), labels: parseZone(w), ...NODE_SUFFIXES[w[2] ?? ""] }));
   return { policy: parsePolicy(words), nodes, ...(words.includes("founded") ? { founded: true } : {}) };
 }

@@ -146,6 +146,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     restored_in_place: "A backup was restored into the data directory. The node does not vote until it has caught up.",
     clone_failed: "A clone failed.",
     clone_unfit: "A completed clone was discarded because it does not cover the node's previous WAL position.",
+    clone_waits_for_region: "A clone waits for another node of the same region, so that the data crosses regions once.",
+    rejoin_requested: "`quorate rejoin` restarts the sidecar as a new incarnation. The old data directory is kept.",
     clone_instead_of_rewind: "A diverged node is cloned instead of rewound with `pg_rewind`.",
     rewind_awaited: "A rewind waits for a checkpoint on the new primary, and for the other voting nodes to stream.",
     rewinding: "`pg_rewind` is running. The node does not vote meanwhile.",

@@ -76,7 +76,7 @@ function suspect(state: State, known: KnownLeader | null): Finding | null {
       ? timings.bootstrapMs
       : establishWithinMs(timings, reportedLeaseWaitMs(known, peer));
   // The leader may be waiting for this node's clone, which takes time proportional to the data size.
-  const cloning = volatile.postgres.clone?.term === term;
+  const cloning = volatile.postgres.clone?.term === term || volatile.postgres.cloneWait?.term === term;
   if (wasEstablished || cloning || !isLeaderlessFor(state, establishTimeoutMs * timeoutFactor(state), sinceMs))
     return null;
   const cause = () => {

@@ -96,6 +96,7 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
 export function trackStreaming(ctx: StepContext, streaming: boolean): void {
   const { receiver, streaming: before } = ctx.postgres;
   if (receiver === null || streaming === before) return;
+  if (ctx.postgres.cloneWait !== null) ctx.setPostgres({ cloneWait: null });
   const { streamsSinceMs, connectStartedMs } = receiver;
   const served = streamsSinceMs !== null && ctx.nowMs - streamsSinceMs >= ctx.config.timings.detectMs;
   ctx.setPostgres({

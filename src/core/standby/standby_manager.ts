@@ -8,7 +8,6 @@
 
 import { lookUp } from "../lookup.js";
 import type { PostgresAction } from "../messages/postgres.js";
-import { initialCopyProgress } from "../messages/postgres_facts.js";
 import { buildInitialRuleset } from "../proposal/decide.js";
 import { enforcementFor } from "../quorum/enforcement.js";
 import { formatSyncStandbyNames } from "../quorum/sync_standby_names.js";
@@ -29,10 +28,11 @@ import { contains } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { tryArchiveFirst } from "./archived_wal.js";
-import { cloneSource, failuresInLastHour, isCloneDue, withFailure } from "./clone_retry.js";
+import { beginClone } from "./begin_clone.js";
+import { isCloneDue, withFailure } from "./clone_retry.js";
 import { mayAppend, mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
-import { describeDivergence, tryRewind } from "./rewind.js";
+import { tryRewind } from "./rewind.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
 export function manageStandby(ctx: StepContext): void {
@@ -347,33 +347,6 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
   const keepPrevious = mayStream(ctx, old, following.ready.history) ? null : previousDataToKeep(ctx.state());
   ctx.operate(keepPrevious === null ? swap : { ...swap, keepPrevious }, following.term);
   ctx.setPostgres({ finalPosition: null });
-}
-
-function beginClone(ctx: StepContext, { leader, term }: Following): void {
-  const { postgres, nowMs } = ctx;
-  const source = cloneSource(ctx, { leader, term });
-  const op = ctx.background({ kind: "clone", leader, term, ...(source === leader ? {} : { source }) });
-  ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null } });
-  const [code, reason] =
-    postgres.data === "absent"
-      ? ["no_data", "this node has no data"]
-      : postgres.data === "rewind_incomplete"
-        ? ["rewind_incomplete", "an earlier rewind did not finish"]
-        : postgres.data === "wal_damaged"
-          ? ["wal_damaged", `the local WAL is ${postgres.walDamage?.restored === true ? "missing" : "damaged"}`]
-          : postgres.slotLostInTerm === term
-            ? ["wal_unavailable", describeUnavailableWal(postgres.finalPosition)]
-            : ["diverged", describeDivergence(postgres.finalPosition?.position ?? POSITION_EMPTY)];
-  const attempt = failuresInLastHour(postgres.clonesFailed, nowMs).length + 1;
-  const work = { source, attempt, reason, ...initialCopyProgress("waiting") };
-  ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
-  ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, { term: Number(term), leader, code });
-}
-
-function describeUnavailableWal(local: FinalPosition | null): string {
-  return local !== null && local.emptyTimelines.length > 0
-    ? "PostgreSQL requests WAL that the leader does not have, even after a restart"
-    : "streaming from the leader does not start, so the required WAL is assumed to have been removed";
 }
 
 /** Once this follower is streaming, opens client access and removes the data that a clone replaced. */

@@ -77,6 +77,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     failures: p.failures,
     fault: p.fault,
     clone: p.clone,
+    cloneWait: p.cloneWait,
     clonesFailed: p.clonesFailed,
     previousDataKept: p.previousDataKept,
     position: p.position,

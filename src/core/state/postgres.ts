@@ -80,6 +80,8 @@ export interface LocalPostgres {
   readonly failures: number;
   readonly fault: string | null;
   readonly clone: Clone | null;
+  /** Set while this node waits to clone from another node of its region. */
+  readonly cloneWait: CloneWait | null;
   /** Clones that failed within the last hour, oldest first. */
   readonly clonesFailed: readonly CloneFailure[];
   /** The old data is kept beside a swapped-in clone until the clone streams. */
@@ -136,6 +138,15 @@ export interface Clone {
   readonly ready: { readonly position: Position; readonly systemIdentifier: string } | null;
 }
 
+export interface CloneWait {
+  readonly term: Term;
+  readonly node: NodeId;
+  /** What that node last reported about its clone, its lowest lag since then, and when either last improved. */
+  readonly stage: string;
+  readonly lagBytes: bigint;
+  readonly progressMs: number;
+}
+
 /** The local server receives no WAL, and its position is not final until replication is next stopped. */
 export const NOT_STREAMING = Object.freeze({ finalPosition: null, receiver: null, streaming: false });
 
@@ -172,6 +183,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     failures: 0,
     fault: null,
     clone: null,
+    cloneWait: null,
     clonesFailed: [],
     previousDataKept: data.previousDataKept,
     position: POSITION_EMPTY,

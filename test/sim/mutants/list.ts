@@ -9,6 +9,7 @@ import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
+import { REGION_CLONE_MUTANTS } from "./list_region_clone.js";
 import { RELOCATION_MUTANTS } from "./list_relocation.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ADMIN_REQUEST_MUTANTS,
   ...FORCE_REMOVE_MUTANTS,
   ...REWIND_MUTANTS,
+  ...REGION_CLONE_MUTANTS,
   ...ADOPT_MUTANTS,
   ...RESTORE_MUTANTS,
   ...WITNESS_MUTANTS,

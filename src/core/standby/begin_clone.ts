@@ -1,0 +1,40 @@
+/** Starts a clone from the best source, and reports why it is needed. */
+
+import { initialCopyProgress } from "../messages/postgres_facts.js";
+import type { FinalPosition } from "../state/postgres.js";
+import type { Following } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
+import { POSITION_EMPTY } from "../wal/position.js";
+import { cloneSource, failuresInLastHour } from "./clone_retry.js";
+import { regionalSource, waitsForRegion } from "./region_clone.js";
+import { describeDivergence } from "./rewind.js";
+
+export function beginClone(ctx: StepContext, { leader, term }: Following): void {
+  const { postgres, nowMs } = ctx;
+  const regional = regionalSource(ctx, { leader, term });
+  if (regional === null && waitsForRegion(ctx, { leader, term })) return;
+  const source = regional ?? cloneSource(ctx, { leader, term });
+  const op = ctx.background({ kind: "clone", leader, term, ...(source === leader ? {} : { source }) });
+  ctx.setPostgres({ clone: { op, leader, source, term, startedMs: nowMs, percent: 0, ready: null }, cloneWait: null });
+  const [code, reason] =
+    postgres.data === "absent"
+      ? ["no_data", "this node has no data"]
+      : postgres.data === "rewind_incomplete"
+        ? ["rewind_incomplete", "an earlier rewind did not finish"]
+        : postgres.data === "wal_damaged"
+          ? ["wal_damaged", `the local WAL is ${postgres.walDamage?.restored === true ? "missing" : "damaged"}`]
+          : postgres.slotLostInTerm === term
+            ? ["wal_unavailable", describeUnavailableWal(postgres.finalPosition)]
+            : ["diverged", describeDivergence(postgres.finalPosition?.position ?? POSITION_EMPTY)];
+  const attempt = failuresInLastHour(postgres.clonesFailed, nowMs).length + 1;
+  const work = { source, attempt, reason, ...initialCopyProgress("waiting") };
+  ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
+  const data = { term: Number(term), leader, code };
+  ctx.logEvent("info", "cloning", `cloning from ${source}: ${reason}`, regional === null ? data : { ...data, source });
+}
+
+function describeUnavailableWal(local: FinalPosition | null): string {
+  return local !== null && local.emptyTimelines.length > 0
+    ? "PostgreSQL requests WAL that the leader does not have, even after a restart"
+    : "streaming from the leader does not start, so the required WAL is assumed to have been removed";
+}

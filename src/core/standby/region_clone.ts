@@ -1,0 +1,140 @@
+/**
+ * Keeps clones within a region (docs/development/protocol.md#clones-within-a-region). These choices affect only speed:
+ * whatever its source, a clone is validated before the swap.
+ */
+
+import { lookUp } from "../lookup.js";
+import type { NodeStatus } from "../messages/nodes.js";
+import { initialCopyProgress } from "../messages/postgres_facts.js";
+import { satisfiedAll } from "../quorum/policy.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { withLiveIncarnations } from "../ruleset/members.js";
+import { regionOf } from "../ruleset/regions.js";
+import { hasPassed } from "../state/clock.js";
+import type { Following } from "../state/state.js";
+import type { StepContext } from "../state/step_context.js";
+import { isFresh } from "../view/peers.js";
+import { isEmptyPosition, type Term } from "../wal/position.js";
+import { failuresInLastHour } from "./clone_retry.js";
+
+/** The leader must still have the WAL that follows the clone, and its `wal_keep_size` is larger than this. */
+const SOURCE_LAG_MAX_BYTES = 64n * 2n ** 20n;
+
+type Leader = Pick<Following, "leader" | "term">;
+
+interface Region {
+  readonly leader: NodeStatus;
+  /** The other reachable nodes of this node's region that can serve a base backup, sorted by name. */
+  readonly nodes: readonly NodeStatus[];
+  /** The clones of this node that failed in this term. */
+  readonly failures: number;
+}
+
+function reachableStatuses(ctx: StepContext): NodeStatus[] {
+  const state = ctx.state();
+  return Object.values(ctx.volatile.peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
+}
+
+/** Null unless this node and the leader are known to be in different regions. */
+function remoteRegion(ctx: StepContext, { leader: id, term }: Leader): Region | null {
+  const { config, postgres, volatile } = ctx;
+  const own = regionOf(config.initial.nodes.find((node) => node.id === ctx.self));
+  const leader = lookUp(volatile.peers, id)?.status ?? null;
+  if (own === null || leader === null || config.witness === true) return null;
+  if ((regionOf(leader.facts) ?? own) === own) return null;
+  // The leader lacks the WAL after this node's last clone, and another one from the region could end as early.
+  if (postgres.slotLostInTerm === term && volatile.rejoin?.method === "clone" && postgres.cloneWait?.term !== term)
+    return null;
+  const failed = failuresInLastHour(postgres.clonesFailed, ctx.nowMs);
+  const nodes = reachableStatuses(ctx)
+    .filter((status) => regionOf(status.facts) === own && hasUsableData(status))
+    .filter(({ node }) => !postgres.unreached.includes(node) && !failed.some((each) => each.corruptSource === node))
+    .sort((a, b) => (a.node < b.node ? -1 : 1));
+  return { leader, nodes, failures: failed.filter((each) => each.term === term).length };
+}
+
+function hasUsableData({ witness, facts, cannotConnect, troubles = [] }: NodeStatus): boolean {
+  const isHealthy = cannotConnect !== true && !troubles.some(({ code }) => code === "corrupt_pages");
+  return isHealthy && witness === undefined && facts.applyDelayMs === undefined;
+}
+
+function lagOf({ replayLsn }: NodeStatus, leader: NodeStatus): bigint {
+  return (leader.flushLsn ?? 0n) - (replayLsn ?? 0n);
+}
+
+/** The node of this region to clone from, if any. After a failure, the attempts alternate with the leader. */
+export function regionalSource(ctx: StepContext, following: Leader): string | null {
+  const region = remoteRegion(ctx, following);
+  if (region === null || region.failures % 2 === 1) return null;
+  const { term } = following;
+  const { position } = ctx.postgres;
+  const isSource = (status: NodeStatus) =>
+    status.streaming &&
+    status.term === term &&
+    lagOf(status, region.leader) <= SOURCE_LAG_MAX_BYTES &&
+    // A base backup of a standby ends at its replay position, which must not be before this node's old position.
+    effectiveRulesetsOf(status.rulesets)?.newestNumber.term === term &&
+    (position.timeline < term || (status.replayLsn ?? 0n) >= position.lsn);
+  return region.nodes.find(isSource)?.node ?? null;
+}
+
+/** Whether a node is cloning or rewinding for the first time in this term, or has done so and is catching up. */
+function isCopying({ term: followed, postgres, streaming, facts: { rejoin } }: NodeStatus, term: Term): boolean {
+  if (followed !== term || rejoin?.term !== term || rejoin.method === "stream") return false;
+  // A clone from a backup does not cross regions, so this node can build its own meanwhile.
+  if (rejoin.work !== null && (rejoin.work.attempt > 1 || rejoin.work.origin !== undefined)) return false;
+  return postgres === "cloning" || postgres === "rewinding" || rejoin.percent === 100 || streaming;
+}
+
+/** Whether a node may be about to clone. It may not have received `Follow` yet. */
+function mayBeginClone({ term: followed, streaming, position, facts }: NodeStatus, term: Term): boolean {
+  return !streaming && (followed === term || isEmptyPosition(position)) && (facts.rejoin?.work?.attempt ?? 1) === 1;
+}
+
+/** Whether commits, or the establishment of the leader, may need this node in addition to the awaited one. */
+function isNeeded(ctx: StepContext, { leader, term }: Leader, region: Region, awaited: NodeStatus): boolean {
+  const rules = effectiveRulesetsOf(region.leader.rulesets)?.effectiveRulesets;
+  // At bootstrap, the leader's first ruleset and the other nodes' clones are reported a moment after `Follow`.
+  const isEarly = !hasPassed(ctx, ctx.volatile.following?.sinceMs ?? 0, ctx.config.timings.detectMs);
+  if (rules === undefined) return !isEarly;
+  const willCount = (status: NodeStatus) =>
+    (status.streaming && status.term === term) ||
+    isCopying(status, term) ||
+    (isEarly && !region.nodes.includes(status));
+  const counted = [region.leader, awaited, ...reachableStatuses(ctx).filter(willCount)];
+  const incarnations = Object.fromEntries(counted.map(({ node, incarnation }) => [node, incarnation]));
+  return !satisfiedAll(withLiveIncarnations(rules, incarnations), leader, new Set(Object.keys(incarnations)));
+}
+
+/**
+ * Whether this node postpones its clone until another node of its region can be the source. Of the nodes that need a
+ * clone at the same time, the first by name copies the leader.
+ */
+export function waitsForRegion(ctx: StepContext, following: Leader): boolean {
+  const { term } = following;
+  const region = remoteRegion(ctx, following);
+  if (region === null || region.failures > 0) return false;
+  const copying = region.nodes.find((status) => isCopying(status, term));
+  const awaited = copying ?? region.nodes.find((status) => status.node < ctx.self && mayBeginClone(status, term));
+  if (awaited === undefined || isNeeded(ctx, following, region, awaited)) return false;
+  const { peerDiscoveryMs, bootstrapMs } = ctx.config.timings;
+  const progressMs = trackProgress(ctx, term, awaited, copying === undefined ? null : region.leader);
+  return !hasPassed(ctx, progressMs, copying === undefined ? peerDiscoveryMs : 2 * bootstrapMs);
+}
+
+/** Returns when the awaited node last made progress. @param leader null until that node has begun its clone. */
+function trackProgress(ctx: StepContext, term: Term, awaited: NodeStatus, leader: NodeStatus | null): number {
+  const { node, streaming, facts } = awaited;
+  const stage = leader === null ? "" : `${facts.rejoin?.work?.phase} ${facts.rejoin?.work?.bytes}`;
+  const lagBytes = leader !== null && streaming ? lagOf(awaited, leader) : 0n;
+  const before = ctx.postgres.cloneWait;
+  const isSameNode = before?.term === term && before.node === node;
+  if (isSameNode && before.stage === stage && before.lagBytes <= lagBytes) return before.progressMs;
+  ctx.setPostgres({ cloneWait: { term, node, stage, lagBytes, progressMs: ctx.nowMs } });
+  if (isSameNode) return ctx.nowMs;
+  const reason = `${node} is copying the data into this region first`;
+  const work = { source: node, attempt: 1, reason, ...initialCopyProgress("waiting") };
+  ctx.set({ rejoin: { term, method: "clone", ms: 0, percent: 0, work } });
+  ctx.logEvent("info", "clone_waits_for_region", `waiting to clone from ${node}: ${reason}`, { peer: node });
+  return ctx.nowMs;
+}

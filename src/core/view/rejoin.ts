@@ -1,0 +1,30 @@
+/** Whether `quorate rejoin` may give this node a new incarnation (docs/development/protocol.md#returning-nodes). */
+
+import type { NodeStatus } from "../messages/nodes.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import type { State } from "../state/state.js";
+import { isForceRemovedIn, membersWithStatus } from "./membership.js";
+import { isFresh } from "./peers.js";
+
+/** Null unless a reachable, established leader has continued without this incarnation, which can never follow it. */
+export function reasonToRenew(state: State): "force_removed" | "followed_removed_node" | null {
+  const leaders = membersWithStatus(state).flatMap(([, peer]) =>
+    isFresh(state, peer) && peer.status.established ? [peer.status] : [],
+  );
+  const self = { id: state.config.self, incarnation: state.durable.incarnation };
+  const hasRemovedSelf = ({ rulesets }: NodeStatus) => isForceRemovedIn(effectiveRulesetsOf(rulesets), self);
+  if (state.durable.givenUp === true && leaders.some(hasRemovedSelf)) return "force_removed";
+  return leaders.some((leader) => followedRemovedNode(state, leader)) ? "followed_removed_node" : null;
+}
+
+/** Whether this observer rejects the leader because it followed a force-removed node. */
+function followedRemovedNode({ config, durable, volatile }: State, leader: NodeStatus): boolean {
+  const { following, notMember } = volatile;
+  if (!notMember || !config.observers.includes(config.self)) return false;
+  const removed = effectiveRulesetsOf(leader.rulesets)?.forceRemovedBy?.givenUp ?? [];
+  // An observer stops by itself if it has WAL that the forced removal discarded.
+  if (durable.givenUp === true) return removed.length > 0;
+  if (durable.promise.term < leader.term || (following?.leader === leader.node && following.term === leader.term))
+    return false;
+  return removed.some(({ id }) => id === durable.promise.attempt?.node);
+}
