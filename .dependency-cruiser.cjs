@@ -94,7 +94,7 @@ const MAY_IMPORT = {
   sidecar: [
     "api/status_snapshot(_parts)?",
     "backup",
-    "api/(backup|restore_commit)_schemas",
+    "api/(backup|rejoin|restore_commit)_schemas",
     "core",
     "runtime",
     "config",

@@ -21,6 +21,7 @@ import { STATE_FILE_NAME } from "../store/state_file.js";
 import { parseState } from "../store/state_format.js";
 import type { Log } from "../telemetry/log.js";
 import { checkArchiveOfCopy } from "./data_dir_checks.js";
+import { completeRenewal } from "./rejoin/renewal.js";
 import { stateReserve } from "./reserves.js";
 import { findDataDir, newIdentity, openState, StartRefused } from "./state.js";
 
@@ -57,7 +58,8 @@ export async function openEnvironment(
         knownBinaries ?? (await selectBinariesFor(options, readDataMajorVersion(dataDir))),
         reportProblems,
       );
-  const { durable, persist, place: location, close } = await openState(config, node, stateDir, reserve);
+  const { durable: stored, persist, place: location, close } = await openState(config, node, stateDir, reserve);
+  const durable = await completeRenewal({ node, stateDir, dataDir, user, persist }, stored);
   const lock = {
     release: async () => {
       // After a reload, this process opens the state file again.

@@ -63,6 +63,7 @@ export interface Link {
   fencingWatchdog: FencingWatchdog | null;
   settings: SettingsLink | null;
   backups?: Backups;
+  rejoin?: (json: string) => Promise<string>;
   /** Both are undefined on a witness. */
   restoredCopy?: RestoredCopy;
   restoredCopyRequests?: (json: string) => Promise<string>;

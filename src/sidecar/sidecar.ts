@@ -44,6 +44,7 @@ import { type Link, rewindFromBytes } from "./postgres.js";
 import { dropPrivileges, type PrivilegedResources, resourcesAfterReload } from "./privileges/drop_privileges.js";
 import type { OpenPorts } from "./privileges/privileged_ports.js";
 import { RecentHistory } from "./recent_history.js";
+import { RejoinService } from "./rejoin/service.js";
 import { startAutomaticReload } from "./reload/automatic/automatic_reload.js";
 import { type NodeConfiguration, rereadConfiguration } from "./reload/read_configuration.js";
 import { type ApplyFile, type LoadStatus, type Reload, startReloadable } from "./reload/reloadable.js";
@@ -110,7 +111,7 @@ async function startSidecar(
   const { failed, fail } = createFailureSignal();
   const parts = { config, node, environment, link, log };
   const settings = await ReplicatedSettings.open(parts, certificates);
-  const local = await createLocalNode(parts, certificates, settings);
+  const local = await createLocalNode(parts, certificates, settings, apply);
   const onDisk = { ...local.onDisk, clusterSettings: settings.initialStatus };
   const recentHistory = createRecentHistory(link, config, () => local.leadershipLog());
   const openPorts: OpenPorts = privileged?.openPorts ?? new Map();
@@ -183,6 +184,7 @@ async function createLocalNode(
   parts: NodeConfiguration & { environment: NodeEnvironment; link: Link; log: Log },
   certificates: CertificateReloader | null,
   settings: ReplicatedSettings,
+  apply: ApplyFile,
 ): Promise<LocalNode> {
   const { environment, link, log } = parts;
   link.settings = settings;
@@ -198,6 +200,7 @@ async function createLocalNode(
     ? createWitnessNode(parts)
     : createDataNode({ ...parts, environment: { ...environment, programs } }, settings.initial));
   link.backups = new BackupService(parts, certificates, local);
+  link.rejoin = new RejoinService(parts, local, () => apply(parts, null)).handle;
   link.tls?.on("offer", (peer) => local.onPeerAddressChanged(peer));
   return local;
 }

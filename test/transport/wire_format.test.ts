@@ -50,6 +50,8 @@ const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
   CommitRestoreResponse: kind(commitRestoreResponse, any.restoreCommitted),
   RestoredCopyRequest: kind(nodes.restoredCopyRequest, any.text(50)),
   RestoredCopyResponse: kind(nodes.restoredCopyResponse, any.text(50)),
+  RejoinRequest: kind(nodes.rejoinRequest, any.text(50)),
+  RejoinResponse: kind(nodes.rejoinResponse, any.text(50)),
   RestoreStateRequest: kind(nodes.restoreStateRequest, any.text(50)),
   RestoreStateResponse: kind(nodes.restoreStateResponse, any.text(50)),
   ReadSettingsRequest: kind(settings.readRequest, anySettings.readRequest),

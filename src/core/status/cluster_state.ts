@@ -17,7 +17,7 @@ const WARNING_CODES: readonly unknown[] = [
   // The normal progress of `automatic.membership`.
   ...["membership_pending", "leaving_cluster"],
   ...["settings_ignored", "hba_differs", "ident_differs"],
-  ...["damaged_data_kept", "previous_data_kept"],
+  ...["damaged_data_kept", "previous_data_kept", "old_data_kept"],
   // `automatic.reload` performs the restart only in a healthy cluster.
   "backup_needs_restart",
   // Any local user can cause it in /tmp, and it affects no failover.

@@ -157,7 +157,7 @@ export async function finishSwap(dataDir: string, user: OsUser): Promise<"nothin
 }
 
 /** A tablespace inside a data directory moves with it, but its link is absolute. Safe to repeat. */
-async function redirectInnerLinks(dir: string, from: string, to: string): Promise<void> {
+export async function redirectInnerLinks(dir: string, from: string, to: string): Promise<void> {
   for (const { link, path } of await listExternalDirs(dir))
     if (isInside(path, from)) await replaceLink(join(dir, link), to + path.slice(from.length));
 }
@@ -208,7 +208,7 @@ async function readSwapMarker(dataDir: string): Promise<Intent | null> {
   }
 }
 
-async function renameDurably(from: string, to: string): Promise<void> {
+export async function renameDurably(from: string, to: string): Promise<void> {
   try {
     await rename(from, to);
   } catch (cause) {

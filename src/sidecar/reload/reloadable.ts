@@ -28,8 +28,11 @@ export interface LoadStatus {
   readonly automaticText?: string | undefined;
 }
 
-/** Reloads with a validated file. Returns false during another reload or a shutdown. */
-export type ApplyFile = (next: NodeConfiguration, text: string) => boolean;
+/**
+ * Reloads with a validated file. Returns false during another reload or a shutdown.
+ * @param text null restarts the sidecar with the configuration that it already has.
+ */
+export type ApplyFile = (next: NodeConfiguration, text: string | null) => boolean;
 
 export type Reload = (request: ReloadRequest, observed: ReloadClusterStatus | null) => Promise<ReloadResult>;
 
@@ -68,7 +71,7 @@ interface Change {
   readonly next: NodeConfiguration;
   /** When the next configuration was read. */
   readonly atMs: number;
-  readonly automaticText?: string;
+  readonly automaticText?: string | undefined;
 }
 
 class Reloadable implements Sidecar {
@@ -91,7 +94,9 @@ class Reloadable implements Sidecar {
       loadStatus,
       (request, observed) => this.reload(configuration, loadStatus, request, observed),
       (next, automaticText) =>
-        this.apply({ current: configuration, loadStatus, next, atMs: Date.now(), automaticText }),
+        automaticText === null
+          ? this.apply({ ...loadStatus, current: configuration, loadStatus, next: configuration })
+          : this.apply({ current: configuration, loadStatus, next, atMs: Date.now(), automaticText }),
     );
     this.running = running;
     void running.failed.then(this.fail);

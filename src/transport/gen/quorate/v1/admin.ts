@@ -82,6 +82,16 @@ export interface RestoredCopyResponse {
   json: string;
 }
 
+export interface RejoinRequest {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
+export interface RejoinResponse {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
 export interface RestoreStateRequest {
   envelope: Envelope | undefined;
   json: string;
@@ -1129,6 +1139,120 @@ export const RestoredCopyResponse: MessageFns<RestoredCopyResponse> = {
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
       const message = createBaseRestoredCopyResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRejoinRequest(): RejoinRequest {
+  return { envelope: undefined, json: "" };
+}
+
+export const RejoinRequest: MessageFns<RejoinRequest> = {
+  encode(message: RejoinRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RejoinRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRejoinRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRejoinResponse(): RejoinResponse {
+  return { envelope: undefined, json: "" };
+}
+
+export const RejoinResponse: MessageFns<RejoinResponse> = {
+  encode(message: RejoinResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RejoinResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRejoinResponse();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -5826,6 +5950,15 @@ export const AdminService = {
       Buffer.from(RestoreStateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RestoreStateResponse => RestoreStateResponse.decode(value),
   },
+  rejoin: {
+    path: "/quorate.v1.Admin/Rejoin" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RejoinRequest): Buffer => Buffer.from(RejoinRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RejoinRequest => RejoinRequest.decode(value),
+    responseSerialize: (value: RejoinResponse): Buffer => Buffer.from(RejoinResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RejoinResponse => RejoinResponse.decode(value),
+  },
   restoredCopy: {
     path: "/quorate.v1.Admin/RestoredCopy" as const,
     requestStream: false as const,
@@ -5997,6 +6130,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   report: handleUnaryCall<ReportRequest, ReportResponse>;
   backup: handleUnaryCall<BackupRequest, BackupResponse>;
   restoreState: handleUnaryCall<RestoreStateRequest, RestoreStateResponse>;
+  rejoin: handleUnaryCall<RejoinRequest, RejoinResponse>;
   restoredCopy: handleUnaryCall<RestoredCopyRequest, RestoredCopyResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;

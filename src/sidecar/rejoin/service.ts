@@ -1,0 +1,115 @@
+/** The sidecar's side of `quorate rejoin`: docs/development/protocol.md#returning-nodes */
+import { access, constants } from "node:fs/promises";
+import { dirname } from "node:path";
+import { type RejoinStateJson, rejoinRequestShape } from "../../api/rejoin_schemas.js";
+import type { NodeConfig } from "../../config/cluster_config.js";
+import type { State } from "../../core/state/state.js";
+import { reasonToRenew } from "../../core/view/rejoin.js";
+import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
+import { isMountPoint } from "../../postgres/data_directory/data_dir.js";
+import { listRulesets } from "../../postgres/rulesets/ruleset_table.js";
+import { oneRow } from "../../postgres/session/runner.js";
+import type { Log } from "../../telemetry/log.js";
+import type { NodeEnvironment } from "../environment.js";
+import type { LocalNode } from "../local_node.js";
+import type { Link } from "../postgres.js";
+import { listOldData, liveDirOf, oldDirOf, removeOldData } from "./old_data.js";
+import { removalHistory } from "./removal_history.js";
+import { requestRenewal } from "./renewal.js";
+
+const CLONE_BYTES = "select (pg_tablespace_size('pg_default') + pg_tablespace_size('pg_global'))::text as bytes";
+const CHECK_INTERVAL_MS = 5_000;
+const RESTART_DELAY_MS = 100;
+
+interface Parts {
+  readonly node: NodeConfig;
+  readonly environment: NodeEnvironment;
+  readonly link: Link;
+  readonly log: Log;
+}
+
+export class RejoinService {
+  private readonly liveDir: string;
+  private timer: NodeJS.Timeout | undefined;
+
+  /** @param restart restarts the sidecar within this process. Returns false during a reload or a shutdown. */
+  constructor(
+    private readonly parts: Parts,
+    private readonly local: Pick<LocalNode, "instance">,
+    private readonly restart: () => boolean,
+  ) {
+    this.liveDir = liveDirOf(parts.node, parts.environment.dataDir);
+    void this.reportOldData();
+  }
+
+  readonly handle = async (json: string): Promise<string> => {
+    const request = rejoinRequestShape.parse(JSON.parse(json), { jitless: true });
+    const state = this.state();
+    if (request.action === "discard") await removeOldData(this.liveDir).finally(() => this.reportOldData());
+    const bytes = request.action === "inspect" && !this.parts.node.witness ? request.clone_bytes : null;
+    const response: RejoinStateJson = {
+      node: state.config.self,
+      incarnation: state.durable.incarnation,
+      is_force_removed: state.durable.givenUp === true,
+      reason: reasonToRenew(state),
+      old_data: await listOldData(this.liveDir),
+      space_shortage: bytes === null ? null : describeSpaceShortage(dirname(this.liveDir), bytes, KEEP_FREE_BYTES),
+      cluster: request.action === "inspect_cluster" ? await this.inspectCluster() : null,
+    };
+    if (request.action === "renew" && request.incarnation === response.incarnation) await this.renew();
+    return JSON.stringify(response);
+  };
+
+  private state(): State {
+    const state = this.parts.link.loop?.state;
+    if (state === undefined) throw new Error("the sidecar is still starting");
+    return state;
+  }
+
+  private async inspectCluster(): Promise<RejoinStateJson["cluster"]> {
+    const instance = this.local.instance();
+    if (instance === null || this.state().volatile.leading?.stage !== "established")
+      throw new Error(`${this.parts.node.id} is not the leader`);
+    return instance.withSession(async (session) => {
+      const { removed, replacedPolicy } = removalHistory(await listRulesets(session));
+      const { bytes } = await oneRow<{ bytes: string }>(session, CLONE_BYTES);
+      const policy = typeof replacedPolicy === "string" ? replacedPolicy : replacedPolicy && { ...replacedPolicy };
+      return { clone_bytes: Number(bytes), removed, replaced_policy: policy };
+    });
+  }
+
+  /** Whatever the command has checked, this node decides whether its data may be replaced. */
+  private async renew(): Promise<void> {
+    const { node, environment, link, log } = this.parts;
+    if ((await link.lost?.saved()) == null) throw new Error(`${node.id} has not saved its lost commits`);
+    if (await isMountPoint(this.liveDir)) throw new Error(`${this.liveDir} is a mount point and cannot be renamed`);
+    await access(dirname(this.liveDir), constants.W_OK);
+    const state = this.state();
+    if (reasonToRenew(state) === null) throw new Error(`no reachable leader has force-removed ${node.id}`);
+    const { incarnation } = state.durable;
+    await requestRenewal(environment, incarnation);
+    const directory = oldDirOf(this.liveDir, incarnation);
+    log.logger.warn(
+      { mark: "rejoin_requested", directory },
+      `restarting as a new incarnation for quorate rejoin; the old data is kept in ${directory}`,
+    );
+    // The response is sent first. If a reload is in progress, its sidecar finds the marker.
+    setTimeout(this.restart, RESTART_DELAY_MS);
+  }
+
+  /** Repeats while there is old data, which an operator may also move away. Never rejects. */
+  private async reportOldData(): Promise<void> {
+    const { node, link, log } = this.parts;
+    try {
+      const kept = await listOldData(this.liveDir);
+      const text = `the data of this node from before quorate rejoin is kept in ${kept.join(" and ")}`;
+      const next = `once the lost commits are no longer needed, run \`quorate rejoin ${node.id} --discard-old-data\``;
+      link.problems.report("old_data", kept.length === 0 ? [] : [{ code: "old_data_kept", text, next }]);
+      clearTimeout(this.timer);
+      if (kept.length > 0 && link.loop?.state.volatile.stopping !== true)
+        this.timer = setTimeout(() => void this.reportOldData(), CHECK_INTERVAL_MS).unref();
+    } catch (err) {
+      log.logger.warn({ err }, "could not list the data of this node's earlier incarnations");
+    }
+  }
+}
