@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { regionsShape } from "./home_json.js";
 import { member, parts, policy } from "./schemas.js";
 
 const { id, count, ms } = parts;
@@ -41,6 +42,7 @@ const setting = z.looseObject({ names: z.string(), exact: z.boolean() }).nullabl
 
 const rulesetSummary = z.looseObject({
   policy,
+  regions: regionsShape.optional(),
   members: z.array(member),
   /** The number of copies of each commit, and the failures tolerated when all members are healthy. */
   copies: count,

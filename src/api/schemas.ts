@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { isNodeName } from "../core/ruleset/node_names.js";
 import { backupStatusShape } from "./backup_schemas.js";
+import { regionsShape } from "./home_json.js";
 import { restoredCopyShape } from "./restore_schemas.js";
 
 /**
@@ -195,6 +196,7 @@ export const statusShape = z.looseObject({
       cohort: z.array(id),
       /** Absent in responses from older versions. */
       members: z.array(member).optional(),
+      regions: regionsShape.optional(),
       /** During a change, the earlier rulesets that are also in effect. */
       also: z.array(z.looseObject({ policy, cohort: z.array(id), members: z.array(member) })).optional(),
     })

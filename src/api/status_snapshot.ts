@@ -18,6 +18,7 @@ import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/f
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/fault_tolerance.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/voter_status.js";
 import type { BackupStatusJson } from "./backup_schemas.js";
+import { homeJson } from "./home_json.js";
 import type { RestoredCopyJson } from "./restore_schemas.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
 import {
@@ -177,9 +178,11 @@ function rulesetJson(effective: EffectiveRulesets) {
   };
 }
 
-function contentJson({ policy, cohort }: Ruleset) {
+function contentJson(ruleset: Ruleset) {
+  const { policy, cohort } = ruleset;
   return {
     policy,
+    ...homeJson(ruleset),
     cohort: cohort.map((m) => m.id),
     members: cohort.map((m) => ({
       id: m.id,

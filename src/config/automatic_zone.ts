@@ -18,10 +18,10 @@ export function dependsOnZones(policy: Policy): boolean {
 export function withAssumedZones(ruleset: Ruleset): Ruleset {
   const { policy, cohort: members } = ruleset;
   if (!dependsOnZones(policy) || members.every(({ labels }) => Object.hasOwn(labels, ZONE_LABEL))) return ruleset;
-  if (/"of":\{("zone":|"same":"zone")/.test(JSON.stringify(policy))) return { policy: "all", cohort: members };
+  if (/"of":\{("zone":|"same":"zone")/.test(JSON.stringify(policy))) return { ...ruleset, policy: "all" };
   const cohort = members.map((member) => ({
     ...member,
     labels: { [ZONE_LABEL]: `zone of ${member.id}`, ...member.labels },
   }));
-  return { policy, cohort };
+  return { ...ruleset, cohort };
 }

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { BackupConfig, RepositoryConfig } from "../backup/settings.js";
 import type { SettingsDocument } from "../core/messages/cluster_settings.js";
 import type { Policy } from "../core/ruleset/policy.js";
+import type { RegionSettings } from "../core/ruleset/ruleset.js";
 import type { TlsPaths } from "../tls/material.js";
 import type { Timings } from "./derive.js";
 import type { LogLevel } from "./value_types.js";
@@ -115,6 +116,8 @@ export interface ClusterConfig {
   /** The top-level parameters and rules, which `nodes` includes unless a node overrides them. */
   readonly shared: SettingsDocument;
   readonly policy: Policy;
+  /** Undefined without a home region. */
+  readonly regions?: RegionSettings | undefined;
   readonly insecure: boolean;
   /** The cluster has been bootstrapped: these nodes never bootstrap another one, even if all are wiped. */
   readonly founded: boolean;

@@ -12,13 +12,13 @@ export function hasSameValues(a: ClusterConfig, b: ClusterConfig): boolean {
 
 /** An absent section becomes null, because a missing key means that the other side's version does not have it. */
 export function comparableValues(config: ClusterConfig, redact: Redact): unknown {
-  const { file: _, shared: __, automatic = null, kubernetes = null, ...values } = config;
+  const { file: _, shared: __, automatic = null, kubernetes = null, regions = null, ...values } = config;
   const nodes = values.nodes.map(({ backup = null, restore_from = null, ...node }) => ({
     ...node,
     backup,
     restore_from,
   }));
-  return JSON.parse(JSON.stringify({ ...values, nodes, automatic, kubernetes }), (_, value) =>
+  return JSON.parse(JSON.stringify({ ...values, nodes, automatic, kubernetes, regions }), (_, value) =>
     typeof value === "string" ? redact(value) : value,
   );
 }

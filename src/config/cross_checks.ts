@@ -12,6 +12,7 @@ import { membersOf, type NodeConfig } from "./cluster_config.js";
 import { walSendersNeeded } from "./derive.js";
 import { isLoopback, sameAddress, sameMachine } from "./hosts.js";
 import type { Problem } from "./problems.js";
+import { checkRegions } from "./region_checks.js";
 import { DEFAULT_HTTP_PORT, settingText } from "./resolve.js";
 import type { FileConfig } from "./schema.js";
 import { type ConfigSource, nodeKeyPath, type Path } from "./source.js";
@@ -24,6 +25,7 @@ export function crossCheck(input: CheckInput): readonly Problem[] {
     checkRequired,
     checkNodes,
     checkWitnesses,
+    checkRegions,
     checkTls,
     checkHosts,
     checkPorts,

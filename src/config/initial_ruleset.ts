@@ -13,8 +13,15 @@ export function initialRuleset(config: ClusterConfig): InitialRuleset {
     ...(priority === PRIORITY_DEFAULT ? {} : { priority }),
   }));
   // Until the zones are reported, only `all` is known to imply the policy. The leader then changes it.
-  const awaitsZones = config.automatic?.zone === true && validateRuleset(bootstrapRuleset(config.policy, config.nodes));
-  const { founded, kubernetes } = config;
+  const awaitsZones = config.automatic?.zone === true && validateRuleset(bootstrapRuleset(config));
+  const { founded, kubernetes, regions } = config;
   const hasRepository = config.nodes.some((node) => (node.backup ?? node.restore_from) !== undefined) || undefined;
-  return { policy: awaitsZones ? "all" : config.policy, nodes, founded, kubernetes: kubernetes && true, hasRepository };
+  return {
+    policy: awaitsZones ? "all" : config.policy,
+    nodes,
+    regions,
+    founded,
+    kubernetes: kubernetes && true,
+    hasRepository,
+  };
 }

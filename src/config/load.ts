@@ -12,6 +12,7 @@ import { isOnThisHost } from "./hosts.js";
 import { readPasswords } from "./passwords.js";
 import { checkPolicy, policyWarnings } from "./policy.js";
 import { type Problem, sortProblems } from "./problems.js";
+import { regionWarnings } from "./region_checks.js";
 import { resolveCluster } from "./resolve.js";
 import { type FileConfig, fileSchema, KNOWN_KEYS } from "./schema.js";
 import { ConfigSource, nodeKeyPath, type Path } from "./source.js";
@@ -104,6 +105,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
       ...written.warnings,
       ...findWarnings(input),
       ...policyWarnings(input, policyResult.policy),
+      ...regionWarnings(input, policyResult.policy),
       ...(read?.warnings ?? []),
       ...(certificates?.warnings ?? []),
       ...missing,

@@ -1,13 +1,15 @@
 import { faultToleranceOf, indispensableNodes } from "../core/quorum/fault_tolerance.js";
 import { describeMissingLabel, failureDomainLabels } from "../core/quorum/policy_diagnostics.js";
 import { nodeReferences, validateRuleset } from "../core/quorum/validate_ruleset.js";
+import { withDesiredHome } from "../core/ruleset/home.js";
 import type { Path, Policy } from "../core/ruleset/policy.js";
 import { pathAsWritten, readPolicy } from "../core/ruleset/read_policy.js";
 import type { Ruleset } from "../core/ruleset/ruleset.js";
 import { withAssumedZones } from "./automatic_zone.js";
 import { type CheckInput, isRejected } from "./check_input.js";
-import { membersOf, type NodeConfig } from "./cluster_config.js";
+import { type ClusterConfig, membersOf } from "./cluster_config.js";
 import type { Problem } from "./problems.js";
+import { resolveRegions } from "./resolve.js";
 
 export type PolicyCheckResult =
   | { readonly ok: true; readonly policy: Policy }
@@ -42,25 +44,31 @@ export function checkPolicy(input: CheckInput): PolicyCheckResult {
     );
   const namesUnknownNode = nodeReferences(policy).some(({ id }) => !nodes.some((node) => node.id === id));
   const assumesZones = !namesUnknownNode && (file.automatic?.zone === true || isRejected(input, ["automatic"]));
-  const fault = validateRuleset(expectedRuleset(policy, nodes, assumesZones));
+  const ruleset = expectedRuleset({ policy, nodes, regions: resolveRegions(file.regions) }, assumesZones);
+  // `checkRegions` reports a home region without an eligible node, and an invalid failover mode is reported too.
+  const isHomeInvalid = file.regions !== undefined && !ruleset.cohort.some(({ eligible }) => eligible);
+  if (isHomeInvalid || isRejected(input, ["regions"])) return { ok: false, problem: null };
+  const fault = validateRuleset(ruleset);
   return fault === null ? { ok: true, policy } : refuse(fault.path, `${fault.reason}; ${fault.nextStep}`);
 }
 
+type RulesetConfig = Pick<ClusterConfig, "policy" | "nodes" | "regions">;
+
 /** The ruleset of a new cluster, in the core's representation. */
-export function bootstrapRuleset(policy: Policy, nodes: readonly NodeConfig[]): Ruleset {
+export function bootstrapRuleset({ policy, nodes, regions }: RulesetConfig): Ruleset {
   const members = membersOf(nodes).map(({ id, labels, lead }) => ({ id, incarnation: "", labels, eligible: lead }));
-  return { policy, cohort: members.sort((a, b) => (a.id < b.id ? -1 : 1)) };
+  return withDesiredHome({ policy, cohort: members.sort((a, b) => (a.id < b.id ? -1 : 1)) }, {}, { regions });
 }
 
 /** The ruleset by which a file is judged. @param automaticZone the nodes will report the zones that it omits. */
-export function expectedRuleset(policy: Policy, nodes: readonly NodeConfig[], automaticZone = false): Ruleset {
-  const ruleset = bootstrapRuleset(policy, nodes);
+export function expectedRuleset(config: RulesetConfig, automaticZone = false): Ruleset {
+  const ruleset = bootstrapRuleset(config);
   return automaticZone ? withAssumedZones(ruleset) : ruleset;
 }
 
 /** Warns about policies that are valid but probably unintended. */
 export function policyWarnings({ source, file, nodes }: CheckInput, policy: Policy): readonly Problem[] {
-  const ruleset = expectedRuleset(policy, nodes, file.automatic?.zone);
+  const ruleset = expectedRuleset({ policy, nodes, regions: resolveRegions(file.regions) }, file.automatic?.zone);
   // Nothing is known about this policy until the zones are.
   if (ruleset.policy !== policy) return [];
   const { cohort: members } = ruleset;

@@ -110,6 +110,7 @@ const CLUSTER: Allowlist = {
   nodes: NODE,
   shared: { settings, hba, ident: "all" },
   policy: "all",
+  regions: "all",
   insecure: "all",
   founded: "all",
   declaredNew: "all",

@@ -1,7 +1,7 @@
 import { dirname, join, resolve } from "node:path";
 import { lookUp } from "../core/lookup.js";
 import type { Policy } from "../core/ruleset/policy.js";
-import { PRIORITY_DEFAULT } from "../core/ruleset/ruleset.js";
+import { PRIORITY_DEFAULT, type RegionSettings } from "../core/ruleset/ruleset.js";
 import type { TlsPaths } from "../tls/material.js";
 import type { ClusterConfig, NodeConfig, RejoinConfig } from "./cluster_config.js";
 import { credentials } from "./cluster_config.js";
@@ -139,6 +139,13 @@ function resolveAutomatic({ reload = false, membership = false, zone = false }: 
   return reload || membership || zone ? { reload, membership, zone } : undefined;
 }
 
+export function resolveRegions({
+  home,
+  failover = "automatic",
+}: FileConfig["regions"] = {}): RegionSettings | undefined {
+  return home === undefined ? undefined : { home, failover };
+}
+
 export function resolveCluster(file: string, top: FileConfig, policy: Policy, passwords: Passwords): ClusterConfig {
   return {
     cluster: top.cluster ?? "",
@@ -151,6 +158,7 @@ export function resolveCluster(file: string, top: FileConfig, policy: Policy, pa
       ident: top.postgres?.ident ?? null,
     },
     policy,
+    regions: resolveRegions(top.regions),
     insecure: top.insecure ?? false,
     founded: top.founded ?? false,
     declaredNew: top.founded === false,

@@ -3,6 +3,7 @@ import { automatic, kubernetes } from "./automation_schema.js";
 import { BACKUP_KEYS, backup, restoreFrom } from "./backup_schema.js";
 import { key } from "./key.js";
 import { identLines, pastedLines, socketDirs } from "./local_access_schema.js";
+import { regions } from "./regions_schema.js";
 import {
   booleanKey,
   duration,
@@ -321,6 +322,10 @@ export const fileSchema = z.strictObject(
       "Durability policy: which nodes must have flushed a commit before it is acknowledged, such as `majority`, `{ at_least: 2 }` or `{ zones: 2 }`. The file sets it at bootstrap. After that, change it, `labels`, `lead` and `priority` with `quorate policy set`.",
       "required",
     ),
+    regions: key(
+      regions,
+      "The home region of a cluster in several regions. Every member needs the label `region`. Apply changes with `quorate policy set`.",
+    ),
     insecure: key(
       booleanKey("insecure"),
       "Allows sidecars to communicate without TLS, on a trusted network. Not needed if all hosts are loopback addresses.",
@@ -364,6 +369,7 @@ export const KNOWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   timings: ["detect"],
   log: ["level", "postgres"],
   automatic: keys(automatic.shape),
+  regions: keys(regions.shape),
   kubernetes: keys(kubernetes.shape),
   ...BACKUP_KEYS,
 };

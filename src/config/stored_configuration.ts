@@ -2,9 +2,11 @@
  * The copy of a cluster's configuration that goes into its backups. It has no secrets, and no commands, which may
  * contain some: docs/development/postgres.md#recovery-from-an-empty-cluster
  */
+
 import { deflateSync, inflateSync } from "node:zlib";
 import * as z from "zod";
 import type { SettingsDocument, SettingsVersion } from "../core/messages/cluster_settings.js";
+import { hasOwnEligibility, regionSettingsOf } from "../core/ruleset/home.js";
 import type { Ruleset } from "../core/ruleset/ruleset.js";
 import type { ClusterConfig, NodeConfig } from "./cluster_config.js";
 import { isFileOnly } from "./cluster_settings.js";
@@ -38,6 +40,7 @@ export const storedConfigurationSchema = z.object({
   format: z.literal(1),
   cluster: z.string(),
   policy: z.unknown(),
+  regions: z.object({ home: z.string(), failover: z.string() }).optional(),
   nodes: z.array(storedNode),
   superuser: z.string(),
   replication_user: z.string(),
@@ -62,6 +65,7 @@ export function storedConfigurationOf(
     format: 1,
     cluster: config.cluster,
     policy: ruleset.policy,
+    regions: regionSettingsOf(ruleset) ?? undefined,
     nodes: [...ids].sort().map((id) => storedNodeOf(id, config, ruleset)),
     superuser: leader.postgres.superuser.user,
     replication_user: leader.postgres.replication.user,
@@ -82,7 +86,7 @@ function storedNodeOf(id: string, { nodes }: ClusterConfig, { cohort }: Ruleset)
     id,
     address: node === undefined ? null : { host: node.host, port: node.port, postgres_port: node.postgres.port },
     role: member === undefined ? "observer" : member.witness === true ? "witness" : "member",
-    lead: member?.eligible ?? false,
+    lead: member !== undefined && hasOwnEligibility(member),
     priority: member?.priority ?? null,
     labels: member?.labels ?? node?.labels ?? {},
     postgres: blockOf(node === undefined ? { settings: {}, hba: null, ident: null } : ownBlockOf(node)),
@@ -167,8 +171,17 @@ export function asFileKeys(stored: StoredConfiguration): {
     replication: { user: stored.replication_user },
     ...postgres("postgres", effectiveBlockOf(stored.file, stored.cluster_wide)),
   });
-  const { cluster, policy } = stored;
-  return { configuration: { cluster, policy, nodes: Object.fromEntries(nodes), postgres: shared }, withheld };
+  const { cluster, policy, regions } = stored;
+  return {
+    configuration: {
+      cluster,
+      policy,
+      ...withoutUnset({ regions }),
+      nodes: Object.fromEntries(nodes),
+      postgres: shared,
+    },
+    withheld,
+  };
 }
 
 function withoutUnset(keys: Readonly<Record<string, unknown>>): Record<string, unknown> {

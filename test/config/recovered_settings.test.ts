@@ -33,7 +33,7 @@ function version(parts: Partial<SettingsDocument>, more: Partial<SettingsVersion
 
 async function store(shared: object, clusterWide: SettingsVersion | null = null, own: object = {}) {
   const { config, node } = await withBlocks(shared, own);
-  const ruleset = bootstrapRuleset(config.policy, config.nodes);
+  const ruleset = bootstrapRuleset(config);
   return decodeStored(encodeStored(storedConfigurationOf(config, node, ruleset, clusterWide)))!;
 }
 

@@ -13,6 +13,7 @@ import { policyText } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import {
   describeMemberDifferences,
+  describeRegionsDifference,
   formatMemberSettings,
   formatPolicyYaml,
   LEAD_LABEL,
@@ -28,7 +29,8 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
   const { ruleset, nodes } = status;
   if (ruleset === null || !ruleset.decided) return [];
   if (config.automatic?.membership === true) return automaticDriftWarnings(config, ruleset, nodes);
-  const { cohort, members = [] } = ruleset;
+  const { cohort } = ruleset;
+  const regions = describeRegionsDifference(config.regions, ruleset.regions ?? null);
   // Skip differences that the nodes already report for their own files.
   const isReported = (expected: string) =>
     nodes.some(({ troubles }) => troubles?.some(({ code }) => code === expected));
@@ -41,7 +43,7 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
     nodes.some(({ id, troubles }) => id === expected && troubles?.some(({ code }) => code === "in_maintenance"));
   const differ = describeMemberDifferences(
     configuredMembers.filter(({ id }) => !isInMaintenance(id)),
-    members,
+    ownSettings(ruleset),
   );
   const extra = configuredMembers.map(({ id }) => id).filter((id) => !cohort.includes(id));
   const join = `add ${extra.length === 1 ? "it" : "the first one"} with \`quorate join ${extra[0]}\``;
@@ -55,6 +57,7 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
       : [
           `${file} has \`policy: ${configuredPolicy}\`, but the policy in effect is ${effectivePolicy}. Hint: ${next}.`,
         ]),
+    ...(regions === null || isReported("policy_ignored") ? [] : [`${file} ${regions}. Hint: ${next}.`]),
     ...(differ === "" || isReported("members_ignored")
       ? []
       : [`member settings in ${file} differ from those in effect: ${differ}. Hint: ${next}.`]),
@@ -68,16 +71,25 @@ export function rulesetDriftWarnings(config: ClusterConfig, status: StatusJson):
   ];
 }
 
+/** The members with their own eligibility, which manual failover does not affect. */
+function ownSettings({ members = [], regions }: NonNullable<StatusJson["ruleset"]>) {
+  return members.map((member) => ({
+    ...member,
+    lead: member.lead || regions?.outside_home.includes(member.id) === true,
+  }));
+}
+
 /** The leader reports what keeps it from applying its running configuration, but has not seen an edited file. */
 function automaticDriftWarnings(
-  { file, nodes: configured, policy, automatic }: ClusterConfig,
-  { policy: effective, members = [] }: NonNullable<StatusJson["ruleset"]>,
+  { file, nodes: configured, policy, regions, automatic }: ClusterConfig,
+  ruleset: NonNullable<StatusJson["ruleset"]>,
   nodes: StatusJson["nodes"],
 ): string[] {
   const has = (code: string, id?: string) =>
     nodes.some((node) => (id ?? node.id) === node.id && node.troubles?.some((problem) => problem.code === code));
   if (has("membership_pending")) return [];
-  const read = readPolicy(effective);
+  const read = readPolicy(ruleset.policy);
+  const members = ownSettings(ruleset);
   const listed = membersOf(configured);
   const matches = (node: NodeConfig) => {
     const member = members.find(({ id }) => id === node.id);
@@ -88,7 +100,8 @@ function automaticDriftWarnings(
     return formatMemberSettings({ ...member, labels, lead }) === formatMemberSettings(node);
   };
   const samePolicy = read.ok && policyText(read.policy) === policyText(policy);
-  if (samePolicy && listed.length === members.length && listed.every(matches)) return [];
+  const sameRegions = describeRegionsDifference(regions, ruleset.regions ?? null) === null;
+  if (samePolicy && sameRegions && listed.length === members.length && listed.every(matches)) return [];
   const next = automatic?.reload === true ? "" : ", for example with `quorate reload --all`";
   return [
     `the members, their settings or the policy in ${file} are not in effect yet. Hint: the leader applies them once ` +

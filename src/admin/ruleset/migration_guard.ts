@@ -22,7 +22,7 @@ function membersAmong(nodes: readonly string[], { ruleset }: StatusJson): readon
 export async function eligibleSuccessors(cluster: Cluster): Promise<readonly string[]> {
   const { leader, status } = await findLeader(cluster);
   const others = status.nodes.filter(({ id, eligible }) => id !== leader.id && eligible).map(({ id }) => id);
-  return membersAmong(others, status);
+  return membersAmong([...others, ...(status.ruleset?.regions?.outside_home ?? [])], status);
 }
 
 export async function setLeaderEligibility(

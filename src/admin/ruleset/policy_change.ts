@@ -1,7 +1,7 @@
 /** Changes the durability policy, optionally together with the members. */
 
 import { type ClusterConfig, membersOf } from "../../config/cluster_config.js";
-import type { MemberUpdate, RulesetChangePlan, RulesetChangeRequest } from "../../core/messages/admin_requests.js";
+import type { RulesetChangePlan, RulesetChangeRequest } from "../../core/messages/admin_requests.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import { type AdminContext, type Cluster, type Interrupts, writeLines } from "../context.js";
 import { requestCause } from "../sidecars/requests.js";
@@ -13,6 +13,7 @@ import {
   type RulesetChangeOptions,
   requestRulesetChange,
 } from "./change.js";
+import { rulesetChangeFromFile } from "./file_settings.js";
 import { requireKnownNodes } from "./membership.js";
 
 interface PolicyChange extends Pick<RulesetChangeRequest, "policy" | "join" | "remove" | "waitMs" | "dryRun"> {
@@ -37,8 +38,7 @@ export async function setPolicy(
   if (file !== null) for (const line of membershipWarnings(file, memberIds)) writeLines(context.stderr, line);
   const cause = `policy set ${argument}: ${requestCause(context, reason)}`;
   const request: RulesetChangeRequest = {
-    policy,
-    members: file === null ? [] : memberSettings(file, memberIds),
+    ...(file === null ? { policy, members: [] } : rulesetChangeFromFile(file, memberIds)),
     join,
     remove,
     waitMs,
@@ -63,6 +63,8 @@ export async function setPolicy(
     changeOptions(null, { ...request, dryRun: true, waitMs: 0 }),
     interrupts,
   );
+  if (planned?.plan != null && file?.regions !== undefined && planned.plan.after.home === undefined)
+    return { outcome: { ...planned.outcome, ok: false, refusal: OLDER_LEADER }, plan: null };
   const changeResponse =
     dryRun || planned === null
       ? planned
@@ -71,11 +73,13 @@ export async function setPolicy(
   return { outcome: changeResponse.outcome, plan: planned.plan };
 }
 
-function memberSettings(file: ClusterConfig, memberIds: readonly string[]): MemberUpdate[] {
-  return membersOf(file.nodes)
-    .filter(({ id }) => memberIds.includes(id))
-    .map(({ id, labels, lead, priority }) => ({ id, labels, eligible: lead, priority }));
-}
+/** An older leader ignores the section `regions`, and would apply the rest of the file without it. */
+const OLDER_LEADER = {
+  code: "earlier_version",
+  reason: "the leader runs an older version of Quorate that does not support a home region",
+  missing: [],
+  next_step: "upgrade all nodes, then try again",
+};
 
 /** Membership changes must be explicit: omitting a node from the file must not remove it. */
 function membershipWarnings({ file, nodes }: ClusterConfig, memberIds: readonly string[]): string[] {

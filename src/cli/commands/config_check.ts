@@ -100,13 +100,14 @@ async function reportPostgresProblems(
 }
 
 function describeConfig(config: ClusterConfig, warnings: readonly Problem[]): object {
-  const ruleset = expectedRuleset(config.policy, config.nodes, config.automatic?.zone);
+  const ruleset = expectedRuleset(config, config.automatic?.zone);
   return {
     schema: "quorate.config/1",
     ok: true,
     file: config.file,
     cluster: config.cluster,
     policy: config.policy,
+    regions: config.regions,
     tolerance: faultTolerance(ruleset),
     losses: failureScenarios(ruleset),
     insecure: config.insecure,
@@ -223,8 +224,13 @@ function zoneFields({ automatic, policy }: ClusterConfig): [string, string][] {
   return [["zones", "reported by the nodes, so the above is an estimate; quorate status shows the actual tolerance"]];
 }
 
+function regionFields({ regions }: ClusterConfig): [string, string][] {
+  if (regions === undefined) return [];
+  return [["home region", `${regions.home} (initially); failover to another region is ${regions.failover}`]];
+}
+
 function renderConfig(config: ClusterConfig, warnings: readonly Problem[], details: boolean): string {
-  const ruleset = expectedRuleset(config.policy, config.nodes, config.automatic?.zone);
+  const ruleset = expectedRuleset(config, config.automatic?.zone);
   const { copies } = faultToleranceOf(ruleset);
   const members = ruleset.cohort.length;
   const failoverText = `starts ${config.timings.detect_ms} ms after contact with the leader is lost (all timeouts: --details)`;
@@ -237,6 +243,7 @@ function renderConfig(config: ClusterConfig, warnings: readonly Problem[], detai
     ],
     ...lossLines(failureScenarios(ruleset), members),
     ...zoneFields(config),
+    ...regionFields(config),
     ...witnessFields(config),
     ...bootstrapFields(config),
     ["sidecar traffic", describeSecurity(config)],

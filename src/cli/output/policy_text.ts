@@ -1,5 +1,6 @@
 /** The plan of a ruleset change: the required replicas and tolerated failures before, during and after it. */
 
+import { homeJson } from "../../api/home_json.js";
 import type { PolicyJson } from "../../api/ruleset_schemas.js";
 import type { RulesetChangePlan } from "../../core/messages/admin_requests.js";
 import type { EnforcedSetting } from "../../core/messages/informational.js";
@@ -9,6 +10,7 @@ import {
   faultToleranceOf,
   jointToleratedFailures,
 } from "../../core/quorum/fault_tolerance.js";
+import { regionSettingsOf } from "../../core/ruleset/home.js";
 import { type Member, type NodeId, priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";
 import { formatMemberSettings, formatPolicyYaml } from "../../core/status/config_drift.js";
 import { renderFields, renderTable } from "./render.js";
@@ -35,6 +37,7 @@ function rulesetJson(ruleset: Ruleset, setting: EnforcedSetting | null): PlanJso
   const { copies, followers, nodes } = faultToleranceOf(ruleset);
   return {
     policy: typeof ruleset.policy === "string" ? ruleset.policy : { ...ruleset.policy },
+    ...homeJson(ruleset),
     members: ruleset.cohort.map(memberJson),
     copies,
     commits_survive: followers,
@@ -84,13 +87,20 @@ export function planText(plan: RulesetChangePlan): string {
   ];
   const rows = [row("current", before), transition, row("new", after)];
   const losses = lossLines(failureScenarios(plan.after), plan.after.cohort.length);
-  return [renderTable(head, rows), ...membersChanged(plan), "", renderFields(losses)].join("\n");
+  return [renderTable(head, rows), ...homeChanged(plan), ...membersChanged(plan), "", renderFields(losses)].join("\n");
 }
 
 /** Formats `synchronous_standby_names` without the term suffix of each name. */
 function settingText(setting: EnforcedSetting | null): string {
   if (setting === null) return "cannot be enforced";
   return `${setting.names.replace(/"([^"@]+)@\d+"/g, "$1")}${setting.exact ? "" : " (stricter than the policy)"}`;
+}
+
+function homeChanged({ before, after }: RulesetChangePlan): string[] {
+  const [was, is] = [before, after]
+    .map(regionSettingsOf)
+    .map((regions) => (regions === null ? "none" : `${regions.home} with ${regions.failover} failover`));
+  return was === is ? [] : [`home region: ${was} -> ${is}`];
 }
 
 function membersChanged({ before, after }: RulesetChangePlan): string[] {

@@ -3,6 +3,7 @@
  * changes.
  */
 
+import type { HomeChange } from "../ruleset/home.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Term } from "../wal/position.js";
@@ -188,7 +189,7 @@ export interface RulesetChangePlan {
 }
 
 /** An atomic ruleset change: the policy, member attributes, and members to add or remove. */
-export interface RulesetChangeRequest extends MembershipRequest {
+export interface RulesetChangeRequest extends MembershipRequest, HomeChange {
   /** Null keeps the current policy. */
   readonly policy: Policy | null;
   /** Attribute changes for existing or joining members. */

@@ -12,6 +12,7 @@
 import { enforcementFor } from "../quorum/enforcement.js";
 import { meetsCandidacy, missingFor, revokes } from "../quorum/sufficiency.js";
 import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { withDesiredHome } from "../ruleset/home.js";
 import {
   BOOTSTRAP_DISABLED,
   type InitialRuleset,
@@ -389,5 +390,5 @@ export function buildInitialRuleset(
       incarnation: nodes.find((a) => a.id === n.id)?.incarnation ?? "",
     }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  return { policy: initial.policy, cohort: members };
+  return withDesiredHome({ policy: initial.policy, cohort: members }, {}, initial);
 }

@@ -13,6 +13,7 @@ import type { Blocked } from "../messages/nodes.js";
 import { satisfied } from "../quorum/policy.js";
 import { type RulesetViolation, validateRuleset } from "../quorum/validate_ruleset.js";
 import type { EffectiveRulesets } from "../ruleset/effective_rulesets.js";
+import { hasOwnEligibility, withSurvivingHome } from "../ruleset/home.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { Member, NodeId, NodeIdentity, Ruleset } from "../ruleset/ruleset.js";
 import type { Decision, ForceRemoval, NodeReply } from "../state/election.js";
@@ -115,13 +116,13 @@ export function buildRemainingRuleset(
   const remaining = newest.cohort.filter((member) => !isAmong(removed, member));
   const isWitness = ({ witness }: Member) => witness === true;
   if (remaining.length > 0 && remaining.every(isWitness)) return { ok: false, fault: noDataLeft(remaining) };
-  const members = remaining.some(({ eligible }) => eligible)
+  const members = remaining.some(hasOwnEligibility)
     ? remaining
     : remaining.map((member) => ({ ...member, eligible: !isWitness(member) }));
-  const requested = { policy: policy ?? newest.policy, cohort: members };
+  const requested = withSurvivingHome({ policy: policy ?? newest.policy, cohort: members }, newest);
   const fault = validateRemainingRuleset(requested);
   if (fault === null) return { ok: true, ruleset: requested };
-  const ruleset: Ruleset = { policy: "majority", cohort: members };
+  const ruleset: Ruleset = { ...requested, policy: "majority" };
   return policy === null && validateRemainingRuleset(ruleset) === null ? { ok: true, ruleset } : { ok: false, fault };
 }
 

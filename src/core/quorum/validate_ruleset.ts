@@ -30,7 +30,7 @@ export function validateRuleset(ruleset: Ruleset): RulesetViolation | null {
       code: "invalid_ruleset",
       path: [],
       reason: "no member is eligible to be leader, so this configuration is not allowed",
-      nextStep: "make at least one node eligible",
+      nextStep: `make at least one node${ruleset.manualFailover ? ` of home region ${ruleset.home}` : ""} eligible`,
     };
   const all = new Set(members);
   for (const leader of leaders) {

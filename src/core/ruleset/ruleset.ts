@@ -24,6 +24,8 @@ export interface Member {
    * this field.
    */
   readonly witness?: true;
+  /** The member is ineligible only because failover is manual and it is outside the home region. */
+  readonly outsideHome?: true;
 }
 
 /** The members and the durability policy. */
@@ -31,6 +33,19 @@ export interface Ruleset {
   readonly policy: Policy;
   /** The members, sorted by id. */
   readonly cohort: readonly Member[];
+  /** The region that elections prefer. Earlier versions reject a record with this field, or with the following ones. */
+  readonly home?: string;
+  /** Only members of the home region are eligible. */
+  readonly manualFailover?: true;
+  /** With `manualFailover`, the region that is also eligible during a region switch. */
+  readonly previousHome?: string;
+}
+
+/** The section `regions` of the configuration file. */
+export interface RegionSettings {
+  /** The initial home region. */
+  readonly home: string;
+  readonly failover: "automatic" | "manual";
 }
 
 export interface RulesetNumber {
@@ -71,6 +86,7 @@ export interface InitialNode {
 export interface InitialRuleset {
   readonly policy: Policy;
   readonly nodes: readonly InitialNode[];
+  readonly regions?: RegionSettings | undefined;
   /** The operator declares that the cluster exists, so this node takes part in no bootstrap. */
   readonly founded?: boolean;
   /** The node is a pod. Affects only the wording of hints. */
@@ -102,6 +118,9 @@ export function sameRuleset(a: Ruleset, b: Ruleset): boolean {
   if (a === b) return true;
   return (
     policyText(a.policy) === policyText(b.policy) &&
+    a.home === b.home &&
+    a.manualFailover === b.manualFailover &&
+    a.previousHome === b.previousHome &&
     a.cohort.length === b.cohort.length &&
     a.cohort.every((m, i) => sameMember(m, b.cohort[i]))
   );
@@ -120,6 +139,7 @@ function sameMember(a: Member, b: Member | undefined): boolean {
     a.incarnation === b.incarnation &&
     a.eligible === b.eligible &&
     a.witness === b.witness &&
+    a.outsideHome === b.outsideHome &&
     priorityOf(a) === priorityOf(b) &&
     sameLabels(a.labels, b.labels)
   );
@@ -172,7 +192,9 @@ function textOf(initial: InitialRuleset): string {
       .join(",");
   const flags = ({ witness, lead, priority }: InitialNode) =>
     `${witness === true || lead === false ? "!" : ""}${priority === undefined ? "" : `^${priority}`}`;
-  return `${policyText(initial.policy)}; ${nodes.map((n) => `${n.id}${flags(n)}{${labels(n.labels)}}`).join(" ")}`;
+  const { policy, regions } = initial;
+  const home = regions === undefined ? "" : `; home ${JSON.stringify(regions.home)} ${regions.failover}`;
+  return `${policyText(policy)}; ${nodes.map((n) => `${n.id}${flags(n)}{${labels(n.labels)}}`).join(" ")}${home}`;
 }
 
 /** The nodes listed in the output of `initialRulesetText`, for display; null for `BOOTSTRAP_DISABLED`. */

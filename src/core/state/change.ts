@@ -1,11 +1,12 @@
 import type { AdminRefusal } from "../messages/admin_requests.js";
+import type { HomeChange } from "../ruleset/home.js";
 import type { LiveIncarnations, NodeIdentity } from "../ruleset/members.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { Lsn } from "../wal/lsn.js";
 
 /** The requested ruleset, after the leader has resolved the request against the current one. */
-export interface RequestedRuleset {
+export interface RequestedRuleset extends HomeChange {
   /** Null keeps the current policy. */
   readonly policy: Policy | null;
   /** All members of the new ruleset. Null keeps the current members. */

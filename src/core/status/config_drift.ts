@@ -5,9 +5,10 @@
 
 import type { Problem } from "../messages/postgres_facts.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { hasOwnEligibility, regionSettingsOf } from "../ruleset/home.js";
 import type { Policy } from "../ruleset/policy.js";
 import { policyText } from "../ruleset/policy.js";
-import type { NodeId, Ruleset, RulesetRecord } from "../ruleset/ruleset.js";
+import type { NodeId, RegionSettings, Ruleset, RulesetRecord } from "../ruleset/ruleset.js";
 import { memberOf, PRIORITY_DEFAULT, priorityOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
@@ -60,6 +61,17 @@ export function describeMemberDifferences(file: readonly MemberSettings[], rules
 
 const LISTED_MAX = 4;
 
+/** Null if the section `regions` is in effect. Another home is no difference, because the file's is the initial one. */
+export function describeRegionsDifference(
+  file: RegionSettings | undefined,
+  rules: RegionSettings | null,
+): string | null {
+  if (file?.failover === rules?.failover) return null;
+  const configured = file === undefined ? "no section `regions`" : `\`regions\` with ${file.failover} failover`;
+  const now = rules === null ? "no home region" : `home region ${rules.home} with ${rules.failover} failover`;
+  return `has ${configured}, but the cluster has ${now}`;
+}
+
 const APPLY_HINT =
   "run `quorate policy set FILE` to apply the configuration; if the file was corrected after the sidecar " +
   "started, restart the sidecar";
@@ -96,7 +108,10 @@ function detectDrift(config: State["config"], rules: Ruleset): readonly Problem[
         `${formatPolicyYaml(rules.policy)}`,
       next: APPLY_HINT,
     });
-  const members = rules.cohort.map((m) => ({ ...m, lead: m.eligible, priority: priorityOf(m) }));
+  const regions = describeRegionsDifference(initial.regions, regionSettingsOf(rules));
+  if (regions !== null)
+    problems.push({ code: "policy_ignored", text: `the configuration file ${regions}`, next: APPLY_HINT });
+  const members = rules.cohort.map((m) => ({ ...m, lead: hasOwnEligibility(m), priority: priorityOf(m) }));
   const configured = initial.nodes.map((node) => ({
     ...node,
     lead: node.lead !== false && node.witness !== true,

@@ -1,4 +1,5 @@
 import type { MigrationStatus } from "../messages/postgres_facts.js";
+import { hasOwnEligibility } from "../ruleset/home.js";
 import { hasNoLoadBalanceLabel, memberOf } from "../ruleset/ruleset.js";
 import type { State } from "../state/state.js";
 import type { Term } from "../wal/position.js";
@@ -106,5 +107,7 @@ function isInMaintenance(state: State): boolean {
   const { self, initial } = state.config;
   const rules = newestTrustedRulesets(state);
   const member = rules === undefined ? undefined : memberOf(rules.newest, self);
-  return member?.eligible === false && initial.nodes.find(({ id }) => id === self)?.lead !== false;
+  return (
+    member !== undefined && !hasOwnEligibility(member) && initial.nodes.find(({ id }) => id === self)?.lead !== false
+  );
 }

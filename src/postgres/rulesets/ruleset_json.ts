@@ -25,14 +25,23 @@ const MEMBER = z
     eligible: z.boolean(),
     priority: z.number().int().nonnegative().exactOptional(),
     witness: z.literal(true).exactOptional(),
+    outsideHome: z.literal(true).exactOptional(),
   })
   .strict();
 
-const RULESET = z.object({ policy: POLICY, cohort: z.array(MEMBER).min(1) }).strict();
+const RULESET = z
+  .object({
+    policy: POLICY,
+    cohort: z.array(MEMBER).min(1),
+    home: z.string().min(1).exactOptional(),
+    manualFailover: z.literal(true).exactOptional(),
+    previousHome: z.string().min(1).exactOptional(),
+  })
+  .strict();
 
 /** @throws if `parseRuleset` would reject the result, so that a leader never writes an unreadable ruleset. */
-export function formatRuleset({ policy, cohort: members }: Ruleset): string {
-  const record = { policy: policyRecord(policy), cohort: members };
+export function formatRuleset({ policy, ...rest }: Ruleset): string {
+  const record = { policy: policyRecord(policy), ...rest };
   RULESET.parse(record);
   return JSON.stringify(record);
 }
@@ -47,8 +56,8 @@ function policyRecord(policy: Policy): z.input<typeof POLICY> {
 export function parseRuleset(text: string): { readonly ruleset: Ruleset } | { readonly fault: string } {
   const parsed = RULESET.safeParse(JSON.parse(text));
   if (!parsed.success) return { fault: z.prettifyError(parsed.error) };
-  const { policy, cohort: members } = parsed.data;
-  return { ruleset: { policy: parsePolicyRecord(policy), cohort: members } };
+  const { policy, ...rest } = parsed.data;
+  return { ruleset: { policy: parsePolicyRecord(policy), ...rest } };
 }
 
 function parsePolicyRecord(record: z.output<typeof POLICY>): Policy {

@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { DesiredRuleset } from "../../config/desired_ruleset.js";
 import type { NodeStatus } from "../../core/messages/nodes.js";
 import type { Problem } from "../../core/messages/postgres_facts.js";
+import { hasOwnEligibility, regionSettingsOf } from "../../core/ruleset/home.js";
 import { policyText } from "../../core/ruleset/policy.js";
 import { priorityOf, type Ruleset } from "../../core/ruleset/ruleset.js";
 import type { Leading } from "../../core/state/leading.js";
@@ -137,10 +138,16 @@ export class Reconciler {
       const members = target.cohort.map((m) => ({
         id: m.id,
         labels: m.labels,
-        eligible: m.eligible,
+        eligible: hasOwnEligibility(m),
         priority: priorityOf(m),
       }));
-      const change = { join: step.join, remove: step.remove, policy: target.policy, members };
+      const change = {
+        join: step.join,
+        remove: step.remove,
+        policy: target.policy,
+        regions: regionSettingsOf(target),
+        members,
+      };
       result = await requests.changeRuleset(loop, { ...base, ...change, waitMs: CHANGE_WAIT_MS });
     }
     if (result.kind === "done" || result.kind === "planned") return null;

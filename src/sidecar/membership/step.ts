@@ -6,6 +6,7 @@ import { lookUp } from "../../core/lookup.js";
 import { satisfied } from "../../core/quorum/policy.js";
 import { sufficesForAny } from "../../core/quorum/sufficiency.js";
 import { validateRuleset } from "../../core/quorum/validate_ruleset.js";
+import { hasOwnEligibility, withDesiredHome, withOwnEligibility } from "../../core/ruleset/home.js";
 import { type Member, memberOf, type NodeId, type Ruleset } from "../../core/ruleset/ruleset.js";
 import { LEAD_LABEL } from "../../core/status/config_drift.js";
 import type { Observation, ObservedNode } from "./observation.js";
@@ -57,7 +58,8 @@ export function targetOf(seen: Observation, desired: DesiredRuleset, { join, rem
   const cohort = [...kept, ...added].map((member) =>
     updateMember(member, nodeOf(seen, member.id), desired, settings || join.includes(member.id)),
   );
-  return { policy: settings ? desired.policy : seen.ruleset.policy, cohort: cohort.sort(byId) };
+  const target = { policy: settings ? desired.policy : seen.ruleset.policy, cohort: cohort.sort(byId) };
+  return withDesiredHome(target, seen.ruleset, settings ? { regions: desired.regions ?? null } : {});
 }
 
 function byId(a: Member, b: Member): number {
@@ -74,8 +76,11 @@ function updateMember(member: Member, node: ObservedNode | undefined, desired: D
   if (!all) return { ...member, labels };
   const isWitness = member.witness === true || node?.witness === true;
   if (!listed.lead && !isWitness) labels[LEAD_LABEL] = "false";
-  const isInMaintenance = !member.eligible && !Object.hasOwn(member.labels, LEAD_LABEL);
-  return { ...member, labels, priority: listed.priority, eligible: listed.lead && !isWitness && !isInMaintenance };
+  const isInMaintenance = !hasOwnEligibility(member) && !Object.hasOwn(member.labels, LEAD_LABEL);
+  return withOwnEligibility(
+    { ...member, labels, priority: listed.priority },
+    listed.lead && !isWitness && !isInMaintenance,
+  );
 }
 
 /**

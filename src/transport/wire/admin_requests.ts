@@ -24,6 +24,7 @@ import * as pb from "../gen/quorate/v1/admin.js";
 import { handoverRefusal, kind, type Rest, refusal, refusalFields, under, unknown } from "./admin_results.js";
 import { codec } from "./codec.js";
 import { enforced } from "./facts.js";
+import { homeSwitch, regionSettings } from "./home.js";
 import {
   count,
   flag,
@@ -232,6 +233,8 @@ export const changeRulesetRequest = codec(
     {
       policy: orNull(policy),
       members: listOf(memberChange, WIRE_LIMITS.members),
+      regions: orAbsent(regionSettings),
+      homeSwitch: orAbsent(homeSwitch),
       join: listOf(nodeId, WIRE_LIMITS.members),
       remove: listOf(nodeId, WIRE_LIMITS.members),
       dryRun: flag,

@@ -67,17 +67,26 @@ function policyOf(json: string): Policy {
   return read.policy;
 }
 
+const present = orAbsent<true, boolean>({ write: () => true, read: () => true });
+
 const member = message<Member, pb.Member>({
   id: nodeId,
   incarnation: token,
   labels,
   eligible: flag,
   priority: orAbsent(count),
-  witness: orAbsent<true, boolean>({ write: () => true, read: () => true }),
+  witness: present,
+  outsideHome: present,
 });
 
 export const ruleset = message<Ruleset, pb.Ruleset>(
-  { policy, cohort: listOf(member, WIRE_LIMITS.members) },
+  {
+    policy,
+    cohort: listOf(member, WIRE_LIMITS.members),
+    home: orAbsent(name),
+    manualFailover: present,
+    previousHome: orAbsent(name),
+  },
   ({ cohort: members }) => {
     if (members.length === 0) return ".cohort is empty";
     // Rulesets are compared member by member, so a different order would be a different ruleset.

@@ -18,7 +18,7 @@ import { requestChange } from "./change.js";
 import { checkLeadershipForChange, evaluateChange, readyFollowers } from "./readiness.js";
 
 export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: RulesetChangeRequest): void {
-  const { join, remove, members, policy, waitMs, cause } = adminRequest;
+  const { join, remove, members, policy, regions, homeSwitch, waitMs, cause } = adminRequest;
   const present = ctx.volatile.leading?.ruleset.cohort ?? [];
   const staying = present.map(({ id }) => id).filter((id) => !remove.includes(id));
   const fault =
@@ -29,7 +29,7 @@ export function onChangeRuleset(ctx: StepContext, call: string, adminRequest: Ru
   const targetMembers = [...kept, ...join].map((id) =>
     withRequestedAttributes({ id, readmit: again.includes(id), labels: null, eligible: null, priority: null }, members),
   );
-  const request = { policy, targetMembers, waitMs, cause };
+  const request = { policy, regions, homeSwitch, targetMembers, waitMs, cause };
   if (adminRequest.dryRun) return onDryRun(ctx, call, request);
   requestChange(ctx, call, request);
   const { leading } = ctx.volatile;

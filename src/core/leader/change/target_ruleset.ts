@@ -4,6 +4,7 @@ import { MEMBERS_MAX } from "../../limits.js";
 import type { AdminRefusal } from "../../messages/admin_requests.js";
 import type { NodeFacts } from "../../messages/informational.js";
 import { validateRuleset } from "../../quorum/validate_ruleset.js";
+import { dataMembersIn, hasOwnEligibility, withDesiredHome } from "../../ruleset/home.js";
 import type { Incarnation, Member, NodeId, Ruleset } from "../../ruleset/ruleset.js";
 import { memberOf, PRIORITY_DEFAULT, sameRuleset } from "../../ruleset/ruleset.js";
 import type { RequestedMember, RequestedRuleset } from "../../state/change.js";
@@ -24,7 +25,7 @@ export interface ReportedAttributes extends Pick<NodeFacts, "labels" | "lead" | 
  */
 export function buildTargetRuleset(
   current: Ruleset,
-  request: Pick<RequestedRuleset, "policy" | "targetMembers">,
+  request: Pick<RequestedRuleset, "policy" | "targetMembers" | "regions" | "homeSwitch">,
   reportedIncarnation: (id: NodeId) => Incarnation | undefined,
   facts: (id: NodeId) => ReportedAttributes | undefined = () => undefined,
 ): TargetRuleset {
@@ -43,17 +44,15 @@ export function buildTargetRuleset(
       id: requested.id,
       incarnation,
       labels: requested.labels ?? old?.labels ?? configured?.labels ?? {},
-      eligible: !witness && (requested.eligible ?? old?.eligible ?? configured?.lead ?? true),
+      eligible: !witness && (requested.eligible ?? (old && hasOwnEligibility(old)) ?? configured?.lead ?? true),
       // Older versions reject a record that has this field.
       ...(priority === PRIORITY_DEFAULT ? {} : { priority }),
       ...(witness ? { witness } : {}),
     });
   }
   members.sort((a, b) => (a.id < b.id ? -1 : 1));
-  const ruleset: Ruleset = {
-    policy: request.policy ?? current.policy,
-    cohort: request.targetMembers === null ? current.cohort : members,
-  };
+  const cohort = request.targetMembers === null ? current.cohort : members;
+  const ruleset = withDesiredHome({ policy: request.policy ?? current.policy, cohort }, current, request);
   if (sameRuleset(ruleset, current)) return { ok: true, ruleset: current };
   const fault = validateTarget(ruleset);
   return fault === null ? { ok: true, ruleset } : { ok: false, refusal: fault, isTransient: false };
@@ -87,7 +86,7 @@ function unknownMember({ id, readmit }: RequestedMember): TargetRuleset {
 }
 
 function validateTarget(ruleset: Ruleset): AdminRefusal | null {
-  const { cohort: members } = ruleset;
+  const { cohort: members, home } = ruleset;
   const invalid = (reason: string, nextStep: string): AdminRefusal => ({
     code: "invalid_ruleset",
     reason,
@@ -98,6 +97,11 @@ function validateTarget(ruleset: Ruleset): AdminRefusal | null {
   if (duplicate !== undefined) return invalid(`node ${duplicate.id} is listed twice`, "list each node once");
   if (members.length > MEMBERS_MAX)
     return invalid(`${members.length} members exceed the limit of ${MEMBERS_MAX}`, "list fewer nodes");
+  if (home !== undefined && dataMembersIn(ruleset, home).length === 0)
+    return invalid(
+      `home region ${home} would have no data node`,
+      "first make another region the home with quorate switchover --region REGION",
+    );
   const fault = validateRuleset(ruleset);
   return fault === null ? null : { code: fault.code, reason: fault.reason, nextStep: fault.nextStep, missing: [] };
 }

@@ -10,7 +10,32 @@ import { type Member, memberOf, type Ruleset } from "../../ruleset/ruleset.js";
 import type { StepContext } from "../../state/step_context.js";
 
 export function checkMemberVersions(ctx: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {
-  return checkWitnessSupport(ctx, current, target) ?? checkRulesetSupport(ctx, current, target);
+  return (
+    checkWitnessSupport(ctx, current, target) ??
+    checkRulesetSupport(ctx, current, target) ??
+    checkHomeSupport(ctx, current, target)
+  );
+}
+
+function checkHomeSupport({ volatile, self }: StepContext, current: Ruleset, target: Ruleset): AdminRefusal | null {
+  if (target.home === undefined) return null;
+  const statusOf = (id: string) => lookUp(volatile.peers, id)?.status ?? null;
+  // Observers read the rulesets too. If the ruleset already has a home, its members were checked and may be down now.
+  const observers = (volatile.leading?.served ?? []).filter(({ id }) => statusOf(id) !== null);
+  const readers =
+    current.home === undefined
+      ? [...current.cohort, ...target.cohort, ...observers]
+      : target.cohort.filter(({ id, incarnation }) => memberOf(current, id)?.incarnation !== incarnation);
+  const ids = [...new Set(readers.map(({ id }) => id))].sort();
+  const old = ids.filter((id) => id !== self && statusOf(id)?.knowsRegions !== true);
+  if (old.length === 0) return null;
+  const nodes = old.join(" and ");
+  return {
+    code: "invalid_ruleset",
+    reason: `${nodes} may be running an older version of Quorate that does not support a home region`,
+    missing: old,
+    nextStep: `upgrade Quorate on ${nodes}, or start ${old.length === 1 ? "that node" : "those nodes"}, then retry`,
+  };
 }
 
 /** An older version could become leader and change the ruleset without notifying the witness. */

@@ -233,6 +233,18 @@ export interface ChangeRulesRequest {
   dryRun: boolean;
   waitMs: number;
   cause: string;
+  regions: RegionSettings | undefined;
+  homeSwitch: HomeSwitch | undefined;
+}
+
+export interface RegionSettings {
+  home?: string | undefined;
+  manualFailover: boolean;
+}
+
+export interface HomeSwitch {
+  to: string;
+  from?: string | undefined;
 }
 
 export interface MemberChange {
@@ -2755,6 +2767,8 @@ function createBaseChangeRulesRequest(): ChangeRulesRequest {
     dryRun: false,
     waitMs: 0,
     cause: "",
+    regions: undefined,
+    homeSwitch: undefined,
   };
 }
 
@@ -2783,6 +2797,12 @@ export const ChangeRulesRequest: MessageFns<ChangeRulesRequest> = {
     }
     if (message.cause !== "") {
       writer.uint32(66).string(message.cause);
+    }
+    if (message.regions !== undefined) {
+      RegionSettings.encode(message.regions, writer.uint32(1122).fork()).join();
+    }
+    if (message.homeSwitch !== undefined) {
+      HomeSwitch.encode(message.homeSwitch, writer.uint32(1130).fork()).join();
     }
     return writer;
   },
@@ -2862,6 +2882,136 @@ export const ChangeRulesRequest: MessageFns<ChangeRulesRequest> = {
             }
 
             message.cause = reader.string();
+            continue;
+          }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.regions = RegionSettings.decode(reader, reader.uint32());
+            continue;
+          }
+          case 141: {
+            if (tag !== 1130) {
+              break;
+            }
+
+            message.homeSwitch = HomeSwitch.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRegionSettings(): RegionSettings {
+  return { home: undefined, manualFailover: false };
+}
+
+export const RegionSettings: MessageFns<RegionSettings> = {
+  encode(message: RegionSettings, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.home !== undefined) {
+      writer.uint32(10).string(message.home);
+    }
+    if (message.manualFailover !== false) {
+      writer.uint32(16).bool(message.manualFailover);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RegionSettings {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRegionSettings();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.home = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.manualFailover = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHomeSwitch(): HomeSwitch {
+  return { to: "", from: undefined };
+}
+
+export const HomeSwitch: MessageFns<HomeSwitch> = {
+  encode(message: HomeSwitch, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.to !== "") {
+      writer.uint32(10).string(message.to);
+    }
+    if (message.from !== undefined) {
+      writer.uint32(18).string(message.from);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HomeSwitch {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHomeSwitch();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.to = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.from = reader.string();
             continue;
           }
         }

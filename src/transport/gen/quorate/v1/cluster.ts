@@ -167,11 +167,15 @@ export interface Member {
   eligible: boolean;
   priority?: number | undefined;
   witness?: boolean | undefined;
+  outsideHome?: boolean | undefined;
 }
 
 export interface Ruleset {
   policy: Policy | undefined;
   cohort: Member[];
+  home?: string | undefined;
+  manualFailover?: boolean | undefined;
+  previousHome?: string | undefined;
 }
 
 export interface RulesetNumber {
@@ -1045,7 +1049,15 @@ export const Label: MessageFns<Label> = {
 };
 
 function createBaseMember(): Member {
-  return { id: "", incarnation: "", labels: [], eligible: false, priority: undefined, witness: undefined };
+  return {
+    id: "",
+    incarnation: "",
+    labels: [],
+    eligible: false,
+    priority: undefined,
+    witness: undefined,
+    outsideHome: undefined,
+  };
 }
 
 export const Member: MessageFns<Member> = {
@@ -1067,6 +1079,9 @@ export const Member: MessageFns<Member> = {
     }
     if (message.witness !== undefined) {
       writer.uint32(48).bool(message.witness);
+    }
+    if (message.outsideHome !== undefined) {
+      writer.uint32(1120).bool(message.outsideHome);
     }
     return writer;
   },
@@ -1132,6 +1147,14 @@ export const Member: MessageFns<Member> = {
             message.witness = reader.bool();
             continue;
           }
+          case 140: {
+            if (tag !== 1120) {
+              break;
+            }
+
+            message.outsideHome = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1146,7 +1169,7 @@ export const Member: MessageFns<Member> = {
 };
 
 function createBaseRuleset(): Ruleset {
-  return { policy: undefined, cohort: [] };
+  return { policy: undefined, cohort: [], home: undefined, manualFailover: undefined, previousHome: undefined };
 }
 
 export const Ruleset: MessageFns<Ruleset> = {
@@ -1156,6 +1179,15 @@ export const Ruleset: MessageFns<Ruleset> = {
     }
     for (const v of message.cohort) {
       Member.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.home !== undefined) {
+      writer.uint32(1122).string(message.home);
+    }
+    if (message.manualFailover !== undefined) {
+      writer.uint32(1128).bool(message.manualFailover);
+    }
+    if (message.previousHome !== undefined) {
+      writer.uint32(1138).string(message.previousHome);
     }
     return writer;
   },
@@ -1187,6 +1219,30 @@ export const Ruleset: MessageFns<Ruleset> = {
             }
 
             message.cohort.push(Member.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 140: {
+            if (tag !== 1122) {
+              break;
+            }
+
+            message.home = reader.string();
+            continue;
+          }
+          case 141: {
+            if (tag !== 1128) {
+              break;
+            }
+
+            message.manualFailover = reader.bool();
+            continue;
+          }
+          case 142: {
+            if (tag !== 1138) {
+              break;
+            }
+
+            message.previousHome = reader.string();
             continue;
           }
         }
