@@ -92,6 +92,7 @@ const MAY_IMPORT = {
   kubernetes: ["config/cluster_config", "core", "platform", "telemetry/log", "tls"],
   // The composition root of a node, and the only directory that imports all adapters.
   sidecar: [
+    "api/lost_schemas",
     "api/status_snapshot(_parts)?",
     "backup",
     "api/(backup|rejoin|restore_commit)_schemas",
@@ -167,7 +168,7 @@ const CORE_LAYERS = [
 const POSTGRES_LAYERS = [
   ["data_directory", "ident_lines", "managed_settings", "sql"],
   ["binaries", "session"],
-  ["server"],
+  ["server", "lost"],
   ["fencing_watchdog", "private_server", "replication", "rulesets", "validation"],
   ["roles", "wal_stream"],
   ["clone"],

@@ -109,6 +109,7 @@ process.exitCode = await runCli(
     commandModule(["switchover"], async () => (await import("./cli/commands/switchover.js")).registerSwitchover),
     commandModule(["failover"], async () => (await import("./cli/commands/switchover.js")).registerFailover),
     commandModule(["give-up"], async () => (await import("./cli/commands/force_remove.js")).registerForceRemove),
+    commandModule(["lost"], async () => (await import("./cli/commands/lost.js")).registerLost),
     commandModule(["adopt"], async () => (await import("./cli/commands/adopt.js")).registerAdopt),
     commandModule(["backup"], async () => (await import("./cli/commands/backup.js")).registerBackup(process)),
     commandModule(["restore"], async () => (await import("./cli/commands/restore.js")).registerRestore()),

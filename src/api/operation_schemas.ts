@@ -35,6 +35,9 @@ export const handoverShape = z.looseObject({
 
 const position = { timeline: count.nullable(), flush_lsn: parts.lsn.nullable() };
 
+/** Every commit that was acknowledged before `time`, by the old primary's clock, is in the WAL of `node`. */
+const missingAfter = z.looseObject({ time: z.iso.datetime(), node: id }).nullable().optional();
+
 /** `quorate give-up -o json`: exit code 0 if `ok`, 4 with a refusal, else 1. */
 export const forceRemovalShape = z.looseObject({
   schema: z.literal("quorate.give_up/1"),
@@ -55,6 +58,8 @@ export const forceRemovalShape = z.looseObject({
       policy,
       /** Sets of removed nodes, each sufficient to acknowledge a commit. If empty, no data can be lost. */
       lost_with: z.array(z.array(id)),
+      /** Null if unknown, or if `lost_with` is empty. */
+      missing_after: missingAfter,
       /** The most recent WAL on a remaining node. */
       newest: z.looseObject({ node: id, ...position }),
       /** The last known WAL position of each removed node, and how far it is ahead of `newest`. */
@@ -68,6 +73,8 @@ export const forceRemovalShape = z.looseObject({
       ),
     })
     .nullable(),
+  /** After a forced removal: like that of the plan, but includes WAL that the leader fetched from an observer. */
+  missing_after: missingAfter,
   next_step: z.string().nullable().optional(),
 });
 

@@ -7,12 +7,15 @@ import type { State } from "../core/state/state.js";
 import { repairDataDirMode } from "../postgres/data_directory/modes.js";
 import { FencingWatchdog } from "../postgres/fencing_watchdog/fencing_watchdog.js";
 import type { LocalPostgres } from "../postgres/local_postgres.js";
+import { dataNodeWal } from "../postgres/lost/local_wal.js";
 import type { Loop } from "../runtime/loop.js";
 import type { Log } from "../telemetry/log.js";
 import { createAdoptedPostgres, inspectUnmanaged } from "./adoption.js";
 import { containsUnknownData } from "./data_dir_checks.js";
 import type { DataNodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
+import { LostService } from "./lost/service.js";
+import { startWalHold } from "./lost/wal_hold.js";
 import { createLocalPostgres, createNodeSettings, type Link } from "./postgres.js";
 import { forwardPostgresLog } from "./postgres_log.js";
 import { ClusterRecovery } from "./recovery/cluster_recovery.js";
@@ -40,6 +43,8 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
   const { afterPrivatePromotion } = recovery;
   const postgres: LocalPostgres = createLocalPostgres({ ...parts, logForwarder, settings, afterPrivatePromotion });
   link.restoreCommit = new RestoreCommitService(postgres, () => link.loop?.state, recovery);
+  if (!isUnknownData) link.holdWal = await startWalHold(parts);
+  link.lost = createLostService(parts, postgres);
   let watchdog: FencingWatchdog | null = null;
   const armWatchdog = async (): Promise<void> => {
     if (link.loop !== null) watchdog ??= await startFencingWatchdog(environment, link, link.loop, log);
@@ -85,9 +90,14 @@ export async function createDataNode(parts: Parts, cached: SettingsVersion | nul
         .catch((err: unknown) => log.logger.warn({ err }, "could not stop the restored copy"));
       await (how === "fence" ? postgres.close(cleanly) : postgres.detach());
       if (how === "fence") watchdog?.stop();
-      await Promise.all([logForwarder?.close(), copyClosed]);
+      await Promise.all([logForwarder?.close(), copyClosed, link.lost?.close()]);
     },
   };
+}
+
+function createLostService({ node, environment, link }: Parts, postgres: LocalPostgres): LostService {
+  const wal = () => dataNodeWal(environment.dataDir, environment.programs.binaries.major);
+  return new LostService({ node, state: () => link.loop?.state, wal, instance: () => postgres.instance });
 }
 
 /** Whether the first step took over the server that was already running. */

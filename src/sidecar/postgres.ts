@@ -43,7 +43,7 @@ import {
 } from "./cluster_settings/local_settings.js";
 import type { KubernetesNode } from "./kubernetes.js";
 import type { Backups } from "./local_node.js";
-import type { LossKeeper } from "./lost/saved_loss.js";
+import type { LostService } from "./lost/service.js";
 import type { ReplicationTls } from "./replication_tls/replication_tls.js";
 import { postgresReserve } from "./reserves.js";
 import type { RestoreCommitService } from "./restore_commit/service.js";
@@ -71,7 +71,8 @@ export interface Link {
   tls?: ReplicationTls;
   /** Undefined on a witness. */
   restoreCommit?: RestoreCommitService;
-  lost?: LossKeeper;
+  lost?: LostService;
+  holdWal?: (state: State) => void;
   readonly kubernetes: KubernetesNode | null;
   readonly clock: SystemClock;
   readonly problems: ProblemRegistry;

@@ -277,6 +277,7 @@ function afterStep(link: Link, after: State): void {
   link.kubernetes?.afterStep();
   link.settings?.afterStep();
   link.tls?.afterStep(after);
+  link.holdWal?.(after);
   link.backups?.afterStep();
 }
 

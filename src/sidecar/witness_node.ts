@@ -3,11 +3,13 @@ import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../config/cluster_config.js";
 import { isLoopback } from "../config/hosts.js";
 import { lowestDataNodeLsn, streamingDataNodeLsns } from "../core/view/witness_retention.js";
-import { errorMessage, hasCode } from "../platform/errors.js";
+import { CodedError, errorMessage, hasCode } from "../platform/errors.js";
+import { historyAt } from "../postgres/data_directory/history_file.js";
 import type { Log } from "../telemetry/log.js";
 import { Witness } from "../witness/witness.js";
 import type { NodeEnvironment } from "./environment.js";
 import type { LocalNode } from "./local_node.js";
+import { LostService } from "./lost/service.js";
 import { type Link, peerAddressResolver } from "./postgres.js";
 import { StartRefused } from "./state.js";
 
@@ -62,6 +64,7 @@ export async function createWitnessNode({ config, node, environment, link, log }
         `if all other nodes are healthy, remove ${node.data_dir}; the witness then joins as a new node.`,
     );
   });
+  link.lost = createLostService(node, link, witness);
   const checkTls = async () => link.tls?.check(link.tls.certificates.current().cert);
   let tlsTimer: NodeJS.Timeout | undefined;
   return {
@@ -83,9 +86,19 @@ export async function createWitnessNode({ config, node, environment, link, log }
     },
     // A witness has no process that could outlive the sidecar. Its WAL stays on disk.
     mayKeepRunning: () => Promise.resolve(false),
-    end: () => {
+    end: async () => {
       clearInterval(tlsTimer);
-      return witness.close();
+      await Promise.all([witness.close(), link.lost?.close()]);
     },
   };
+}
+
+function createLostService(node: NodeConfig, link: Link, witness: Witness): LostService {
+  const wal = async () => {
+    const { dir, history, segmentBytes, serverVersion, position: end } = witness.requireWal();
+    if (end === null) throw new CodedError("wal_unreadable", "the witness has no complete WAL record");
+    const major = Number.parseInt(serverVersion, 10);
+    return { directories: [dir], history: historyAt(history, end.lsn - 1n), segmentBytes, major, end };
+  };
+  return new LostService({ node, state: () => link.loop?.state, wal, instance: () => null });
 }

@@ -154,7 +154,7 @@ export class Witness implements PostgresPort {
     }
   }
 
-  private requireWal(): WalStore {
+  requireWal(): WalStore {
     if (this.wal === null) throw new Error("this witness has not yet received WAL from a leader");
     return this.wal;
   }

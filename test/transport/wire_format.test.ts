@@ -48,6 +48,8 @@ const UNRELEASED: Readonly<Record<string, Kind<unknown>>> = {
   BackupResponse: kind(nodes.backupResponse, any.text(50)),
   CommitRestoreRequest: kind(commitRestoreRequest, any.commitRestore),
   CommitRestoreResponse: kind(commitRestoreResponse, any.restoreCommitted),
+  LostRequest: kind(nodes.lostRequest, any.text(50)),
+  LostResponse: kind(nodes.lostResponse, any.text(50)),
   RestoredCopyRequest: kind(nodes.restoredCopyRequest, any.text(50)),
   RestoredCopyResponse: kind(nodes.restoredCopyResponse, any.text(50)),
   RejoinRequest: kind(nodes.rejoinRequest, any.text(50)),

@@ -8,6 +8,7 @@ import { inKubernetes } from "../../platform/deployment.js";
 import { ADMIN_CALLS, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { AdminContext, Cluster, Interrupts, TextPrompter } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
+import { findMissingAfter, later } from "../lost/missing_after.js";
 import { requireKnownNodes } from "../ruleset/membership.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
@@ -64,7 +65,7 @@ export async function forceRemove(
   const head = { schema: "quorate.give_up/1" as const, nodes: [...nodes], dry_run: options.dryRun === true };
   const nothing = { ...EMPTY_OUTCOME, asked: null, took_ms: 0 };
   if (!planned.ok) return { ...head, ...nothing, refusal: planned.refusal, plan: null };
-  const { plan } = planned;
+  const plan = await withMissingAfter({ config, tls }, planned.plan);
   options.showPlan(plan);
   if (head.dry_run) return { ...head, ...nothing, ok: true, plan: plan.json };
   await requireConfirmation(options, terminal.prompter, nodes);
@@ -89,7 +90,25 @@ export async function forceRemove(
       : await outcomeFromStatus(config, tls, id, reply);
   const took_ms = Math.round(performance.now() - startedMs);
   const next_step = outcome.ok ? recoveryHint(plan) : null;
-  return { ...head, ...outcome, asked: id, took_ms, plan: plan.json, next_step };
+  const missing_after = outcome.ok ? await finalMissingAfter({ config, tls }, plan, outcome) : null;
+  return { ...head, ...outcome, asked: id, took_ms, plan: plan.json, missing_after, next_step };
+}
+
+/** Only members count, because the election proceeds without an observer whose WAL no candidate can fetch. */
+async function withMissingAfter(cluster: Cluster, plan: ForceRemovalPlan): Promise<ForceRemovalPlan> {
+  const { lost_with, remaining } = plan.json;
+  const missing_after = lost_with.length === 0 ? null : await findMissingAfter(cluster, remaining);
+  return { ...plan, json: { ...plan.json, missing_after } };
+}
+
+async function finalMissingAfter(
+  cluster: Cluster,
+  { json }: ForceRemovalPlan,
+  { leader, term }: Pick<ForceRemovalJson, "leader" | "term">,
+) {
+  const planned = json.missing_after ?? null;
+  if (json.lost_with.length === 0 || leader === null || term === null) return planned;
+  return later(planned, await findMissingAfter(cluster, [leader], term));
 }
 
 const EMPTY_OUTCOME = { ok: false, leader: null, term: null, refusal: null, reason: null };

@@ -11,6 +11,7 @@ import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { describeFaultTolerance } from "../../core/status/fault_tolerance_summary.js";
 import { parseLsn } from "../../core/wal/lsn.js";
 import { describeSets, rulesetsFromStatus } from "../analysis/what_if.js";
+import { formatMissingAfter } from "../lost/missing_after.js";
 import type { StatusResponse } from "../sidecars/status_query.js";
 
 type Refusal = NonNullable<ForceRemovalJson["refusal"]>;
@@ -185,7 +186,7 @@ export function formatForceRemovalPlan({ gone, ruleset, json }: ForceRemovalPlan
     lost_with.length === 0
       ? "no data loss: every acknowledged commit is on a remaining node"
       : "possible data loss: acknowledged commits that no remaining node has will be lost. A commit could be " +
-        `acknowledged by ${describeSets(lost_with)} alone`,
+        `acknowledged by ${describeSets(lost_with)} alone\n${formatMissingAfter(json.missing_after)}`,
     `most recent remaining WAL: ${newest.node}, timeline ${newest.timeline ?? "?"}, up to ` +
       `${newest.flush_lsn ?? "?"}${remaining.includes(newest.node) ? "" : " (an observer: the next leader fetches the WAL from it)"}`,
     ...last_heard.map(formatLastKnownPosition),
@@ -201,13 +202,11 @@ function formatLastKnownPosition({
 }: PlanJson["last_heard"][number]): string {
   if (flush_lsn === null) return `${node}: last WAL position is unknown to all responding nodes`;
   const age = seen_age_ms === null ? "some time" : `${Math.round(seen_age_ms / 1000)} s`;
+  // The position may be older than the remaining WAL, and is never an upper bound.
+  if (ahead_bytes === 0) return `${node}: last contact ${age} ago; the end of its WAL is unknown`;
   const comparison =
-    ahead_bytes === null
-      ? `on timeline ${timeline}`
-      : ahead_bytes === 0
-        ? "not ahead of the remaining WAL"
-        : `${ahead_bytes} bytes ahead of the remaining WAL`;
-  return `${node}: last contact ${age} ago, at ${flush_lsn}, ${comparison}; any later writes are unknown`;
+    ahead_bytes === null ? `on timeline ${timeline}` : `${ahead_bytes} bytes ahead of the remaining WAL`;
+  return `${node}: last contact ${age} ago, at ${flush_lsn}, ${comparison}; its WAL may extend further`;
 }
 
 function joinNames(ids: readonly NodeId[]): string {

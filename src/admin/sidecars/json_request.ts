@@ -32,7 +32,7 @@ export async function sendJsonRequest<Response extends { readonly kind: string }
   node: NodeConfig,
   { call, responseShape, command, deadlineMs }: JsonService<Response>,
   request: object,
-  expected: Kind,
+  expected: Kind | readonly Kind[],
 ): Promise<Extract<Response, { kind: Kind }>> {
   const target = { ...requestTarget(config, node, tls), deadlineMs };
   const reply = await sendAdminRequest(target, call, JSON.stringify(request));
@@ -46,7 +46,7 @@ export async function sendJsonRequest<Response extends { readonly kind: string }
     throw new CommandFailed(EXIT.unreachable, NO_RESPONSE, `request to ${node.id} failed: ${reply.reason}`);
   const response = parseResponse(responseShape, reply.result).data;
   if (isRefused(response)) throw new CommandFailed(EXIT.refused, response.code, response.message);
-  if (response?.kind !== expected)
+  if (![expected].flat().some((kind) => kind === response?.kind))
     throw new CommandFailed(EXIT.failed, "invalid_response", `unrecognized response format from ${node.id}`);
   return response as Extract<Response, { kind: Kind }>;
 }

@@ -3,6 +3,7 @@ import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { forceRemove, type TextTerminal } from "../../admin/leadership/force_removal.js";
 import { type ForceRemovalPlan, formatForceRemovalPlan } from "../../admin/leadership/force_removal_plan.js";
+import { formatMissingAfter } from "../../admin/lost/missing_after.js";
 import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
 import type { ForceRemovalJson } from "../../api/operation_schemas.js";
@@ -103,9 +104,14 @@ function report(context: CliContext, { output }: ForceRemoveOptions, json: Force
   const message = ok
     ? dry_run
       ? "dry run: nothing was changed"
-      : `${leaderText} (took ${took_ms} ms)\nnext: ${next_step}`
+      : `${leaderText} (took ${took_ms} ms)\n${formatLoss(json)}\nnext: ${next_step}`
     : refusal !== null
       ? formatRefusal(refusal)
       : `${leaderText}: ${reason}`;
   writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
+}
+
+function formatLoss({ plan, missing_after }: ForceRemovalJson): string {
+  if (plan?.lost_with.length === 0) return "no acknowledged commit is missing";
+  return `${formatMissingAfter(missing_after)}\nif the removed nodes return, quorate lost lists the missing commits`;
 }

@@ -58,7 +58,9 @@ export interface WalkOptions {
   readonly chained?: boolean;
   readonly onEvent: (record: WalEvent) => void;
   /** Replaces `onEvent`. Slower, so it is not for WAL that commits wait for. */
-  readonly onRecord?: (record: WalkedRecord) => void;
+  readonly onRecord?: (record: WalkedRecord, body: Buffer | null) => void;
+  /** Selects further resource managers whose records `onRecord` receives with everything after their header. */
+  readonly keeps?: ((rmgr: number) => boolean) | undefined;
 }
 
 type Step = "page" | "skip" | "length" | "record" | "switch" | "broken";
@@ -224,6 +226,7 @@ export class WalWalk {
 
   private isRelevant(): boolean {
     const rmgr = this.head.readUInt8(17);
+    if (this.options.keeps?.(rmgr) === true) return true;
     if (rmgr === RMGR_XACT || isRunningTransactions(rmgr, this.head.readUInt8(16)))
       return this.options.onRecord !== undefined;
     if (this.length > KEPT_BYTES_MAX) return false;
@@ -251,9 +254,10 @@ export class WalWalk {
     this.remainingBytes = end - this.at;
     this.step = this.remainingBytes === 0 ? "length" : isSwitch ? "switch" : "skip";
     if (this.options.onRecord !== undefined) {
-      const data = this.isKept ? mainData(Buffer.concat(this.body)) : null;
+      const body = this.isKept ? Buffer.concat(this.body) : null;
+      const data = body === null ? null : mainData(body);
       const [start, xid] = [this.base + BigInt(this.startsAt), head.readUInt32LE(4)];
-      this.options.onRecord({ start, end: this.base + BigInt(end), xid, rmgr, info, data });
+      this.options.onRecord({ start, end: this.base + BigInt(end), xid, rmgr, info, data }, body);
     } else if (this.isKept || rmgr === RMGR_XACT || rmgr === RMGR_XLOG)
       this.emitEvent(head.readUInt32LE(4), info, rmgr, this.base + BigInt(end));
   }

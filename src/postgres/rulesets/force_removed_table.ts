@@ -53,3 +53,14 @@ export async function withForceRemoved<Row extends RulesetRecord>(
     return row.state === "proposed" && forceRemoved.length > 0 ? { ...row, givenUp: forceRemoved } : row;
   });
 }
+
+const REMOVALS_SELECT = `
+  select node, incarnation, min(term)::float8 as term from quorate.given_up group by node, incarnation order by 3, 1`;
+
+/** Returns every force-removed incarnation, with the term in which it was removed. */
+export async function readRemovals(session: SqlRunner) {
+  const [table] = await session.query<{ found: boolean }>(
+    "select to_regclass('quorate.given_up') is not null as found",
+  );
+  return table?.found ? session.query<{ node: string; incarnation: string; term: number }>(REMOVALS_SELECT) : [];
+}

@@ -1,26 +1,62 @@
-/** What a force-removed node must keep before its data is replaced: docs/development/protocol.md#lost-commits */
+/** The directories in which a node keeps its discarded commits: docs/development/protocol.md#lost-commits */
+import { type FileHandle, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { type SavedReport, savedReportShape } from "../../api/lost_schemas.js";
+import { checkDiskSpace, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
+import { syncDirectory } from "../../platform/durable_files.js";
+import { errorMessage, hasCode } from "../../platform/errors.js";
 
-import type { History } from "../../core/wal/history.js";
-import type { Position } from "../../core/wal/position.js";
+export const FILES = {
+  report: "report.json",
+  transactions: "transactions.jsonl",
+  /** Where the rows of each transaction are. */
+  locations: "locations.jsonl",
+  rows: "rows.jsonl",
+} as const;
 
-export interface SavedLoss {
-  /** Contains the report and the WAL. It is below `data_dir/lost`, which nothing removes automatically. */
-  readonly directory: string;
-  /** The last position that this node shares with the cluster. */
-  readonly branch: Position;
-  /** The number of committed transactions that the cluster lacks. */
-  readonly transactions: number;
+/** Returns null if no report has been completed in the directory. */
+export async function readReport(directory: string): Promise<SavedReport | null> {
+  const path = join(directory, FILES.report);
+  try {
+    return { ...savedReportShape.parse(JSON.parse(await readFile(path, "utf8"))), directory };
+  } catch (cause) {
+    if (hasCode(cause, "ENOENT", "ENOTDIR")) return null;
+    throw new Error(`could not read ${path}: ${errorMessage(cause)}`, { cause });
+  }
 }
 
-export interface LossKeeper {
-  /**
-   * Durably saves the WAL after the branch point, and the report, unless this incarnation has already done so. Takes
-   * time in proportion to that WAL. PostgreSQL should be running, since the names of tables come from its catalogs.
-   *
-   * @param cluster the timeline history of the current leader.
-   * @throws CodedError, in which case the data must not be replaced.
-   */
-  save(cluster: History): Promise<SavedLoss>;
-  /** Null unless `save` has completed for this incarnation. */
-  saved(): Promise<SavedLoss | null>;
+/** @param root has one directory for each force-removed incarnation of the node. */
+export async function readReports(root: string): Promise<SavedReport[]> {
+  const names = await readdir(root).catch((error: unknown) => {
+    if (hasCode(error, "ENOENT")) return [];
+    throw error;
+  });
+  return (await Promise.all(names.map((name) => readReport(join(root, name))))).flatMap((report) => report ?? []);
+}
+
+/** Appends to a file, and rejects before the disk is full. */
+export type Append = (content: string | Uint8Array) => Promise<void>;
+
+/** Writes a large file in pieces. It has its name only once it is complete and durable. */
+export async function writeInPieces<T>(path: string, write: (append: Append) => Promise<T>): Promise<T> {
+  const [temporary, directory] = [`${path}.tmp`, dirname(path)];
+  const handle: FileHandle = await open(temporary, "w", 0o600);
+  try {
+    const result = await write(async (content) => {
+      if (content.length === 0) return;
+      checkDiskSpace([{ directory, bytes: content.length }], KEEP_FREE_BYTES);
+      await handle.writeFile(content);
+    });
+    await handle.sync();
+    await rename(temporary, path);
+    await syncDirectory(directory);
+    return result;
+  } finally {
+    await handle.close();
+    await rm(temporary, { force: true });
+  }
+}
+
+export function jsonLines(values: readonly unknown[]): string {
+  return values.map((value) => `${JSON.stringify(value)}\n`).join("");
 }

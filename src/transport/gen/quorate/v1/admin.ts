@@ -92,6 +92,16 @@ export interface RejoinResponse {
   json: string;
 }
 
+export interface LostRequest {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
+export interface LostResponse {
+  envelope: Envelope | undefined;
+  json: string;
+}
+
 export interface RestoreStateRequest {
   envelope: Envelope | undefined;
   json: string;
@@ -1265,6 +1275,120 @@ export const RejoinResponse: MessageFns<RejoinResponse> = {
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
       const message = createBaseRejoinResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLostRequest(): LostRequest {
+  return { envelope: undefined, json: "" };
+}
+
+export const LostRequest: MessageFns<LostRequest> = {
+  encode(message: LostRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LostRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLostRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.envelope = Envelope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLostResponse(): LostResponse {
+  return { envelope: undefined, json: "" };
+}
+
+export const LostResponse: MessageFns<LostResponse> = {
+  encode(message: LostResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.envelope !== undefined) {
+      Envelope.encode(message.envelope, writer.uint32(10).fork()).join();
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LostResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLostResponse();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -6109,6 +6233,15 @@ export const AdminService = {
     responseSerialize: (value: RejoinResponse): Buffer => Buffer.from(RejoinResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RejoinResponse => RejoinResponse.decode(value),
   },
+  lost: {
+    path: "/quorate.v1.Admin/Lost" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: LostRequest): Buffer => Buffer.from(LostRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): LostRequest => LostRequest.decode(value),
+    responseSerialize: (value: LostResponse): Buffer => Buffer.from(LostResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): LostResponse => LostResponse.decode(value),
+  },
   restoredCopy: {
     path: "/quorate.v1.Admin/RestoredCopy" as const,
     requestStream: false as const,
@@ -6281,6 +6414,7 @@ export interface AdminServer extends UntypedServiceImplementation {
   backup: handleUnaryCall<BackupRequest, BackupResponse>;
   restoreState: handleUnaryCall<RestoreStateRequest, RestoreStateResponse>;
   rejoin: handleUnaryCall<RejoinRequest, RejoinResponse>;
+  lost: handleUnaryCall<LostRequest, LostResponse>;
   restoredCopy: handleUnaryCall<RestoredCopyRequest, RestoredCopyResponse>;
   switchover: handleUnaryCall<HandoverRequest, HandoverResponse>;
   failover: handleUnaryCall<HandoverRequest, HandoverResponse>;
