@@ -101,6 +101,7 @@ const cause = z.string().max(1024);
 
 export const backupRequestShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list") }),
+  z.object({ kind: z.literal("timelines") }),
   z.object({ kind: z.literal("configuration"), label: z.string().max(255).nullable() }),
   z.object({ kind: z.literal("backup"), id: jobId, type: backupType, cause }),
   z.object({ kind: z.literal("verify"), id: jobId, label: z.string().max(255).nullable(), cause }),
@@ -110,6 +111,7 @@ export const backupRequestShape = z.discriminatedUnion("kind", [
 export const backupResponseShape = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("list"), list: backupListShape }),
   z.object({ kind: z.literal("configuration"), stored: backupConfigurationShape }),
+  z.object({ kind: z.literal("timelines"), highest: count }),
   z.object({ kind: z.literal("job"), job }),
   z.object({ kind: z.literal("refused"), code: z.string(), message: z.string() }),
 ]);

@@ -201,6 +201,10 @@ export const statusShape = z.looseObject({
       also: z.array(z.looseObject({ policy, cohort: z.array(id), members: z.array(member) })).optional(),
     })
     .nullable(),
+  /** The latest forced promotion, if any. `nodes` has all nodes that were ever force-removed. */
+  forced_removal: z
+    .looseObject({ term: count, nodes: z.array(id), branch_timeline: count.nullable(), branch_lsn: lsn.nullable() })
+    .optional(),
   enforced_by: z.enum(["native", "relay"]).nullable(),
   /** Sets of nodes. The cluster recovers automatically from the loss of any one set. */
   survives: z.array(z.array(id)),

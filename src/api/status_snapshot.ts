@@ -18,6 +18,7 @@ import { failoverEstimateJson, type ReplayRates, replayJson } from "../runtime/f
 import { nodeSetsToUnblock, spareFollowers, tolerableFailures } from "../runtime/fault_tolerance.js";
 import { lookUpMembership, type PeerObservation, voteJson } from "../runtime/voter_status.js";
 import type { BackupStatusJson } from "./backup_schemas.js";
+import { forcedRemovalJson, isOutsideHistory } from "./fork_status.js";
 import { homeJson } from "./home_json.js";
 import type { RestoredCopyJson } from "./restore_schemas.js";
 import type { KnownNode } from "./status_snapshot_parts.js";
@@ -51,7 +52,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
   const leader = observedLeader(state, observed);
   const rulesets = (leader ?? statusOf(state)).rulesets;
   const effective = effectiveRulesetsOf(rulesets);
-  const term = leader?.term ?? highestPromise(observed);
+  const term = leader?.term ?? highestPromise(observed, statusOf(state));
   const lowOnDisk = new Set([...observed.keys()].filter((id) => isLowOnDiskSpace(observed.get(id)?.status)));
   const survives =
     effective === undefined
@@ -87,6 +88,7 @@ export function buildSnapshot(state: State, options: SnapshotOptions, rates: Rep
         : spareFollowers(effective, leader.node, streamingVoters(effective, observed), lowOnDisk),
     nodes: addresses.map((address) => nodeJson(state, address, observed, leader, effective, rates)),
     timeline: timelineJson(state, leader),
+    ...forcedRemovalJson(leader ?? statusOf(state)),
     ...backupJson(options),
     ...restoredCopiesJson(state.config.self, options),
     lease: leaseJson(state),
@@ -161,9 +163,10 @@ function observedLeader(state: State, observed: Map<NodeId, PeerObservation>): N
   return holder.status.role === "leader" && holder.status.term === known.term ? holder.status : null;
 }
 
-function highestPromise(observed: Map<NodeId, PeerObservation>): bigint {
+function highestPromise(observed: Map<NodeId, PeerObservation>, own: NodeStatus): bigint {
   let term = TERM_NONE;
-  for (const { status } of observed.values()) if (status !== null && status.promise > term) term = status.promise;
+  for (const { status } of observed.values())
+    if (status !== null && status.promise > term && !isOutsideHistory(status, own)) term = status.promise;
   return term;
 }
 
@@ -274,7 +277,7 @@ function nodeJson(
     promise: status === null ? null : Number(status.promise),
     flush_lsn: lsnText(flushLsn),
     replay_lsn: lsnText(status?.replayLsn ?? null),
-    lag_bytes: lag(leader, flushLsn),
+    lag_bytes: isOutsideHistory(status, leader) ? null : lag(leader, flushLsn),
     ...replayJson(reachable ? status : null, rates),
     ack_age_ms: sender === undefined ? null : Math.max(0, Math.round(state.volatile.nowMs - sender.changedMs)),
     seen_age_ms: entry?.ageMs ?? null,

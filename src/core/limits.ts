@@ -22,6 +22,12 @@ export const TERM_LEAP_MAX = 5000n;
  */
 export const TERM_REAL_MAX = 1n << 30n;
 
+/**
+ * Terms that a forced promotion skips if a removed node has a region, which may be cut off but running. That side then
+ * needs this many elections to reuse a timeline number. Each skipped number costs one file in the WAL archive.
+ */
+export const FORCED_PROMOTION_LEAP = 100n;
+
 /** Maximum number of failed elections per hour. Each one may have stopped a healthy leader. */
 export const FAILED_ELECTIONS_PER_HOUR_MAX = 60;
 

@@ -6,8 +6,9 @@
  * no effect. The main loop first writes `persist` to disk, and then executes `after`.
  */
 
-import { handleForceRemoval, onFollow, onPromote, onRecruit, replyToPendingRecruits } from "./acceptor/acceptor.js";
+import { handleForceRemoval, onPromote, onRecruit, replyToPendingRecruits } from "./acceptor/acceptor.js";
 import { abandonStaleCatchUp, advanceCatchUp, onCatchUp, replyToCatchUp } from "./acceptor/catch_up.js";
+import { checkOwnWal, onFollowAfterRemoval, onReportedRemoval } from "./acceptor/forks.js";
 import { completeRelocation } from "./acceptor/relocation.js";
 import { onPeerReportedPromise, regainVote } from "./acceptor/restored.js";
 import { onCatchUpResult } from "./coordinator/catching_up.js";
@@ -16,6 +17,7 @@ import { onPromoteResult } from "./coordinator/promoting.js";
 import { onRecruitResult } from "./coordinator/recruiting.js";
 import { advanceRestore } from "./coordinator/restoring.js";
 import { detectFailure, onLocalStall, trackLeader } from "./detector/detector.js";
+import { trackForkedPeers } from "./detector/forks.js";
 import {
   markPeerDisconnected,
   recordClusterExists,
@@ -90,6 +92,7 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   regainVote,
   completeRelocation,
   trackMembership,
+  checkOwnWal,
   // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
   // the lease is checked, because the lease may still hold under the old ruleset alone.
   rollBackChangeToKeepLease,
@@ -124,6 +127,7 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   // Publish the status last, so that it reflects the whole step.
   updatePolling,
   logConfigDrift,
+  trackForkedPeers,
   publishIfChanged,
 ];
 
@@ -159,7 +163,7 @@ function dispatch(ctx: StepContext, event: Event): void {
     case "promote":
       return onPromote(ctx, event.call, event.from, event.request);
     case "follow":
-      return onFollow(ctx, event.call, event.from, event.request);
+      return onFollowAfterRemoval(ctx, event.call, event.from, event.request);
     case "catch_up":
       return onCatchUp(ctx, event.call, event.from, event.request);
     case "catch_up_result":
@@ -209,6 +213,7 @@ function onPeerStatus(ctx: StepContext, peer: NodeId, status: NodeStatus): void 
   recordClusterExists(ctx, status);
   if (isProvenMember(ctx.state(), status)) {
     receivePause(ctx, status);
+    onReportedRemoval(ctx, status);
     handleForceRemoval(ctx, status);
     recordRelocations(ctx, status);
     for (const seen of status.seen) onPeerReportedPromise(ctx, peer, seen);

@@ -18,6 +18,7 @@ import {
 export interface Leader extends HostPort {
   readonly node: string;
   readonly term: bigint;
+  readonly forceRemoved?: number | undefined;
 }
 
 export interface RoutingState {
@@ -97,7 +98,7 @@ function decide(state: RoutingState, nowMs: number, holdMs: number): RoutingStat
   const isNewLeader =
     next !== null &&
     (leader === null ||
-      next.term > leader.term ||
+      succeeds(next, leader) ||
       clusterIndexOf(state, next) !== clusterIndexOf(state, leader) ||
       isOfEarlierCluster(state, leader));
   if (isNewLeader)
@@ -119,10 +120,29 @@ function newestLeader(state: RoutingState): Leader | null {
       clusterIndex === serving &&
       connected &&
       route?.state === "serves" &&
+      !isReplaced(state, node) &&
       (newest === null || route.term > newest.term)
     )
-      newest = { node, host, port: route.port, term: route.term };
+      newest = { node, host, port: route.port, term: route.term, forceRemoved: route.forceRemoved };
   return newest;
+}
+
+/** The side that a forced promotion has replaced may have the higher term. An older version reports no removals. */
+function succeeds(next: Leader, leader: Leader): boolean {
+  const removed = (next.forceRemoved ?? leader.forceRemoved ?? 0) - (leader.forceRemoved ?? next.forceRemoved ?? 0);
+  return removed === 0 ? next.term > leader.term : removed > 0;
+}
+
+/** Whether another node of its cluster reports a forced removal that this one lacks. */
+function isReplaced({ nodes }: RoutingState, node: string): boolean {
+  const { route, clusterIndex } = lookUp(nodes, node) ?? {};
+  const own = route?.forceRemoved;
+  return (
+    own !== undefined &&
+    Object.values(nodes).some(
+      (other) => other.connected && other.clusterIndex === clusterIndex && (other.route?.forceRemoved ?? 0) > own,
+    )
+  );
 }
 
 /**

@@ -6,6 +6,7 @@
 import type { MigrationStatus } from "../core/messages/postgres_facts.js";
 import { describeUnpausedClients } from "../core/operations/pooler_pause.js";
 import type { State } from "../core/state/state.js";
+import { ownRemoval } from "../core/view/forks.js";
 import { type Route, routeDuringMigration, routeOf } from "../core/view/route.js";
 import { TERM_NONE } from "../core/wal/position.js";
 
@@ -34,7 +35,8 @@ export class ClientRouting {
   }
 
   route(state: State): Route {
-    const route = routeDuringMigration(routeOf(state), this.migration, this.pauseRequest?.requestedMs ?? null);
+    const own = routeDuringMigration(routeOf(state), this.migration, this.pauseRequest?.requestedMs ?? null);
+    const route = own.state === "closed" ? own : { ...own, forceRemoved: ownRemoval(state)?.removed.length ?? 0 };
     const routesClients = route.state === "serves" || route.state === "reads";
     return this.postgresReachable || !routesClients ? route : { ...route, state: "closed", term: TERM_NONE };
   }

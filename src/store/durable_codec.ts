@@ -1,4 +1,5 @@
 import { decodeBigintJson, encodeBigintJson } from "../core/bigint_json.js";
+import { DIVERGENCE_KINDS } from "../core/messages/forks.js";
 import { NEVER_PAUSED } from "../core/messages/nodes.js";
 import type { Durable } from "../core/state/durable.js";
 import type { Term } from "../core/wal/position.js";
@@ -71,6 +72,7 @@ function isFileState(value: unknown): value is FileState {
     (value.moves === undefined || (Array.isArray(value.moves) && value.moves.every(isPeerRelocation))) &&
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
     (value.restoreTerm === undefined || typeof value.restoreTerm === "bigint") &&
+    (value.divergence === undefined || isDivergence(value.divergence)) &&
     isPause(value.pause)
   );
 }
@@ -87,6 +89,13 @@ function isRelocation(value: unknown): value is Record<string, unknown> {
 
 function isPeerRelocation(value: unknown): boolean {
   return isRelocation(value) && typeof value.node === "string" && typeof value.incarnation === "string";
+}
+
+function isDivergence(value: unknown): boolean {
+  if (!isRecord(value) || typeof value.term !== "bigint") return false;
+  const { kind, branchPoint: at } = value;
+  const isPosition = isRecord(at) && typeof at.timeline === "bigint" && typeof at.lsn === "bigint";
+  return DIVERGENCE_KINDS.some((known) => known === kind) && (at === null || isPosition);
 }
 
 function isPause(value: unknown): boolean {

@@ -25,6 +25,7 @@ export function alterRequest(calls: readonly Call[], which: string, change: Read
     ...(change.leader === undefined ? {} : { leader: change.leader }),
     ...(change.member === undefined ? {} : { memberIncarnation: change.member }),
     ...(change.ready === undefined ? {} : { ready: null }),
+    ...(change.removal === undefined ? {} : { removal: undefined }),
     ...(change.nonce === undefined ? {} : { attempt: { ...attempt, nonce: change.nonce } }),
     ...(change.leases === undefined ? {} : { leases: [{ leader: null, term: 0n, ms: Number(change.leases) }] }),
     ...(change.lsn === undefined || !("position" in original.request)

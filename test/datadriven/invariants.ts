@@ -32,10 +32,14 @@ export function establishedLeaders(world: World): Machine[] {
 }
 
 /** Exempts from I1 the commits that existed only on the force-removed nodes. */
-export function exemptForceRemovedWrites(world: World, { givenUp }: RulesetRecord): void {
+export function exemptForceRemovedWrites(world: World, { givenUp, writtenBy }: RulesetRecord): void {
   if (givenUp === undefined) return;
   const isLeft = (machine: Machine) => !givenUp.some((n) => n.incarnation === world.durableOf(machine).incarnation);
-  const left = [...world.machines.values()].filter(isLeft).flatMap(({ postgres }) => postgres.log.map((e) => e.write));
+  // An observer may be on the side of the removed nodes.
+  const isReachable = ({ id }: Machine) => !world.cuts.has(`${writtenBy}->${id}`);
+  const left = [...world.machines.values()]
+    .filter((machine) => isLeft(machine) && isReachable(machine))
+    .flatMap(({ postgres }) => postgres.log.map((e) => e.write));
   for (const write of world.acknowledged.keys()) {
     if (left.includes(write)) continue;
     world.acknowledged.delete(write);

@@ -390,6 +390,7 @@ export class PostgresModel {
               noRewind: this.noRewind,
               noClone: this.noClone,
               hasArchive: this.archive !== "off",
+              history: this.history,
             },
           };
     return {

@@ -35,6 +35,20 @@ function stateAfter(...events: readonly RoutingEvent[]): RoutingState {
 }
 
 describe("client routing", () => {
+  it("prefers the leader after a forced promotion to a replaced leader with a higher term", () => {
+    const serves = (node: string, term: bigint, forceRemoved: number): RoutingEvent => ({
+      kind: "route",
+      node,
+      route: { state: "serves", term, askedMs: null, port: 5432, forceRemoved },
+    });
+    const [replaced, promoted] = [serves("n1", 9n, 0), serves("n2", 5n, 2)];
+    const routed = { leader: { node: "n2" }, pausedSinceMs: null };
+    expect(stateAfter(replaced, promoted)).toMatchObject(routed);
+    expect(stateAfter(promoted, replaced)).toMatchObject(routed);
+    expect(stateAfter(promoted, replaced, { kind: "lost", node: "n2" })).toMatchObject(routed);
+    expect(stateAfter(serves("n2", 5n, 2), routeEvent("n1", "serves", 6n))).toMatchObject({ leader: { node: "n1" } });
+  });
+
   it("pauses clients from the leader's step-down notice until the next leader accepts clients", () => {
     const leads = [routeEvent("n1", "serves", 2n), routeEvent("n2", "reads", 2n)];
     expect(stateAfter(...leads)).toMatchObject({

@@ -175,6 +175,9 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     failover_asked: "A manual failover, or the forced removal of lost nodes, was requested.",
     given_up:
       "This node was force-removed with `quorate give-up`. It never leads, votes or replicates again; its data is kept.",
+    wal_kept: "This node has WAL that a forced promotion discarded, or that belongs to a fork. Run `quorate lost`.",
+    peer_diverged: "Other nodes have WAL that a forced promotion discarded, or that belongs to a fork (split brain).",
+    archive_forked: "The backup repository has timelines of another server, or records that this leader was replaced.",
     restart_asked: "A restart of PostgreSQL was requested.",
     restart_refused: "A requested restart was refused. PostgreSQL keeps running.",
     restarting: "PostgreSQL is being stopped for a requested restart.",

@@ -7,12 +7,12 @@ import { stateWrites } from "./state_writes.js";
  * reason, because usually it can call the owner instead, or the field belongs to the other module.
  */
 const OWNERS: Readonly<Record<string, string>> = {
-  acceptor: `durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
+  acceptor: `durable.divergence volatile.reportedRemoval durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
     volatile.pending volatile.lastLoggedUnknownNode`,
   coordinator:
     "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
   detector:
-    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.notMember volatile.peers volatile.suspicion",
+    "durable.moves durable.sawCluster volatile.suspendDetectionUntilMs volatile.leaderSeenMs volatile.forkProblems volatile.notMember volatile.peers volatile.suspicion",
   standby: `durable.founding durable.hadData durable.joining durable.nonVoter durable.systemIdentifier volatile.rejoin
     postgres.NOT_STREAMING postgres.STOPPED postgres.restartFirst postgres.clone postgres.clonesFailed postgres.data postgres.clientAccess
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept

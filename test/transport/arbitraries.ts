@@ -215,6 +215,10 @@ export const follow: fc.Arbitrary<FollowRequest> = fc.record({
   ready: orNull(fc.record({ history, systemIdentifier: system })),
   beginsAt: orNull(position),
   restoreTerm: fc.option(anyTerm, { nil: undefined }),
+  removal: fc.option(
+    fc.record({ term: anyTerm, removed: forceRemoved, remaining: forceRemoved, branchPoint: orNull(position) }),
+    { nil: undefined },
+  ),
 });
 export const credentials: fc.Arbitrary<Credentials | null> = orNull(
   fc.record({
@@ -302,6 +306,7 @@ export const route = fc.record(
     askedMs: orNull(fc.nat(1e9)),
     port: fc.nat(65_535),
     part: fc.record({ serves: fc.boolean(), turn: fc.nat(100) }),
+    forceRemoved: fc.nat(100),
   },
   { requiredKeys: ["state", "term", "askedMs", "port"] },
 );
@@ -309,7 +314,11 @@ export const giveUp = fc.record({
   to: fc.constant(null),
   deadlineMs: fc.nat(1e6),
   cause: text(80),
-  giveUp: fc.record({ nodes: fc.array(id, { minLength: 1, maxLength: 4 }), policy: orNull(policy) }),
+  giveUp: fc.record({
+    nodes: fc.array(id, { minLength: 1, maxLength: 4 }),
+    policy: orNull(policy),
+    archivedTimeline: fc.option(anyTerm, { nil: undefined }),
+  }),
 });
 export const handedOver: fc.Arbitrary<HandoverResult> = fc.oneof(
   fc.record({ kind: fc.constant("done" as const), leader: id, term: leaderTerm }),
@@ -507,7 +516,9 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
   fc.tuple(withoutSettings, unmanaged).map(([status, unmanaged]) => ({ ...status, unadopted: unmanaged })),
   fc.tuple(withoutSettings, settings).map(([status, waiting]) => ({ ...status, settings: waiting })),
   fc.tuple(withoutSettings, problems).map(([status, problems]) => ({ ...status, troubles: problems })),
-  fc.tuple(withoutSettings, diskSpace).map(([status, left]) => ({ ...status, room: left })),
+  fc
+    .tuple(withoutSettings, diskSpace)
+    .map(([status, left]) => ({ ...status, room: left, branchPoint: status.position })),
   withoutSettings.map((status) => ({ ...status, unreached: ["n2", "constructor"] })),
   withoutSettings.map((status) => ({ ...status, takesAnyName: true, takesAnyRules: true, knowsGivenUp: true })),
   fc.tuple(withoutSettings, settingsStatus).map(([status, clusterSettings]) => ({ ...status, clusterSettings })),

@@ -40,7 +40,7 @@ function freeBytes({ nodes }: StatusJson, node: NodeConfig): number {
 }
 
 /** @throws CommandFailed with the sidecar's code if it refuses, or with `NO_RESPONSE`. */
-export function sendBackupRequest<Kind extends "list" | "job" | "configuration">(
+export function sendBackupRequest<Kind extends "list" | "job" | "configuration" | "timelines">(
   cluster: Cluster,
   node: NodeConfig,
   request: BackupRequest,

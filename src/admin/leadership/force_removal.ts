@@ -13,6 +13,7 @@ import { requireKnownNodes } from "../ruleset/membership.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
 import { requestCause, requestTarget } from "../sidecars/requests.js";
 import { fetchAllStatuses } from "../sidecars/status_query.js";
+import { highestArchivedTimeline } from "./archived_timelines.js";
 import { type ForceRemovalPlan, planForceRemoval } from "./force_removal_plan.js";
 import { handoverOutcome, outcomeFromStatus } from "./handover.js";
 
@@ -73,7 +74,8 @@ export async function forceRemove(
   const { id } = asked;
   const to = { ...requestTarget(config, asked, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
   const cause = requestCause(context, options.reason);
-  const giveUp = { nodes: plan.gone, policy };
+  const archivedTimeline = await highestArchivedTimeline(context, { config, tls }, responses, nodes);
+  const giveUp = { nodes: plan.gone, policy, archivedTimeline };
   const startedMs = performance.now();
   const reply = await sendInterruptibly({
     context,

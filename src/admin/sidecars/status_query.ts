@@ -1,9 +1,11 @@
 /** Fetches the cluster status from the sidecars and selects the most current one. */
+
 import type * as z from "zod";
 import { type StatusJson, statusShape } from "../../api/schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { fetchStatus } from "../../transport/admin_client.js";
+import { isReplaced, withReplacedLeader } from "./replaced_side.js";
 import { parseJson } from "./requests.js";
 
 const DEADLINE_MS = 3000;
@@ -43,16 +45,25 @@ export async function fetchNodeStatus(
     : { id, status: null, reason: "unrecognized response format", certificateUntilMs };
 }
 
-/** Returns the status with the highest term. Ties go to the leader's, which is the most complete. */
+/**
+ * Returns the status with the highest term, except from the side that a forced promotion has replaced. Ties go to the
+ * leader's, which is the most complete.
+ */
 export function mostCurrentStatus(responses: readonly StatusResponse[]): StatusJson | null {
   const successful = responses.filter((a): a is StatusResponse & { readonly status: StatusJson } => a.status !== null);
-  const rank = (a: (typeof successful)[number]) =>
-    [a.status.term ?? 0, Number(a.status.leader === a.id), Number(a.status.established)] as const;
+  const all = successful.map(({ status }) => status);
+  const rank = ({ id, status }: (typeof successful)[number]) =>
+    [
+      isReplaced(status, all) ? -1 : (status.term ?? 0),
+      Number(status.leader === id),
+      Number(status.established),
+    ] as const;
   successful.sort((a, b) => {
     const [ra, rb] = [rank(a), rank(b)];
     return rb[0] - ra[0] || rb[1] - ra[1] || rb[2] - ra[2];
   });
-  return successful[0]?.status ?? null;
+  const [best] = successful;
+  return best === undefined ? null : withReplacedLeader(best.id, best.status, all);
 }
 
 /** A placeholder status, built from the configuration, for when no node responds. */

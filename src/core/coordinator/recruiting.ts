@@ -22,7 +22,8 @@ import { abandonElection, decideOnReplies, electorate, isElectionSuperseded } fr
 
 export function startElection(ctx: StepContext, reason: Suspicion, failedAttempts: number, restoreTerm?: Term): void {
   const { timings } = ctx.config;
-  const term = restoreTerm ?? nextTerm(ctx);
+  const [next, minTerm = TERM_NONE] = [nextTerm(ctx), ctx.volatile.leaderTransfer?.minTerm];
+  const term = restoreTerm ?? (minTerm > next ? minTerm : next);
   // The sidecar's start ID and the operation number make the attempt unique, even across restarts.
   const attempt = { node: ctx.self, nonce: `${ctx.config.sidecarStart}-${ctx.volatile.nextOp}` };
   const started = reason.term === TERM_NONE ? ctx.volatile.startedMs : ctx.nowMs;

@@ -9,6 +9,7 @@ import type { Leading } from "../state/leading.js";
 import type { StepContext } from "../state/step_context.js";
 import { updateLeading } from "../state/step_context.js";
 import { earlyConnectPosition } from "../term/leadership.js";
+import { ownRemoval } from "../view/forks.js";
 import { isStaleInstance } from "../view/relocation.js";
 import { followersToServe } from "./followers.js";
 import { servedIncarnation } from "./slots.js";
@@ -83,5 +84,6 @@ function followRequest(ctx: StepContext, leading: Leading, memberIncarnation: In
     ready: history === null || systemIdentifier === null ? null : { history, systemIdentifier },
     beginsAt: earlyConnectPosition(request),
     restoreTerm: ctx.durable.restoreTerm,
+    removal: ownRemoval(ctx.state()) ?? undefined,
   };
 }

@@ -30,6 +30,8 @@ export interface ForceRemoveRequest {
   readonly nodes: readonly NodeId[];
   /** The policy for the remaining members. If null, the current policy if they can satisfy it, otherwise `majority`. */
   readonly policy: Policy | null;
+  /** The highest timeline in the WAL archive, if known. */
+  readonly archivedTimeline?: Term | undefined;
 }
 
 /** Why a request was refused. A refused request has had no effect. */

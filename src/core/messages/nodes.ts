@@ -8,6 +8,7 @@ import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
+import type { Removal } from "./forks.js";
 import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
 import type { TlsOffer } from "./replication_tls.js";
@@ -228,6 +229,8 @@ export interface FollowRequest {
   readonly beginsAt: Position | null;
   /** The leader's `Durable.restoreTerm`, for a node that missed that recruitment. */
   readonly restoreTerm?: Term | undefined;
+  /** The latest forced removal in the leader's history. */
+  readonly removal?: Removal | undefined;
 }
 
 export type PostgresState = "running" | "starting" | "stopped" | "cloning" | "rewinding" | "failed";
@@ -316,6 +319,8 @@ export interface NodeStatus extends Findings {
   readonly knowsRegions?: boolean;
   /** `Durable.restoreTerm`, or 0. Absent from versions that cannot take part in a restore. */
   readonly restoreTerm?: Term;
+  /** Where the timeline of the latest forced promotion begins. Absent unless this node leads or follows after one. */
+  readonly branchPoint?: Position;
   /** Absent for a witness, and for a version without cluster-wide settings. */
   readonly clusterSettings?: SettingsStatus;
   /** Absent if the cluster has no `tls`, and from older sidecars, which cannot encrypt all replication. */

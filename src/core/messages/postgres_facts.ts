@@ -3,6 +3,7 @@
  */
 
 import type { NodeId, RulesetNumber } from "../ruleset/ruleset.js";
+import type { History } from "../wal/history.js";
 import type { Position, Term } from "../wal/position.js";
 import type { SettingsStatus } from "./cluster_settings.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
@@ -147,6 +148,8 @@ export interface RejoinOptions {
   readonly noClone?: string | null;
   /** Whether WAL that the leader has removed may be read from the backup repository. */
   readonly hasArchive?: boolean;
+  /** From the history file of the position's timeline; absent without a valid one. */
+  readonly history?: History | undefined;
 }
 
 /** Written by a leader's sidecar or fencing watchdog, so that the next sidecar can reattach to the running primary. */

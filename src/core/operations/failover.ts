@@ -44,7 +44,7 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
     cause: request.cause,
     sinceMs: ctx.nowMs,
     untilMs: ctx.nowMs + request.deadlineMs,
-    ...(removal === null ? {} : { forceRemoval: removal.forceRemoval }),
+    ...(removal === null ? {} : { forceRemoval: removal.forceRemoval, minTerm: removal.minTerm }),
   };
   const refusal =
     leaderTransfer !== null

@@ -2,21 +2,25 @@
  * Validates a forced removal. Each named member must be gone, and every remaining member must support forced removal.
  */
 
+import { FORCED_PROMOTION_LEAP, TERM_LEAP_MAX } from "../limits.js";
 import { lookUp } from "../lookup.js";
 import type { AdminRefusal, ForceRemoveRequest } from "../messages/admin_requests.js";
 import { decide } from "../proposal/decide.js";
 import { decideForceRemoval, isAmong } from "../proposal/force_remove.js";
 import { byRank } from "../proposal/pre_vote.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { regionOf } from "../ruleset/regions.js";
 import type { NodeId, NodeIdentity } from "../ruleset/ruleset.js";
 import type { ForceRemoval, NodeReply } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { isDelayedPeer } from "../view/apply_delay.js";
+import { nextTerm } from "../view/leaders.js";
 import { isForceRemovedIn, knownMembers } from "../view/membership.js";
 import { isFresh, reportedIncarnation } from "../view/peers.js";
+import { TERM_NONE, type Term } from "../wal/position.js";
 
 type ForceRemovalCheck =
-  | { readonly ok: true; readonly forceRemoval: ForceRemoval }
+  | { readonly ok: true; readonly forceRemoval: ForceRemoval; readonly minTerm: Term }
   | { readonly ok: false; readonly refusal: AdminRefusal };
 
 export function formatRemovedNodes({ members }: ForceRemoval): string {
@@ -27,7 +31,8 @@ export function formatRemovedNodes({ members }: ForceRemoval): string {
  * The members that the request names. A wiped node may be running under its old name; its old incarnation is still
  * gone.
  */
-export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRemoveRequest): ForceRemovalCheck {
+export function resolveForceRemoval(ctx: StepContext, request: ForceRemoveRequest): ForceRemovalCheck {
+  const { nodes, policy } = request;
   const refused = (
     code: AdminRefusal["code"],
     reason: string,
@@ -82,7 +87,17 @@ export function resolveForceRemoval(ctx: StepContext, { nodes, policy }: ForceRe
     );
   // A standby can send only the WAL that it has replayed, so an election would wait for the whole delay.
   const observers = ctx.config.observers.filter((id) => !isDelayedPeer(ctx, id));
-  return { ok: true, forceRemoval: { members: removedMembers, policy, observers } };
+  return { ok: true, forceRemoval: { members: removedMembers, policy, observers }, minTerm: minTermOf(ctx, request) };
+}
+
+/** Avoids the timeline numbers of the removed side (docs/development/protocol.md#forks). */
+function minTermOf(ctx: StepContext, { nodes, archivedTimeline = TERM_NONE }: ForceRemoveRequest): Term {
+  const next = nextTerm(ctx);
+  const members = effectiveRulesetsOf(ctx.postgres.rulesets)?.newest.cohort ?? [];
+  const hasRegion = members.some((member) => nodes.includes(member.id) && regionOf(member) !== null);
+  // The other members would refuse a term that far ahead.
+  const isUsable = archivedTimeline >= next && archivedTimeline < next + TERM_LEAP_MAX / 2n;
+  return (isUsable ? archivedTimeline + 1n : next) + (hasRegion ? FORCED_PROMOTION_LEAP : 0n);
 }
 
 /** A follower that still receives WAL proves that its leader is running, even if this node cannot reach that leader. */

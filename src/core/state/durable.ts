@@ -1,4 +1,5 @@
 import { PROMISES_KEPT, TERM_REAL_MAX } from "../limits.js";
+import type { Divergence } from "../messages/forks.js";
 import type { Attempt, Pause, PromiseRecord, Relocation } from "../messages/nodes.js";
 import { NEVER_PAUSED, SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Incarnation, NodeId } from "../ruleset/ruleset.js";
@@ -47,6 +48,8 @@ export interface Durable {
   readonly adopting?: Adopting | null;
   /** A member reported that this node was force-removed, so it no longer participates. Absent in older files. */
   readonly givenUp?: boolean;
+  /** The comparison of this node's WAL with a forced promotion. Unless it is `contained`, `givenUp` is set too. */
+  readonly divergence?: Divergence;
   /**
    * The location of this file, recorded once no duplicate of it can count. A duplicate has a different location.
    * `LOCATION_SUPERSEDED` means that another instance has become the node. Absent in older files.

@@ -35,6 +35,8 @@ export function copyVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
     peers: v.peers,
     lastContactMs: v.lastContactMs,
     notMember: v.notMember,
+    reportedRemoval: v.reportedRemoval,
+    forkProblems: v.forkProblems,
     blocked: v.blocked,
     possibleSinceMs: v.possibleSinceMs,
     phases: v.phases,

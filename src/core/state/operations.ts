@@ -30,6 +30,8 @@ export interface LeaderTransfer {
   /** The number of polls of the primary since client access was closed. */
   readonly polls: number;
   readonly forceRemoval?: ForceRemoval;
+  /** Forced removal only: the lowest term that the removed side is unlikely to have used. */
+  readonly minTerm?: Term | undefined;
   /** The time at which the poolers were asked to pause their clients; absent if no pause is requested. */
   readonly pauseRequestedMs?: number;
   /**

@@ -1,9 +1,10 @@
+import type { Removal } from "../messages/forks.js";
 import type { ElectionPhases } from "../messages/informational.js";
 import type { Attempt, Blocked, NodeStatus, PeerRecord } from "../messages/nodes.js";
 import { SIDECAR_START_UNKNOWN } from "../messages/nodes.js";
 import type { Pooler } from "../messages/poolers.js";
 import type { OpId } from "../messages/postgres.js";
-import type { RejoinFacts, StartupData } from "../messages/postgres_facts.js";
+import type { Problem, RejoinFacts, StartupData } from "../messages/postgres_facts.js";
 import type { InitialRuleset, NodeId } from "../ruleset/ruleset.js";
 import type { Timings } from "../timings.js";
 import type { History } from "../wal/history.js";
@@ -113,6 +114,10 @@ export interface Volatile {
   readonly lastContactMs: Readonly<Record<NodeId, number>>;
   /** This node is in none of the rulesets in effect that it has received. */
   readonly notMember: boolean;
+  /** The latest forced removal that a member has reported and this node's WAL lacks. */
+  readonly reportedRemoval: Removal | null;
+  /** About reachable peers on the other side of a forced removal. */
+  readonly forkProblems: readonly Problem[];
   readonly blocked: Blocked | null;
   /** The time since which an election has been both needed and possible, or null. */
   readonly possibleSinceMs: number | null;
@@ -211,6 +216,8 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: StartupD
       peers: peersOnDisk(durable, nowMs),
       lastContactMs: {},
       notMember: false,
+      reportedRemoval: null,
+      forkProblems: [],
       blocked: null,
       possibleSinceMs: null,
       phases: null,

@@ -1,4 +1,5 @@
 import { faultToleranceOf, largestToleratedFailure } from "../quorum/fault_tolerance.js";
+import { COMMITS_DISCARDED, HISTORY_FORKED } from "../view/forks.js";
 import { describeFaultTolerance, type RulesetOutput, rulesetFromStatus } from "./fault_tolerance_summary.js";
 
 /** The overall health of a cluster, shared by `quorate status`, `quorate explain` and the web page. */
@@ -17,7 +18,7 @@ const WARNING_CODES: readonly unknown[] = [
   // The normal progress of `automatic.membership`.
   ...["membership_pending", "leaving_cluster"],
   ...["settings_ignored", "hba_differs", "ident_differs"],
-  ...["damaged_data_kept", "previous_data_kept", "old_data_kept"],
+  ...["damaged_data_kept", "previous_data_kept", "old_data_kept", "archive_fork_kept"],
   // `automatic.reload` performs the restart only in a healthy cluster.
   "backup_needs_restart",
   // Any local user can cause it in /tmp, and it affects no failover.
@@ -82,6 +83,9 @@ export function clusterState(input: HealthInput): ClusterState {
 /** A short reason why a cluster with a leader is degraded; null if it is healthy. */
 function degradedReason(input: HealthInput): string | null {
   const { paused, ruleset, nodes } = input;
+  const reports = (code: string) => nodes.some(({ troubles }) => troubles?.some((problem) => problem.code === code));
+  if (reports(HISTORY_FORKED)) return "the history has forked (split brain)";
+  if (reports(COMMITS_DISCARDED)) return "a forced promotion has discarded commits";
   if (paused) return "elections are paused";
   const members = nodes.filter(({ id }) => ruleset === null || ruleset.cohort.includes(id));
   const unknown = ruleset?.cohort.filter((id) => !nodes.some((node) => node.id === id)) ?? [];

@@ -87,6 +87,7 @@ function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: Sta
     was.election !== v.election ||
     was.suspicion !== v.suspicion ||
     was.blocked !== v.blocked ||
+    was.forkProblems !== v.forkProblems ||
     was.backWithinMs !== v.backWithinMs ||
     was.phases !== v.phases ||
     was.rejoin !== v.rejoin

@@ -21,6 +21,7 @@ import { grantOf } from "../term/lease_granted.js";
 import { leaseRequestOf, leaseWaitMs } from "../term/lease_held.js";
 import { applyDelayMsOf, applyDelayProblems } from "../view/apply_delay.js";
 import { blockedStandbyProblems } from "../view/blocked_standby.js";
+import { forkProblems, ownRemoval } from "../view/forks.js";
 import { healthProblems } from "../view/health.js";
 import { suspectedTerm } from "../view/leaders.js";
 import { knownQuorumLsn } from "../view/leadership.js";
@@ -126,6 +127,8 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   const problems = collectProblems(state);
   if (leading === null && volatile.stepDownReason !== null) status.leftWhy = volatile.stepDownReason;
   if (durable.moved !== undefined) status.moved = durable.moved;
+  const branchPoint = reuseIfUnchanged(before?.branchPoint, ownRemoval(state)?.branchPoint ?? null);
+  if (branchPoint !== null) status.branchPoint = branchPoint;
   if (settings !== undefined) status.settings = settings;
   if (postgres.clusterSettings !== null) status.clusterSettings = postgres.clusterSettings;
   if (postgres.unadopted !== null) status.unadopted = postgres.unadopted;
@@ -192,6 +195,7 @@ function configuredFacts(config: State["config"]): Configured {
 
 function collectProblems(state: State): readonly Problem[] {
   const own = [
+    ...forkProblems(state),
     ...healthProblems(state),
     ...configDriftProblems(state),
     ...applyDelayProblems(state),
@@ -208,7 +212,7 @@ export const DATA_DIRECTORY_LOST =
 
 function whyNot(state: State): string | null {
   if (state.durable.givenUp === true)
-    return `this node was force-removed and no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
+    return `this node, or the leader that it followed, was force-removed. It no longer participates in the cluster. Hint: ${FORCE_REMOVED_HINT}`;
   if (state.volatile.postgres.data === "wrong_system_id") return state.volatile.postgres.fault;
   if (state.volatile.postgres.data === "rewind_incomplete") return describeIncompleteRewind(state);
   const [problem] = [...restoredDataProblems(state), ...blockedStandbyProblems(state)];

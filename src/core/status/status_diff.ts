@@ -81,6 +81,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   lowersParameters: NOT_COMPARED,
   knowsRegions: NOT_COMPARED,
   restoreTerm: IMMEDIATE,
+  branchPoint: { shown: (position) => position?.lsn },
   witness: { shown: (witness) => witness?.from },
   unadopted: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },
   troubles: { shown: textOf(({ text }) => text) },

@@ -17,6 +17,7 @@ import { memoizeByState } from "../state/memoize.js";
 import type { Peer, State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import type { Term } from "../wal/position.js";
+import { lacksRemoval } from "./forks.js";
 import { isFresh } from "./peers.js";
 
 interface PeerWithStatus extends Peer {
@@ -106,6 +107,8 @@ function trustedRulesets(
     others = others.filter(([id, { status }]) => {
       if (!isTrusted(id) && !listsMember(rules, id, status.incarnation)) return true;
       const reported = effectiveRulesetsOf(status.rulesets);
+      // The removed side may have continued with higher terms (docs/development/protocol.md#forks).
+      if (lacksRemoval(reported, local?.forceRemovedBy?.givenUp)) return false;
       if (
         reported !== undefined &&
         (local === undefined || compareNumbers(reported.newestNumber, local.newestNumber) > 0)

@@ -34,6 +34,8 @@ export interface Route {
   readonly port: number;
   /** Absent unless this cluster is part of a migration. */
   readonly part?: MigrationRouting | undefined;
+  /** How many nodes were ever force-removed. A leader that reports fewer has been replaced, whatever its term. */
+  readonly forceRemoved?: number | undefined;
 }
 
 /** A cluster's role in an online migration: docs/operations/major-upgrade.md#how-the-cutover-works */

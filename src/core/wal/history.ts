@@ -51,3 +51,22 @@ export function validateHistory(history: History): string | undefined {
   }
   return undefined;
 }
+
+/** The history of one of the timelines in `history`; undefined if it has no such timeline. */
+export function historyOfTimeline(history: History, timeline: Term): History | undefined {
+  if (timeline === history.timeline) return history;
+  const index = history.ancestors.findIndex((ancestor) => ancestor.timeline === timeline);
+  return index === -1 ? undefined : { timeline, ancestors: history.ancestors.slice(0, index) };
+}
+
+/** The first timeline number that both histories use with different branch points; null if there is none. */
+export function conflictingTimeline(a: History, b: History): Term | null {
+  const parentsOf = ({ timeline, ancestors }: History) =>
+    new Map(ancestors.map((parent, i) => [ancestors[i + 1]?.timeline ?? timeline, parent]));
+  const others = parentsOf(b);
+  for (const [timeline, parent] of parentsOf(a)) {
+    const other = others.get(timeline) ?? parent;
+    if (other.timeline !== parent.timeline || other.end !== parent.end) return timeline;
+  }
+  return null;
+}

@@ -6,6 +6,7 @@ import type { Position } from "../../core/wal/position.js";
 import { describeSpaceShortage, KEEP_FREE_BYTES } from "../../platform/disk_space.js";
 import { hasCode } from "../../platform/errors.js";
 import { readControlData } from "../data_directory/control_data.js";
+import { readHistory } from "../data_directory/history_file.js";
 import type { SafeStartOptions } from "../server/start_options.js";
 
 /**
@@ -69,7 +70,9 @@ export class RejoinCheck {
       (error: unknown) => `could not inspect the data directory: ${error}`,
     );
     const hasArchive = this.start.repository?.config.replicas === true;
-    return { bytes: this.bytes, noRewind, noClone: this.noClone(), hasArchive };
+    const file = await readHistory(this.start.dataDir, position.timeline);
+    const history = file.kind === "history" ? file.history : undefined;
+    return { bytes: this.bytes, noRewind, noClone: this.noClone(), hasArchive, history };
   }
 
   /** Based on the measured size. For larger data, the clone checks the free space itself. */

@@ -35,8 +35,10 @@ import type { Source } from "../session/sources.js";
 import { roleOptions } from "../session/startup_options.js";
 import { grantExecute } from "../sql/roles.js";
 import { guardKeptWal } from "./damaged_data.js";
+import { inspectLeader } from "./leader_wal.js";
 import { keepingOwnLogs } from "./own_logs.js";
 import { ProgressTracker, type ProgressUpdate } from "./progress_tracker.js";
+import { checkRewindable } from "./rewind_check.js";
 
 export interface RewindOptions {
   readonly self: NodeIdentity;
@@ -83,6 +85,7 @@ export async function rewind(options: RewindOptions): Promise<void> {
     throw new Error("could not rewind: a tablespace was created on the source after this node diverged");
   // Make pg_rewind and the walreceiver use the address that just worked.
   const source = { ...options.source, address: sourceState.address };
+  await checkRewindable(start.dataDir, (await inspectLeader({ source, term, signal: options.signal })).history);
   await guardKeptWal(start.dataDir, async () => {
     await markRewindBegun(start.dataDir, start.user, `${source.name} of ${source.address.host} under term ${term}`);
     await keepingOwnLogs(start, () => runPgRewind({ ...options, source }));

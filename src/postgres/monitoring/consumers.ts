@@ -25,6 +25,7 @@ import { LeaderSession } from "../session/leader_session.js";
 import { oneRow } from "../session/runner.js";
 import type { Session } from "../session/session.js";
 import { USER_SLOTS, type UserSlot, type UserSlotsRow } from "../sql/slots.js";
+import { ArchiveForkCheck } from "./archive_fork_check.js";
 import { ArchiveManager } from "./archive_manager.js";
 
 interface ConsumersOptions extends LocalPostgresOptions {
@@ -38,6 +39,7 @@ const PERSISTENT_MS = 60_000;
 
 export class Consumers {
   private readonly archive: ArchiveManager;
+  private readonly forks: ArchiveForkCheck;
   private readonly leader: LeaderSession;
   private busy = false;
   private role: "leader" | "follower" | null = null;
@@ -53,6 +55,7 @@ export class Consumers {
   constructor(private readonly options: ConsumersOptions) {
     const { start, reportProblems, shutdownSignal, credentials, self } = options;
     this.archive = new ArchiveManager({ start, reportProblems, shutdownSignal });
+    this.forks = new ArchiveForkCheck(options);
     this.leader = new LeaderSession({
       replicationUser: start.hba.replicationUser,
       credentials: () => credentials.current(),
@@ -73,7 +76,8 @@ export class Consumers {
   private async checkAs(role: "leader" | "follower", instance: Instance): Promise<void> {
     const { reportProblems, shutdownSignal } = this.options;
     // Problems from the previous role no longer apply.
-    if (this.role !== role) for (const source of ["slots", "subscriptions", "archive"]) reportProblems(source, []);
+    if (this.role !== role)
+      for (const source of ["slots", "subscriptions", "archive", "archive_fork"]) reportProblems(source, []);
     this.role = role;
     try {
       const session = await this.session(instance);
@@ -104,6 +108,8 @@ export class Consumers {
     const history = this.options.leaderHistory();
     if (history === null) return;
     this.wasLeader = true;
+    // First, so that no other failure keeps the leader from archiving.
+    const isArchiving = await this.forks.lead(session, history);
     await this.leader.close();
     const { slots } = await userSlots(session);
     await this.trackSlots(slots.map(({ slot_name }) => slot_name));
@@ -112,7 +118,7 @@ export class Consumers {
     this.options.reportProblems("subscriptions", subscriptionProblems(subscriptions));
     await updateSynchronizedStandbySlots(session, this.options.start);
     await expediteSlotSync(session, this.options.start);
-    await this.archive.lead(session, instance.running.logFile, history);
+    if (isArchiving) await this.archive.lead(session, instance.running.logFile, history);
   }
 
   private async follow(session: Session): Promise<void> {

@@ -227,7 +227,9 @@ export class Leading {
     await clientAccess.open(instance, userLines, async () => {
       if (leads) await updateSynchronizedStandbySlots(instance.session, start);
     });
-    if (this.history !== null) await beginArchiving(start, instance, this.history, timed);
+    // `ArchiveForkCheck` first inspects a repository, for which no operation may wait.
+    if (this.history !== null && start.repository === undefined)
+      await beginArchiving(start, instance, this.history, timed);
   }
 
   async setFollowers(followers: readonly NodeIdentity[]): Promise<void> {

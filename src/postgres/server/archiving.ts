@@ -42,7 +42,7 @@ interface Archiving {
  */
 export async function beginArchiving(
   options: Archiving,
-  instance: { readonly session: SqlRunner },
+  instance: { readonly session: SqlRunner; readonly isLeader?: () => boolean },
   history: History,
   timed: (what: string, ms: number) => void,
 ): Promise<void> {
@@ -52,10 +52,15 @@ export async function beginArchiving(
   // The files must go to the repository that is configured now. `ArchiveManager` repeats this, and reports a failure.
   await Promise.allSettled([options.repository?.configure()]);
   const requeued = await requeueHistory(options, history);
+  if (instance.isLeader?.() === false) return;
   // The reload wakes the archiver.
   await writeAutoConf(options.dataDir, { archive_command: command }, options.user);
   await instance.session.query("SELECT pg_reload_conf()");
   timed(`archiving: started, ${requeued} files queued again`, performance.now() - fromMs);
+}
+
+export async function isArchiving(dataDir: string): Promise<boolean> {
+  return archiveCommandOf(await readAutoConf(dataDir)) !== null;
 }
 
 /** Replaces the command of a server that is archiving. Returns whether a reload is needed. */

@@ -78,7 +78,7 @@ export class NodeBackups {
     };
   }
 
-  async handle(request: Exclude<BackupRequest, { kind: "configuration" }>): Promise<BackupResponse> {
+  async handle(request: Exclude<BackupRequest, { kind: "configuration" | "timelines" }>): Promise<BackupResponse> {
     try {
       this.closed.signal.throwIfAborted();
       if (request.kind !== "list") return { kind: "job", job: (await this.jobFor(request)).json() };
@@ -90,7 +90,9 @@ export class NodeBackups {
     }
   }
 
-  private async jobFor(request: Exclude<BackupRequest, { kind: "list" | "configuration" }>): Promise<Job> {
+  private async jobFor(
+    request: Exclude<BackupRequest, { kind: "list" | "configuration" | "timelines" }>,
+  ): Promise<Job> {
     const known = this.jobs.get(request.id);
     if (known !== undefined) return known;
     if (request.kind === "poll") throw new CodedError("job_unknown", "the sidecar was restarted or reloaded");

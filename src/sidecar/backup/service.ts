@@ -8,6 +8,7 @@ import {
 } from "../../api/backup_schemas.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
 import { lookUp } from "../../core/lookup.js";
+import { ownRemoval } from "../../core/view/forks.js";
 import type { Instance } from "../../postgres/server/instance.js";
 import { oneRow } from "../../postgres/session/runner.js";
 import type { Log } from "../../telemetry/log.js";
@@ -27,6 +28,8 @@ import { withAge } from "./summary.js";
 import { ScratchRestore } from "./test_restore.js";
 
 const STATUS_DEADLINE_MS = 3_000;
+/** A forced promotion waits for this, and the repository may have been lost with the removed nodes. */
+const TIMELINES_DEADLINE_MS = 5_000;
 
 interface Parts {
   readonly config: ClusterConfig;
@@ -63,6 +66,7 @@ export class BackupService implements Backups {
               node,
               dataDir: environment.dataDir,
               ruleset: () => link.loop?.state.volatile.leading?.ruleset ?? null,
+              removal: () => (link.loop === null ? null : ownRemoval(link.loop.state)),
               settings: () => link.settings?.decided ?? null,
             }),
             view: () => (link.loop === null ? null : nodeViewOf(link.loop.state)),
@@ -125,11 +129,21 @@ export class BackupService implements Backups {
     const request = backupRequestShape.parse(JSON.parse(json));
     if (request.kind === "configuration")
       return JSON.stringify(await readStoredConfiguration(this.parts, request.label, this.ended.signal));
+    if (request.kind === "timelines") return JSON.stringify(await this.highestTimeline());
     const message =
       `backups are not configured on ${this.parts.node.id}. Hint: add the section backup to the configuration, and ` +
       "reload it.";
     const refusal: BackupResponse = { kind: "refused", code: "backup_not_configured", message };
     return JSON.stringify((await this.backups?.handle(request)) ?? refusal);
+  }
+
+  private async highestTimeline(): Promise<BackupResponse> {
+    const { repository } = repositoriesOf(this.parts.node, this.parts.environment.user);
+    const listed = await repository?.timelines(AbortSignal.timeout(TIMELINES_DEADLINE_MS));
+    return {
+      kind: "timelines",
+      highest: Math.max(Number(listed?.withHistory.at(-1) ?? 0), Number(listed?.withWal.at(-1) ?? 0)),
+    };
   }
 
   private async followLeader(): Promise<void> {

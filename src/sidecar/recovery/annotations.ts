@@ -1,5 +1,6 @@
 /** The annotations from which a cluster is recovered: its owner, and its configuration. */
 
+import { removalAnnotations } from "../../backup/forks.js";
 import { ownerAnnotations, readCopyId } from "../../backup/ownership.js";
 import type { BaseBackup } from "../../backup/repository.js";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
@@ -11,6 +12,7 @@ import {
 } from "../../config/stored_configuration.js";
 import { lookUp } from "../../core/lookup.js";
 import type { SettingsVersion } from "../../core/messages/cluster_settings.js";
+import type { Removal } from "../../core/messages/forks.js";
 import type { Ruleset } from "../../core/ruleset/ruleset.js";
 
 /** Stored in the repository, so the name must not change. */
@@ -26,6 +28,7 @@ export interface AnnotationSource {
   readonly dataDir: string;
   /** Null unless this node is the leader. */
   readonly ruleset: () => Ruleset | null;
+  readonly removal?: () => Removal | null;
   readonly settings: () => SettingsVersion | null;
 }
 
@@ -38,13 +41,19 @@ export class RecoveryAnnotations {
     const { config, dataDir } = this.source;
     const text = this.configuration();
     if (text === null) throw new Error("could not store the configuration: this node is no longer the leader");
-    return { ...ownerAnnotations({ cluster: config.cluster, copy: await readCopyId(dataDir) }), [CONFIGURATION]: text };
+    const owner = ownerAnnotations({ cluster: config.cluster, copy: await readCopyId(dataDir) });
+    return { ...owner, ...this.removal(), [CONFIGURATION]: text };
   }
 
   /** Called once a second. */
   isOutdated({ annotations }: BaseBackup): boolean {
     const text = this.configuration();
-    return text !== null && text !== lookUp(annotations, CONFIGURATION);
+    const lacksRemoval = Object.keys(this.removal()).some((key) => lookUp(annotations, key) === undefined);
+    return text !== null && (text !== lookUp(annotations, CONFIGURATION) || lacksRemoval);
+  }
+
+  private removal(): Record<string, string> {
+    return removalAnnotations(this.source.removal?.() ?? null);
   }
 
   private configuration(): string | null {

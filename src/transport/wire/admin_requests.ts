@@ -32,6 +32,7 @@ import {
   nodeId,
   requestTimeout,
   systemIdentifier,
+  term,
   text,
   trueOrAbsent,
   wordOf,
@@ -67,17 +68,18 @@ export const forceRemoveRequest = codec(
       {
         nodes: listOf(nodeId, WIRE_LIMITS.members),
         policy: orNull(policy),
+        archivedTimeline: orAbsent(term),
         deadlineMs: requestTimeout,
         cause: text,
       },
       ({ nodes }) => (nodes.length === 0 ? "nodes is empty" : undefined),
     ),
     ({ giveUp, deadlineMs, cause }: ForceRemoveFailover) => ({ ...giveUp, deadlineMs, cause }),
-    ({ nodes, policy: rule, deadlineMs, cause }) => ({
+    ({ deadlineMs, cause, ...giveUp }) => ({
       to: null,
       deadlineMs,
       cause,
-      giveUp: { nodes, policy: rule },
+      giveUp,
     }),
   ),
 );

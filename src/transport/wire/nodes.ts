@@ -39,7 +39,7 @@ import {
 } from "./kinds.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { allSeen, leases, promises, seen } from "./promises.js";
-import { empty, forceRemoved, history, records, ruleset, rulesetNumber } from "./rulesets.js";
+import { empty, forceRemoved, history, records, removal, ruleset, rulesetNumber } from "./rulesets.js";
 import { status } from "./status.js";
 import { arranged, type Case, listOf, type Message, message, named, oneOf, orAbsent, orNull, when } from "./table.js";
 
@@ -191,6 +191,7 @@ export const followRequest = codec(
       leader: nodeId,
       leaderIncarnation: token,
       restoreTerm: orAbsent(term),
+      removal: orAbsent(removal),
       ready: orNull(ready),
       credentials: orNull(credentials),
       memberIncarnation: token,

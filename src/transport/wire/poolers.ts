@@ -44,6 +44,7 @@ export const routeUpdate = codec(
     askedMs: orNull(ms),
     port: count,
     part: orAbsent(part),
+    forceRemoved: orAbsent(count),
     members: orEmpty(others),
   }),
 );

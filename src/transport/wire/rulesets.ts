@@ -1,11 +1,12 @@
 /** Codecs for rulesets and timeline histories. */
 
+import type { Removal } from "../../core/messages/forks.js";
 import { type Policy, plainCopyCount } from "../../core/ruleset/policy.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import type { Member, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../../core/ruleset/ruleset.js";
 import { type History, validateHistory } from "../../core/wal/history.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
-import { checked, count, enumOf, exact, flag, leaderTerm, lsn, name, nodeId, term, token } from "./kinds.js";
+import { checked, count, enumOf, exact, flag, leaderTerm, lsn, name, nodeId, position, term, token } from "./kinds.js";
 import { WIRE_LIMITS } from "./limits.js";
 import { Malformed } from "./malformed.js";
 import { type Kind, listOf, message, oneOf, orAbsent, orEmpty, orNull, when } from "./table.js";
@@ -103,6 +104,13 @@ const identity = message<NodeIdentity, pb.NodeIdentity>({ id: nodeId, incarnatio
 
 /** An empty list is equivalent to none: no node was force-removed. */
 export const forceRemoved = orEmpty(listOf(identity, WIRE_LIMITS.forceRemoved));
+
+export const removal = message<Removal, pb.Removal>({
+  term,
+  removed: listOf(identity, WIRE_LIMITS.forceRemoved),
+  remaining: listOf(identity, WIRE_LIMITS.members),
+  branchPoint: orNull(position),
+});
 
 const record = message<RulesetRecord, pb.RulesetRecord>(
   {

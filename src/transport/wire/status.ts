@@ -109,6 +109,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   lowersParameters: trueOrAbsent,
   knowsRegions: trueOrAbsent,
   restoreTerm: orAbsent(term),
+  branchPoint: orAbsent(position),
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),
   clusterSettings: orAbsent(clusterSettings),
   receiverBusy: trueOrAbsent,

@@ -6,6 +6,7 @@ import { CHANGE_MUTANTS } from "./list_change.js";
 import { CLUSTER_SETTINGS_MUTANTS } from "./list_cluster_settings.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
 import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
+import { FORK_MUTANTS } from "./list_forks.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RESTART_MUTANTS,
   ...ADMIN_REQUEST_MUTANTS,
   ...FORCE_REMOVE_MUTANTS,
+  ...FORK_MUTANTS,
   ...REWIND_MUTANTS,
   ...REGION_CLONE_MUTANTS,
   ...ADOPT_MUTANTS,

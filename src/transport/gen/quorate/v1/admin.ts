@@ -37,6 +37,7 @@ export interface RouteNews {
   port: number;
   part?: MovePart | undefined;
   members: Place[];
+  forceRemoved?: number | undefined;
 }
 
 export interface MovePart {
@@ -162,6 +163,7 @@ export interface GiveUpRequest {
   policy: Policy | undefined;
   deadlineMs: number;
   cause: string;
+  archivedTimeline?: bigint | undefined;
 }
 
 export interface AdoptRequest {
@@ -590,7 +592,16 @@ export const RouteRequest: MessageFns<RouteRequest> = {
 };
 
 function createBaseRouteNews(): RouteNews {
-  return { envelope: undefined, state: 0, term: 0n, askedMs: undefined, port: 0, part: undefined, members: [] };
+  return {
+    envelope: undefined,
+    state: 0,
+    term: 0n,
+    askedMs: undefined,
+    port: 0,
+    part: undefined,
+    members: [],
+    forceRemoved: undefined,
+  };
 }
 
 export const RouteNews: MessageFns<RouteNews> = {
@@ -618,6 +629,9 @@ export const RouteNews: MessageFns<RouteNews> = {
     }
     for (const v of message.members) {
       Place.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.forceRemoved !== undefined) {
+      writer.uint32(880).uint32(message.forceRemoved);
     }
     return writer;
   },
@@ -689,6 +703,14 @@ export const RouteNews: MessageFns<RouteNews> = {
             }
 
             message.members.push(Place.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 110: {
+            if (tag !== 880) {
+              break;
+            }
+
+            message.forceRemoved = reader.uint32();
             continue;
           }
         }
@@ -2038,7 +2060,7 @@ export const HandoverRequest: MessageFns<HandoverRequest> = {
 };
 
 function createBaseGiveUpRequest(): GiveUpRequest {
-  return { envelope: undefined, nodes: [], policy: undefined, deadlineMs: 0, cause: "" };
+  return { envelope: undefined, nodes: [], policy: undefined, deadlineMs: 0, cause: "", archivedTimeline: undefined };
 }
 
 export const GiveUpRequest: MessageFns<GiveUpRequest> = {
@@ -2057,6 +2079,12 @@ export const GiveUpRequest: MessageFns<GiveUpRequest> = {
     }
     if (message.cause !== "") {
       writer.uint32(42).string(message.cause);
+    }
+    if (message.archivedTimeline !== undefined) {
+      if (BigInt.asUintN(64, message.archivedTimeline) !== message.archivedTimeline) {
+        throw new globalThis.Error("value provided for field message.archivedTimeline of type uint64 too large");
+      }
+      writer.uint32(880).uint64(message.archivedTimeline);
     }
     return writer;
   },
@@ -2112,6 +2140,14 @@ export const GiveUpRequest: MessageFns<GiveUpRequest> = {
             }
 
             message.cause = reader.string();
+            continue;
+          }
+          case 110: {
+            if (tag !== 880) {
+              break;
+            }
+
+            message.archivedTimeline = reader.uint64() as bigint;
             continue;
           }
         }

@@ -424,6 +424,7 @@ export interface NodeStatus {
   knowsWitnesses: boolean;
   lowersParameters: boolean;
   knowsRegions: boolean;
+  branchPoint: Position | undefined;
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
@@ -448,6 +449,13 @@ export interface SettingsStamp {
   term: number;
   version: number;
   unconfirmed: boolean;
+}
+
+export interface Removal {
+  term: bigint;
+  removed: NodeIdentity[];
+  remaining: NodeIdentity[];
+  branchPoint: Position | undefined;
 }
 
 function createBaseProtocolRange(): ProtocolRange {
@@ -3591,6 +3599,7 @@ function createBaseNodeStatus(): NodeStatus {
     knowsWitnesses: false,
     lowersParameters: false,
     knowsRegions: false,
+    branchPoint: undefined,
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
@@ -3778,6 +3787,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.knowsRegions !== false) {
       writer.uint32(800).bool(message.knowsRegions);
+    }
+    if (message.branchPoint !== undefined) {
+      Position.encode(message.branchPoint, writer.uint32(882).fork()).join();
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4217,6 +4229,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             message.knowsRegions = reader.bool();
             continue;
           }
+          case 110: {
+            if (tag !== 882) {
+              break;
+            }
+
+            message.branchPoint = Position.decode(reader, reader.uint32());
+            continue;
+          }
           case 69: {
             if (tag !== 552) {
               break;
@@ -4461,6 +4481,88 @@ export const SettingsStamp: MessageFns<SettingsStamp> = {
             }
 
             message.unconfirmed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRemoval(): Removal {
+  return { term: 0n, removed: [], remaining: [], branchPoint: undefined };
+}
+
+export const Removal: MessageFns<Removal> = {
+  encode(message: Removal, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.term !== 0n) {
+      if (BigInt.asUintN(64, message.term) !== message.term) {
+        throw new globalThis.Error("value provided for field message.term of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.term);
+    }
+    for (const v of message.removed) {
+      NodeIdentity.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.remaining) {
+      NodeIdentity.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.branchPoint !== undefined) {
+      Position.encode(message.branchPoint, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Removal {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRemoval();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.term = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.removed.push(NodeIdentity.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.remaining.push(NodeIdentity.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.branchPoint = Position.decode(reader, reader.uint32());
             continue;
           }
         }

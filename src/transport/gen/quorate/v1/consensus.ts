@@ -13,6 +13,7 @@ import {
   NodeStatus,
   Position,
   PromiseMade,
+  Removal,
   Ruleset,
   RulesetNumber,
   RulesetRecord,
@@ -159,6 +160,7 @@ export interface FollowRequest {
   memberIncarnation: string;
   beginsAt: Position | undefined;
   restoreTerm?: bigint | undefined;
+  removal: Removal | undefined;
 }
 
 export interface Following {
@@ -1302,6 +1304,7 @@ function createBaseFollowRequest(): FollowRequest {
     memberIncarnation: "",
     beginsAt: undefined,
     restoreTerm: undefined,
+    removal: undefined,
   };
 }
 
@@ -1342,6 +1345,9 @@ export const FollowRequest: MessageFns<FollowRequest> = {
         throw new globalThis.Error("value provided for field message.restoreTerm of type uint64 too large");
       }
       writer.uint32(80).uint64(message.restoreTerm);
+    }
+    if (message.removal !== undefined) {
+      Removal.encode(message.removal, writer.uint32(882).fork()).join();
     }
     return writer;
   },
@@ -1437,6 +1443,14 @@ export const FollowRequest: MessageFns<FollowRequest> = {
             }
 
             message.restoreTerm = reader.uint64() as bigint;
+            continue;
+          }
+          case 110: {
+            if (tag !== 882) {
+              break;
+            }
+
+            message.removal = Removal.decode(reader, reader.uint32());
             continue;
           }
         }

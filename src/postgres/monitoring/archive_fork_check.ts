@@ -1,0 +1,123 @@
+/**
+ * With the section `backup`, a leader inspects the repository before it archives, and then periodically:
+ * docs/development/protocol.md#forks
+ */
+import { archiveForkProblems, isRemovedInRepository, REPLACED_LEADER } from "../../backup/forks.js";
+import type { Repository } from "../../backup/repository.js";
+import type { Problem } from "../../core/messages/postgres_facts.js";
+import { removalAlong } from "../../core/view/forks.js";
+import type { History } from "../../core/wal/history.js";
+import { TERM_NONE, type Term } from "../../core/wal/position.js";
+import { writeAutoConf } from "../data_directory/auto_conf.js";
+import { historyFileName, parseHistoryFile } from "../data_directory/history_file.js";
+import type { LocalPostgresOptions } from "../local_options.js";
+import { readRestores } from "../rulesets/restore_table.js";
+import { listRulesets } from "../rulesets/ruleset_table.js";
+import { filesWithStatus } from "../server/archive_status.js";
+import { beginArchiving, isArchiving, NOT_ARCHIVING } from "../server/archiving.js";
+import type { SqlRunner } from "../session/runner.js";
+
+/** Archiving waits this long for the first inspection. An unreadable repository proves nothing. */
+const FIRST_DEADLINE_MS = 10_000;
+const DEADLINE_MS = 60_000;
+const INTERVAL_MS = 60_000;
+/** The pause after an inspection is at least this many times its duration, since listing an archive can be slow. */
+const PAUSE_FACTOR = 20;
+
+export interface ForkCheckOptions extends LocalPostgresOptions {
+  /** The history of this node's timeline, or null if it is not the leader. */
+  readonly leaderHistory: () => History | null;
+  readonly shutdownSignal: AbortSignal;
+}
+
+/** The findings of one term. */
+interface Findings {
+  readonly timeline: Term;
+  wasTaken: boolean;
+  problems: readonly Problem[];
+  dueMs: number;
+}
+
+export class ArchiveForkCheck {
+  private findings: Findings | null = null;
+  private isReplaced = false;
+
+  constructor(private readonly options: ForkCheckOptions) {}
+
+  /** Called periodically on an established leader. Starts or stops archiving, and returns whether it is on. */
+  async lead(session: SqlRunner, history: History): Promise<boolean> {
+    const { start, timed, leaderHistory, reportProblems } = this.options;
+    if (start.repository === undefined) return true;
+    const isOn = await isArchiving(start.dataDir);
+    const isNewTerm = this.findings?.timeline !== history.timeline;
+    const findings = (isNewTerm ? null : this.findings) ?? {
+      timeline: history.timeline,
+      wasTaken: false,
+      problems: [],
+      dueMs: 0,
+    };
+    this.findings = findings;
+    if (performance.now() >= findings.dueMs) {
+      const isFirst = isNewTerm && !isOn;
+      const own = await this.readOwn(session, history, isFirst).catch((error: unknown) => this.warn(error));
+      findings.dueMs = performance.now() + INTERVAL_MS;
+      const inspection = own && this.inspect(start.repository, findings, own).catch((error) => this.warn(error));
+      if (isFirst) await inspection;
+    }
+    reportProblems("archive_fork", this.isReplaced ? [REPLACED_LEADER] : findings.problems);
+    if (this.isReplaced && isOn) {
+      await writeAutoConf(start.dataDir, NOT_ARCHIVING, start.user);
+      await session.query("select pg_reload_conf()");
+    }
+    if (this.isReplaced) return false;
+    const isLeader = () => leaderHistory() === history;
+    if (!isOn && isLeader()) await beginArchiving(start, { session, isLeader }, history, timed);
+    return isLeader();
+  }
+
+  private warn(error: unknown): undefined {
+    if (!this.options.shutdownSignal.aborted)
+      this.options.warn("could not check the backup repository for timelines of another server", error);
+    return undefined;
+  }
+
+  private async readOwn(session: SqlRunner, history: History, isFirst: boolean) {
+    const ready = isFirst ? await filesWithStatus(this.options.start.dataDir, "ready") : [];
+    return {
+      history,
+      isFirst,
+      // PostgreSQL archives a history file before any segment.
+      hasArchivedNothing: ready.includes(historyFileName(history.timeline)),
+      removal: removalAlong(await listRulesets(session), history),
+      restoreTerm: (await readRestores(session)).at(-1)?.term ?? TERM_NONE,
+    };
+  }
+
+  private async inspect(
+    repository: Repository,
+    findings: Findings,
+    own: Awaited<ReturnType<ArchiveForkCheck["readOwn"]>>,
+  ): Promise<void> {
+    const { self: id, incarnation, shutdownSignal, logEvent } = this.options;
+    const { timeline } = findings;
+    const startedMs = performance.now();
+    const signal = AbortSignal.any([
+      shutdownSignal,
+      AbortSignal.timeout(own.isFirst ? FIRST_DEADLINE_MS : DEADLINE_MS),
+    ]);
+    const backups = (await repository.list(signal))?.backups ?? [];
+    this.isReplaced ||= isRemovedInRepository(backups, { id, incarnation });
+    const archived = await repository.timelines(signal);
+    const bytes = archived.withHistory.includes(timeline) ? await repository.historyFile(timeline, signal) : null;
+    const file = bytes === null ? null : parseHistoryFile(timeline, bytes);
+    findings.wasTaken ||= own.hasArchivedNothing && archived.withWal.includes(timeline);
+    const archivedHistory = file?.kind === "history" ? file.history : null;
+    const evidence = { ...own, archived, archivedHistory, backups, wasTaken: findings.wasTaken };
+    const problems = this.isReplaced ? [REPLACED_LEADER] : archiveForkProblems(evidence);
+    for (const { code, text, next } of problems)
+      if (!findings.problems.some((known) => known.text === text))
+        logEvent?.({ level: "error", mark: "archive_forked", text: `${text}. Hint: ${next}.`, data: { code } });
+    findings.problems = problems;
+    findings.dueMs = Math.max(findings.dueMs, startedMs + (performance.now() - startedMs) * PAUSE_FACTOR);
+  }
+}
