@@ -129,6 +129,8 @@ const statusNode = z.looseObject({
   replay_bytes_per_s: count.nullable().optional(),
   /** The `recovery_min_apply_delay` of a delayed observer, which reports no replay lag. */
   apply_delay_ms: ms.optional(),
+  /** The leader or relay from which the node is streaming. Null if it is not streaming. */
+  upstream: z.string().nullable().optional(),
   ack_age_ms: ms.nullable(),
   seen_age_ms: ms.nullable(),
   voter: z.boolean(),

@@ -282,6 +282,7 @@ function nodeJson(
     ack_age_ms: sender === undefined ? null : Math.max(0, Math.round(state.volatile.nowMs - sender.changedMs)),
     seen_age_ms: entry?.ageMs ?? null,
     streaming: status?.streaming ?? false,
+    upstream: reachable && status?.streaming === true ? (status.upstream ?? status.leader) : null,
     ...replicationTlsJson(reachable ? status : null, leader),
     ...voteJson(state, address.id, entry, effective),
     eligible: member?.eligible ?? true,

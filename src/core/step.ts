@@ -48,6 +48,7 @@ import {
   watchProbes,
   watchProgress,
 } from "./leader/progress.js";
+import { assignRelays } from "./leader/relays.js";
 import { onFollowersSet } from "./leader/slots.js";
 import { withEntry } from "./lookup.js";
 import type { Effect } from "./messages/effects.js";
@@ -68,6 +69,7 @@ import type { NodeId, RulesetRecord } from "./ruleset/ruleset.js";
 import { onDetach, watchDetach } from "./sidecar_restart/detach.js";
 import { onRunningServer } from "./sidecar_restart/reattach.js";
 import { onCopySwapped, swapPromotedCopy } from "./standby/promoted_copy.js";
+import { observeRelay, serveRelayed, trackRelay } from "./standby/relay.js";
 import { onReport, resetUnservedTimeout, trackStreaming } from "./standby/reports.js";
 import { manageStandby } from "./standby/standby_manager.js";
 import type { Durable } from "./state/durable.js";
@@ -105,6 +107,8 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   stepDownIfRemoved,
   trackLeader,
   detectFailure,
+  // Recall relayed nodes before a switchover or ruleset change checks whether they are connected.
+  assignRelays,
   // Run elections. A leader that steps down for a switchover starts its successor's election in the same step.
   switchOverIfDiskFull,
   advanceSwitchover,
@@ -118,7 +122,9 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   abandonStaleCatchUp,
   advanceRestart,
   advanceCatchUp,
+  trackRelay,
   manageStandby,
+  serveRelayed,
   // Reply to pending calls. A position is final only if no operation was started above.
   replyToCatchUp,
   replyToPendingRecruits,
@@ -233,6 +239,7 @@ function onPostgres(ctx: StepContext, report: PostgresReport | ProbeReport): voi
     const replicationStopped = ctx.postgres.finalPosition !== null;
     const streaming = ctx.postgres.receiver !== null && observation.streaming;
     trackStreaming(ctx, streaming);
+    observeRelay(ctx, observation);
     if (observation.cannotWrite === true || observation.fetchesWal === true) resetUnservedTimeout(ctx);
     ctx.setPostgres({
       flushLsn: observation.flushLsn,

@@ -109,6 +109,11 @@ function localNodeSamples({ local }: View): readonly Sample[] {
       status.room?.freeBytes ?? null,
     ],
     ["quorate_streaming", "1 if this node is streaming WAL from the leader of its term", flag(status.streaming)],
+    [
+      "quorate_relayed",
+      "1 if this node streams WAL from a relay in its region",
+      flag(status.streaming && status.upstream !== undefined),
+    ],
     ["quorate_voter", "1 if this node is a voter; 0 if it may be missing WAL that it acknowledged", flag(status.voter)],
     ["quorate_term", "Term in which this node is leader or follower; 0 if it is neither", Number(status.term)],
     [

@@ -80,6 +80,10 @@ export interface LocalPostgresOptions {
   readonly idAt: (address: ServerAddress) => string | null;
   /** The nodes for which a follower retains WAL, or null if they are unknown. */
   readonly slots: () => readonly KeptSlot[] | null;
+  /** On the leader: the nodes that stream from a relay. */
+  readonly relayedSlots?: () => readonly KeptSlot[];
+  /** The leader, if this node streams from a relay. */
+  readonly leaderBehindRelay?: () => string | null;
   /**
    * Called repeatedly while this cluster takes part in a migration. @returns the client status to report to the
    * migration command.

@@ -256,11 +256,12 @@ export class LocalPostgres implements PostgresPort {
         });
       case "observe":
         return this.observer.setPolling(action.everyMs, action.as, action.closely);
-
       case "revoke":
         return enqueueOperation(() => following.revoke(action).then((facts) => ({ kind: "revoked", op, ...facts })));
       case "follow":
         return enqueueOperation(() => following.follow(action).then(() => ({ kind: "following", op })));
+      case "set_relayed":
+        return enqueueOperation(() => following.setRelayed(op, action));
       case "catch_up":
         // Cancellation bypasses the queue, so it may arrive before the catch-up begins.
         this.catchingUp = new AbortController();
@@ -382,8 +383,7 @@ export class LocalPostgres implements PostgresPort {
       this.options.timed(kind, performance.now() - startedMs);
       this.options.report(report);
     } catch (error) {
-      const present = await hasData(this.options.start.dataDir);
-      const data = present ? "present" : "absent";
+      const data = (await hasData(this.options.start.dataDir)) ? "present" : "absent";
       const reason = await this.diskSpace.describeError(error);
       const damage = await this.rejoining.damageOf(error);
       this.options.report({ kind: "failed", op, reason: `${kind}: ${reason}`, data, ...damage });

@@ -12,11 +12,12 @@ import type { SettingsVersion } from "../core/messages/cluster_settings.js";
 import { hasQuorumWithoutSelf } from "../core/standby/damaged_wal.js";
 import type { Durable } from "../core/state/durable.js";
 import type { State } from "../core/state/state.js";
-import { keptSlots } from "../core/status/kept_slots.js";
+import { keptSlots, relayedSlots } from "../core/status/kept_slots.js";
 import { termEvidence } from "../core/status/term_evidence.js";
 import { applyDelayMsOf } from "../core/view/apply_delay.js";
 import { probedAs } from "../core/view/health.js";
 import { runningMembers } from "../core/view/membership.js";
+import { leaderBehindRelay } from "../core/view/relays.js";
 import { isRestoreSettled } from "../core/view/restore.js";
 import type { OsUser } from "../platform/os_user.js";
 import type { BinarySelector } from "../postgres/binaries/selection.js";
@@ -176,6 +177,8 @@ export function createLocalPostgres(wiring: Wiring): LocalPostgres {
     clones: { maxRateKbPerS: max_rate_kb_per_s, atOnce: at_once },
     isAwaited: () => (link.loop === null ? "perhaps" : isAwaited(link.loop.state)),
     slots: () => (link.loop === null ? null : keptSlots(link.loop.state)),
+    relayedSlots: () => (link.loop === null ? [] : relayedSlots(link.loop.state)),
+    leaderBehindRelay: () => (link.loop === null ? null : leaderBehindRelay(link.loop.state)),
     evidence: () => (link.loop === null ? null : termEvidence(link.loop.state)),
     restoredCopy: link.restoredCopy,
     afterPrivatePromotion: wiring.afterPrivatePromotion,

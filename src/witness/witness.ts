@@ -100,6 +100,7 @@ export class Witness implements PostgresPort {
       case "write_record":
       case "set_names":
       case "set_followers":
+      case "set_relayed":
       case "set_client_access":
       case "drain":
       case "restart_primary":

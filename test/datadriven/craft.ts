@@ -3,7 +3,7 @@ import type { Ruleset, RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { perLeader } from "../core/policy_oracle.js";
 import type { World } from "./world.js";
 
-/** Parses the zone of a node, written as `n1/a`. */
+/** Parses the labels of a node: `n1/a` sets the zone, and `n1@east` the region. */
 export function parseZone(word: string): Readonly<Record<string, string>> {
   const [, region] = word.split("@");
   if (region !== undefined) return { region };
@@ -12,8 +12,8 @@ export function parseZone(word: string): Readonly<Record<string, string>> {
 }
 
 /**
- * Parses `majority`, `at_least K`, `zones K`, `other_zone`, or per-leader quorums: in `n1:n2+n3 n4:n5|n6`, n4 needs n5
- * or n6.
+ * Parses `majority`, `at_least K`, `zones K`, `other_zone`, `same_region`, or per-leader quorums: in
+ * `n1:n2+n3 n4:n5|n6`, n4 needs n5 or n6.
  */
 export function parsePolicy(words: readonly string[]): Policy {
   const quorumsOf = words.filter((word) => /^n\d:/.test(word)).map((word) => word.split(":"));
@@ -22,6 +22,7 @@ export function parsePolicy(words: readonly string[]): Policy {
     return perLeader(Object.fromEntries(quorums));
   }
   if (words.includes("other_zone")) return { at_least: 1, of: { other: "zone" } };
+  if (words.includes("same_region")) return { at_least: 2, of: { same: "region" } };
   const zones = words.indexOf("zones");
   if (zones >= 0) return { spread: "zone", at_least: Number(words[zones + 1]) };
   const at = words.indexOf("at_least");

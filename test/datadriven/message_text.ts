@@ -40,7 +40,10 @@ export function actionText(action: PostgresAction): string {
     case "clone":
       return `clone ${action.source ?? action.leader} under ${action.term}`;
     case "follow":
+      if (action.relay !== undefined) return `follow ${action.leader} under ${action.term}, through ${action.relay}`;
       return `follow ${action.leader} under ${action.term}${action.interimFrom ? ", by the interim receiver" : ""}`;
+    case "set_relayed":
+      return `relay term ${action.term} to ${action.nodes.join(" ") || "no node"}`;
     case "rewind":
       return `rewind ${action.leader} under ${action.term}`;
     case "catch_up":

@@ -67,7 +67,10 @@ export class PostgresModel {
   starts = 1;
   /** The term in which the server is a primary. */
   primary: Term | null = null;
-  receiver: { readonly leader: NodeId; readonly term: Term } | null = null;
+  /** `leader` is a relay if `isRelayed` is set. */
+  receiver: { readonly leader: NodeId; readonly term: Term; readonly isRelayed?: boolean } | null = null;
+  /** The relay slots, by application name. */
+  relaySlots: readonly string[] = [];
   streaming = false;
   clientAccess: "open" | "closed" = "closed";
   names = "";
@@ -225,6 +228,7 @@ export class PostgresModel {
       streaming,
       receiverBusy,
       rulesets,
+      isInterim: this.isInterim && this.replayLsn !== null,
       syncStandbyNames: this.foreignNames,
       senders: [...senders, ...this.extraSenders],
       fetchesWal: this.archive === "advancing" && this.receiver !== null,
@@ -273,9 +277,12 @@ export class PostgresModel {
       case "catch_up":
         return this.catchUp(op, leaderOf(action.source), action.position);
       case "follow":
-        this.receiver = { leader: action.leader, term: action.term };
+        this.receiver = { leader: action.relay ?? action.leader, term: action.term, isRelayed: "relay" in action };
         this.isInterim = action.interimFrom !== undefined;
         return { kind: "following", op };
+      case "set_relayed":
+        this.relaySlots = action.nodes.map((id) => followerName(id, action.term));
+        return { kind: "relayed_set", op, nodes: action.nodes };
       case "promote":
         return this.promote(op, action);
       case "write_record":
@@ -345,7 +352,7 @@ export class PostgresModel {
 
   private revoke(
     op: number,
-    { restartFirst, acceptsUnreplayed }: Extract<PostgresAction, { kind: "revoke" }>,
+    { restartFirst, acceptsUnreplayed, noRelaySlots }: Extract<PostgresAction, { kind: "revoke" }>,
   ): PostgresReport {
     if (this.data === "absent") return { kind: "failed", op, reason: "there is no data directory", data: "absent" };
     if (this.rewindInterrupted)
@@ -360,6 +367,7 @@ export class PostgresModel {
       };
       return { kind: "failed", op, reason: "PostgreSQL did not start", data: "present", walDamage };
     }
+    if (noRelaySlots !== true) this.relaySlots = [];
     this.wasAdopted ||= this.foreign !== null;
     this.foreign = null;
     if (

@@ -20,6 +20,7 @@ import type { Request } from "./message_text.js";
 import { actionText, answerText, requestText } from "./message_text.js";
 import type { Entry } from "./postgres_model.js";
 import { PostgresModel } from "./postgres_model.js";
+import { streamFromRelay } from "./relay.js";
 import { executeAction } from "./restore.js";
 import { configOf, DETECT_MS } from "./sidecar_config.js";
 import { portsOf } from "./sidecar_ports.js";
@@ -267,6 +268,8 @@ export class World {
             knowsWitnesses: false,
             lowersParameters: false,
             knowsRegions: false,
+            canRelay: false,
+            acceptsRelay: false,
           }
         : statusOf(loop.state);
       const text = JSON.stringify(status, (_, v: unknown) => (typeof v === "bigint" ? `${v}` : v));
@@ -325,6 +328,7 @@ export class World {
     const { receiver } = postgres;
     const source = receiver === null ? undefined : this.machines.get(receiver.leader);
     if (source?.frozen) return false;
+    if (source !== undefined && receiver?.isRelayed === true) return streamFromRelay(this, machine, source);
     const leader = source?.postgres;
     const flows =
       postgres.running &&
@@ -370,6 +374,7 @@ export class World {
       ...[...postgres.senders].flat(),
       postgres.streaming,
       postgres.receiverBusy,
+      postgres.receiver?.isRelayed === true,
     ];
     const key = [
       machine.boots,

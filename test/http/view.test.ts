@@ -23,6 +23,7 @@ function leading(stage: Leading["stage"], term = 3n): Leading {
     startedMs: 0,
     quorumLsn: 0n,
     senders: {},
+    relays: [],
     effectiveRulesets: [],
     change: null,
     syncStandbyNames: "",

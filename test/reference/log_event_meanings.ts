@@ -130,6 +130,9 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     seated:
       "The leader admitted a node for streaming replication. It counts toward the quorum if the ruleset names its incarnation.",
     released: "The leader no longer keeps a replication slot for a node.",
+    relays_assigned: "The leader has changed which nodes of remote regions stream from a relay.",
+    relayed: "This node streams from a relay in its region instead of the leader.",
+    relay_left: "This node stopped streaming from its relay, and connects to the leader or another relay.",
   },
   "Clone and rewind": {
     cloning: "The node starts a clone: a base backup from another node, unless `clone_source` follows.",

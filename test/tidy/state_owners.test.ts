@@ -18,13 +18,13 @@ const OWNERS: Readonly<Record<string, string>> = {
     postgres.failures postgres.fault postgres.finalPosition postgres.postmasterPid postgres.previousDataKept
     postgres.primaryGone postgres.process postgres.receiver postgres.rejoinOptions postgres.restartAtMs
     postgres.retryAtMs postgres.rewindTerm postgres.delay postgres.settings postgres.slotLostInTerm postgres.troubles
-    postgres.archiveTerm
+    postgres.archiveTerm postgres.relay
     postgres.unadopted postgres.findings postgres.room postgres.unreached postgres.tlsOffer postgres.walDamage
     postgres.repository postgres.cloneWait
     postgres.clusterSettings`,
   leader: `volatile.progress leading.catchUpTargets leading.change leading.checkpoint leading.counted leading.establishedMs
     leading.firstRecord leading.flushLsn leading.followRefused leading.followSentMs leading.history leading.invited
-    leading.liveIncarnations leading.decidedMarker
+    leading.liveIncarnations leading.decidedMarker leading.recalled leading.relays
     leading.number leading.promotedMs leading.quorumLsn leading.refusedSinceMs leading.replaceAtMs leading.effectiveRulesets
     leading.ruleset leading.senders leading.served leading.serving leading.stage leading.subterm leading.sweepAtMs
     leading.syncStandbyNames leading.systemIdentifier leading.voidWritten`,

@@ -530,6 +530,13 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     )
     .map(([status, replicationTls]) => ({ ...status, replicationTls })),
   withoutSettings.map((status) => ({ ...status, knowsRegions: true })),
+  withoutSettings.map((status) => ({ ...status, upstream: "n4", acceptsRelay: true })),
+  withoutSettings.map((status) => ({
+    ...status,
+    canRelay: true,
+    relaying: ["n5"],
+    relays: [{ node: "n5", relay: "n4" }],
+  })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
   fc
     .tuple(withoutSettings, orNull(lsn))

@@ -180,7 +180,7 @@ export function renderStatus(status: StatusJson, answers: readonly StatusRespons
     formatReplayLag(n),
     formatFreeSpace(n),
     n.quorate_version ?? "unknown",
-    nodeDetail(n, answers),
+    nodeDetail(n, answers) || (n.upstream == null || n.upstream === status.leader ? "" : `via ${n.upstream}`),
   ]);
   const table = renderTable(
     ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", "quorate", ""],

@@ -11,6 +11,7 @@ import type { SettingsStatus } from "./cluster_settings.js";
 import type { Removal } from "./forks.js";
 import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
+import type { RelayStatus } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
@@ -236,7 +237,7 @@ export interface FollowRequest {
 export type PostgresState = "running" | "starting" | "stopped" | "cloning" | "rewinding" | "failed";
 
 /** The status that each sidecar sends to all peers, on every change and as a heartbeat. */
-export interface NodeStatus extends Findings {
+export interface NodeStatus extends Findings, RelayStatus {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
   /** A random value, generated at each start of the sidecar. */
@@ -256,7 +257,7 @@ export interface NodeStatus extends Findings {
    * (docs/development/postgres.md#trap-8).
    */
   readonly checkpointed: boolean;
-  /** Follower only: it is receiving WAL from the leader of its term. */
+  /** Follower only: it is receiving WAL from the leader of its term, directly or through `upstream`. */
   readonly streaming: boolean;
   /** The last known position. Only the position in a `Recruit` reply is final. */
   readonly position: Position;

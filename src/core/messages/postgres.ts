@@ -14,6 +14,7 @@ import type {
   RestartRecord,
   WalDamage,
 } from "./postgres_facts.js";
+import type { SetRelayed } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { KeepPrevious, PromoteCopyReport, RestoreAction } from "./restore.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
@@ -39,6 +40,8 @@ export type PostgresAction =
       readonly syncStandbyNames: string | null;
       /** The nodes that would connect during this node's promotion. Their slots are created in advance. */
       readonly followers: readonly NodeIdentity[];
+      /** No relay slot exists, so none needs to be dropped before this node receives the WAL of another term. */
+      readonly noRelaySlots?: boolean;
       /** Restart from the last complete record if a `partialRecord` or `emptyTimelines` follow it. */
       readonly restartFirst?: true;
       /** With large replay lag, report the position immediately, with a `replayLsn`. `replay_ended` follows later. */
@@ -65,7 +68,10 @@ export type PostgresAction =
       readonly interimFrom?: Position;
       /** The interim receiver reads from the WAL archive what the leader has removed. */
       readonly withArchive?: true;
+      /** Connect to this relay instead of the leader. */
+      readonly relay?: NodeId;
     }
+  | SetRelayed
   /**
    * Stream from the source up to exactly this position, then stop replication and report. Both nodes must have stopped
    * replication. Fails as soon as the source reports that the WAL has been removed.
@@ -239,6 +245,7 @@ export type ServerReport =
       readonly walFrom?: Lsn;
     }
   | { readonly kind: "following"; readonly op: OpId }
+  | { readonly kind: "relayed_set"; readonly op: OpId; readonly nodes: readonly NodeId[] }
   | { readonly kind: "client_access_set"; readonly op: OpId; readonly open: boolean }
   | { readonly kind: "names_set"; readonly op: OpId }
   | { readonly kind: "cloned"; readonly op: OpId; readonly position: Position; readonly systemIdentifier: string }
@@ -309,6 +316,10 @@ export interface Observation {
   readonly cannotWrite?: true;
   /** Standby only: the interim receiver is advancing with WAL from the archive. */
   readonly fetchesWal?: boolean;
+  /** Standby only: the interim receiver is running. */
+  readonly isInterim?: boolean;
+  /** Standby only: `sync_replication_slots` is on. */
+  readonly synchronizesSlots?: boolean;
 }
 
 export interface WalSenderInfo {
@@ -348,6 +359,8 @@ export interface RunningPrimary {
 /** A standby that is streaming from this leader in this term. */
 export interface RunningStandby {
   readonly kind: "standby";
+  /** The relay instead of the leader if `isRelayed` is set. */
   readonly leader: NodeId;
+  readonly isRelayed?: boolean;
   readonly term: Term;
 }

@@ -22,6 +22,7 @@ import { describeConflictingChange } from "../view/active_requests.js";
 import { hasFullDisk, refineBlocked } from "../view/blocked.js";
 import { isSwitchingOver } from "../view/leadership.js";
 import { isFresh, isNonVoter } from "../view/peers.js";
+import { isRecalled } from "../view/relays.js";
 import { pausePoolerClients } from "./pooler_pause.js";
 import { refuseLeaderTransfer } from "./replies.js";
 
@@ -197,7 +198,7 @@ function noCandidate(ctx: StepContext, leading: Leading): Blocker {
       nextStep: `free up disk space, or specify ${full.join(" or ")} as the target`,
     });
   const reason = "no eligible follower is streaming from this leader";
-  return blocker(false, {
+  return blocker(leading.recalled.length > 0, {
     code: "nobody_to_lead",
     reason,
     missing: [],
@@ -219,6 +220,13 @@ function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bloc
       `${to} is not eligible to lead under the current ruleset`,
       "specify another node",
     );
+  if (isRecalled(leading, to))
+    return blocker(true, {
+      code: "target_not_streaming",
+      reason: `${to} is changing its streaming connection from a relay to ${ctx.self}`,
+      missing: [to],
+      nextStep: "retry with a longer --deadline",
+    });
   const sender = lookUp(leading.senders, to);
   const status = lookUp(ctx.volatile.peers, to)?.status;
   if (sender === undefined || lookUp(leading.liveIncarnations, to) !== member.incarnation || status == null)

@@ -207,23 +207,25 @@ function checkSyncStandbyNames(
 function resumeAsFollower(
   ctx: StepContext,
   server: RunningPostgres,
-  { leader, term }: RunningStandby,
+  { leader: upstream, term, isRelayed }: RunningStandby,
 ): ReattachBlocker | null {
   const { attempt } = ctx.durable.promise;
   const rules = effectiveRulesetsOf(server.rulesets);
   if (attempt === null || rules === undefined) return reattachBlocker("no_rulesets", "the ruleset table is empty");
+  const leader = isRelayed === true ? server.rulesets.findLast((r) => r.number.term === term)?.writtenBy : upstream;
   // The leader was identified by its address, which the configuration may since have assigned to another node.
-  if (!rules.all.some((ruleset) => memberOf(ruleset, leader) !== undefined))
+  if (leader === undefined || !rules.all.some((ruleset) => memberOf(ruleset, leader) !== undefined))
     return reattachBlocker(
       "leader_unknown",
-      `the server appears to stream from ${leader}, which is not in any ruleset in effect`,
+      `the server appears to follow ${leader ?? upstream}, which is not in any ruleset in effect`,
     );
   const { history, systemIdentifier } = server;
   const ready = { history, systemIdentifier };
   ctx.set({ following: { term, attempt, leader, ready, beginsAt: null, sinceMs: ctx.nowMs, calledMs: ctx.nowMs } });
   recordRunningServer(ctx, server);
   const { nowMs } = ctx;
-  ctx.setPostgres({ receiver: { leader, term, connectStartedMs: nowMs, streamsSinceMs: nowMs }, streaming: true });
+  const receiver = { leader, term, connectStartedMs: nowMs, streamsSinceMs: nowMs };
+  ctx.setPostgres({ receiver: isRelayed === true ? { ...receiver, relay: upstream } : receiver, streaming: true });
   return null;
 }
 

@@ -10,7 +10,11 @@ import { previousDataToKeep } from "../view/restore.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
+import { updateRelayState } from "./relay.js";
 import { dataAfterFailure, onRewound } from "./rewind.js";
+
+/** Stopping replication drops all relay slots. */
+const NOT_RELAYING = Object.freeze({ served: [], mayHaveSlots: false });
 
 /** `step` has already dropped stale reports, except clone and progress reports, which are checked here. */
 export function onReport(ctx: StepContext, report: ServerReport): void {
@@ -21,6 +25,8 @@ export function onReport(ctx: StepContext, report: ServerReport): void {
     case "following":
     case "names_set":
       return;
+    case "relayed_set":
+      return updateRelayState(ctx, { served: report.nodes });
     case "client_access_set":
       ctx.setPostgres({ clientAccess: report.open ? "open" : "closed" });
       return;
@@ -129,6 +135,7 @@ function onProgress(ctx: StepContext, { percent, progress }: Extract<ServerRepor
 
 function onRevoked(ctx: StepContext, report: Extract<ServerReport, { position: unknown; rulesets: unknown }>): void {
   clearWalDamage(ctx);
+  updateRelayState(ctx, NOT_RELAYING);
   // Data without a ruleset record counts as empty, because none of its commits was acknowledged. Adopted data is the
   // exception.
   const hasRuleset = effectiveRulesetsOf(report.rulesets) !== undefined;

@@ -32,6 +32,7 @@ import { beginClone } from "./begin_clone.js";
 import { isCloneDue, withFailure } from "./clone_retry.js";
 import { mayAppend, mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
+import { changesUpstream, connectToRelay } from "./relay.js";
 import { tryRewind } from "./rewind.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
@@ -78,6 +79,7 @@ export function manageStandby(ctx: StepContext): void {
     postgres.process !== "running";
   if (postgres.finalPosition === null && (mustStopReplication || replays || postgres.receiver === null))
     return stopReplication(ctx);
+  if (changesUpstream(ctx)) return stopReplication(ctx);
   const restartReason = restartReasonForRecruitment(ctx);
   if (restartReason !== null) return restartFromLastRecord(ctx, restartReason);
   if (ctx.durable.givenUp === true && postgres.clientAccess === "open") {
@@ -107,7 +109,8 @@ function stopReplication(ctx: StepContext): void {
   const restartOption = ctx.postgres.restartFirst ? ({ restartFirst: true } as const) : {};
   // Before the first ruleset, only a complete replay shows whether the data counts at all.
   const early = hadData && adopting == null && !ctx.postgres.restartFirst ? ({ acceptsUnreplayed: true } as const) : {};
-  const action = { kind: "revoke", ...promotionSettings(ctx), ...restartOption, ...early } as const;
+  const noRelaySlots = !ctx.postgres.relay.mayHaveSlots;
+  const action = { kind: "revoke", noRelaySlots, ...promotionSettings(ctx), ...restartOption, ...early } as const;
   const { following, pending } = ctx.volatile;
   if (following !== null && pending === null && mayAppend(ctx, following) && isServed(ctx, following))
     ctx.operate({ ...action, appendFrom: { leader: following.leader, term: following.term } }, promise.term);
@@ -165,7 +168,7 @@ function promotionSettings(
  * only a clone helps, although the position is contained in the leader's history.
  */
 function isUnservedByLeader(ctx: StepContext): boolean {
-  return isDisconnectedFor(ctx, ctx.config.timings.unservedMs);
+  return ctx.postgres.receiver?.relay === undefined && isDisconnectedFor(ctx, ctx.config.timings.unservedMs);
 }
 
 /**
@@ -266,6 +269,7 @@ function connectToLeader(ctx: StepContext, following: Following, timelineStart: 
     ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position, withArchive: true }, term);
   else if (local !== null && needsInterimReceiver(local, following))
     ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position }, term);
+  else if (local?.position.timeline === term && connectToRelay(ctx)) return;
   else ctx.operate({ kind: "follow", leader, term, begins: endsAtTimelineStart ? timelineStart : null }, term);
   ctx.setPostgres({
     finalPosition: null,

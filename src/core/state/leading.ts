@@ -1,6 +1,7 @@
 import type { CatchUpEnd, PromoteRequest } from "../messages/nodes.js";
 import type { OpId, WalSenderInfo } from "../messages/postgres.js";
 import type { ProbeKind } from "../messages/probes.js";
+import type { RelayAssignment } from "../messages/relays.js";
 import type { NodeId, Ruleset, RulesetNumber } from "../ruleset/ruleset.js";
 import type { History } from "../wal/history.js";
 import type { Lsn } from "../wal/lsn.js";
@@ -32,6 +33,9 @@ export interface Leading extends LeaderRulesetState {
    */
   readonly decidedMarker: "none" | "writing" | Lsn | "durable" | "lost";
   readonly senders: Readonly<Record<NodeId, SenderState>>;
+  readonly relays: readonly RelayAssignment[];
+  /** The nodes whose relay was withdrawn recently. */
+  readonly recalled: readonly { readonly node: NodeId; readonly atMs: number }[];
   readonly flushLsn: Lsn;
   readonly quorumLsn: Lsn;
   readonly followSentMs: Readonly<Record<NodeId, number>>;

@@ -15,10 +15,13 @@ import type { NodeId, RepositoryState, RulesetRecord } from "../ruleset/ruleset.
 import type { Lsn } from "../wal/lsn.js";
 import type { Position, Term } from "../wal/position.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
+import { NO_RELAYING, type RelayState } from "./relay.js";
 
 export interface Receiver {
   readonly leader: NodeId;
   readonly term: Term;
+  /** Absent if PostgreSQL connects to the leader itself. */
+  readonly relay?: NodeId;
   readonly connectStartedMs: number;
   /** Null while not streaming. */
   readonly streamsSinceMs: number | null;
@@ -53,6 +56,7 @@ export interface LocalPostgres {
   readonly finalPosition: FinalPosition | null;
   /** The leader from which PostgreSQL is configured to stream, and when it last started to connect. */
   readonly receiver: Receiver | null;
+  readonly relay: RelayState;
   /**
    * The term whose leader does not serve this node although its history contains the position. The WAL is assumed to be
    * gone, so the node clones.
@@ -169,6 +173,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     restartFirst: false,
     finalPosition: null,
     receiver: null,
+    relay: NO_RELAYING,
     slotLostInTerm: TERM_NONE,
     rewindTerm: TERM_NONE,
     archiveTerm: TERM_NONE,

@@ -33,6 +33,15 @@ export function keptSlots(state: State): readonly KeptSlot[] | null {
   return [...members.values()].map((node) => ({ node, has: confirmedLsn(state, node, following.term) }));
 }
 
+/** The leader's slots of the nodes that stream from a relay. */
+export function relayedSlots(state: State): readonly KeptSlot[] {
+  const { leading } = state.volatile;
+  if (leading === null) return [];
+  return leading.served
+    .filter(({ id }) => leading.relays.some(({ node }) => node === id))
+    .map((node) => ({ node, has: confirmedLsn(state, node, leading.term) }));
+}
+
 /** A member that is not streaming in the same term may have diverged, so its position cannot be used. */
 function confirmedLsn(state: State, { id, incarnation }: NodeIdentity, term: bigint): Lsn | null {
   const peer = lookUp(state.volatile.peers, id);

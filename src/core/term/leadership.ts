@@ -84,6 +84,8 @@ export function initialLeaderState(
     firstRecord: null,
     decidedMarker: "none",
     senders: {},
+    relays: [],
+    recalled: [],
     flushLsn: LSN_ZERO,
     quorumLsn: LSN_ZERO,
     followSentMs: {},

@@ -127,7 +127,7 @@ export class Consumers {
     if (walreceiver?.status !== "streaming" || !host || !port || !timeline) return;
     const { idAt, addressOf } = this.options;
     const address = { host, port };
-    const id = idAt(address);
+    const id = this.options.leaderBehindRelay?.() ?? idAt(address);
     const leader = await this.leader.queryRow<UserSlotsRow>(
       (id === null ? null : addressOf(id)) ?? { ...address, tls: this.options.tls?.requirementFor(null) },
       USER_SLOTS,

@@ -2,6 +2,7 @@ import type { NodeIdentity } from "../../core/ruleset/members.js";
 import type { History } from "../../core/wal/history.js";
 import { errorMessage } from "../../platform/errors.js";
 import type { LocalPostgresOptions } from "../local_options.js";
+import { advanceRelayedSlots } from "../replication/relay_slots.js";
 import { maintainSlots, restrictToFollowers } from "../replication/slots.js";
 import type { LeadershipRecorder } from "../rulesets/leadership_recorder.js";
 import { readNewest } from "../rulesets/ruleset_table.js";
@@ -53,6 +54,9 @@ export function createMaintenanceTask(options: MaintenanceOptions) {
     const { followers } = leading;
     await maintainSlots(instance.observer, role, followers, slots());
     if (role === "follower") return;
+    await advanceRelayedSlots(instance.observer, options.relayedSlots?.() ?? []).catch((error: unknown) =>
+      warn("could not advance the replication slots of relayed nodes; the slots retain WAL until this succeeds", error),
+    );
     // The followers changed in the meantime, so drop slots created from the old list.
     if (leading.followers !== followers)
       await restrictToFollowers(instance.observer, leading.followers, SERVE_DEADLINE_MS);

@@ -217,6 +217,7 @@ async function standbyObservation(instance: Instance): Promise<Omit<Observation,
     postmasterPid: instance.running.pid,
     streaming: view.walreceiver?.status === "streaming",
     receiverBusy: view.receiverBusy,
+    synchronizesSlots: view.synchronizesSlots,
     syncStandbyNames: null,
     senders: [],
   };

@@ -161,8 +161,8 @@ async function inspectStandby(instance: Instance, { self, idAt }: FindOptions): 
   if (receiver === null || view.walreceiver?.status !== "streaming" || timeline === null)
     return "the standby is not streaming from a leader";
   const name = conninfoValue(receiver, "application_name");
-  const [node, term] = name?.split("@") ?? [];
-  if (node !== self || !/^\d+$/.test(term ?? "") || conninfoValue(setting, "application_name") !== name)
+  const [, node, term, relayed] = /^([^@]+)@(\d+)(\/relayed)?$/.exec(name ?? "") ?? [];
+  if (node !== self || conninfoValue(setting, "application_name") !== name)
     return `the standby is streaming as ${name}, but primary_conninfo specifies ${conninfoValue(setting, "application_name")}`;
   const address = {
     host: firstHost(conninfoValue(receiver, "host") ?? ""),
@@ -173,7 +173,7 @@ async function inspectStandby(instance: Instance, { self, idAt }: FindOptions): 
     return `the standby is streaming from ${address.host}:${address.port}, which is not a configured node`;
   const rulesets = await recordsOf(instance);
   if (typeof rulesets === "string") return rulesets;
-  const as = { kind: "standby", leader, term: BigInt(term ?? 0) } as const;
+  const as = { kind: "standby", leader, term: BigInt(term ?? 0), isRelayed: relayed !== undefined } as const;
   return { timeline, flushLsn: standbyFlushLsn(view), rulesets, as };
 }
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { REWIND_FROM_BYTES } from "../../core/limits.js";
-import type { RunningPostgres } from "../../core/messages/postgres.js";
+import type { OpId, PostgresReport, RunningPostgres } from "../../core/messages/postgres.js";
 import { followerName } from "../../core/quorum/sync_standby_names.js";
 import type { NodeIdentity } from "../../core/ruleset/members.js";
 import type { NodeId } from "../../core/ruleset/ruleset.js";
@@ -14,6 +14,7 @@ import type { ActionOf, LocalPostgresOptions, RevokedFacts } from "../local_opti
 import { catchUp } from "../replication/catch_up.js";
 import { createPostgresControl } from "../replication/local_control.js";
 import { observeStandby } from "../replication/observe.js";
+import { relayedName, relaySlotName, restrictRelaySlots } from "../replication/relay_slots.js";
 import { retryOnRecoveryConflict } from "../replication/revoke.js";
 import { ensureSlots, slotName } from "../replication/slots.js";
 import { inspectTrailingWal, type StoppedReplication, stopReplication } from "../replication/stop_replication.js";
@@ -34,7 +35,8 @@ import type { SyncStandbyNames } from "./sync_standby_names.js";
 /** Replay can take long, and a failover waits for it. This deadline only guards against hangs. */
 export const REVOKE_DEADLINE_MS = 600_000;
 
-type Upstream = Omit<ActionOf<"follow">, "kind" | "interimFrom">;
+/** The server to stream from. `leader` is a relay if `isRelayed` is set. */
+type Upstream = Pick<ActionOf<"follow">, "leader" | "term" | "begins"> & { readonly isRelayed?: boolean };
 type Revocation = Omit<ActionOf<"revoke">, "kind">;
 const PLAIN_REVOCATION: Revocation = { syncStandbyNames: null, followers: [] };
 
@@ -79,8 +81,10 @@ export class Following {
     begins,
     interimFrom: from,
     withArchive,
+    relay,
   }: Omit<ActionOf<"follow">, "kind">): Promise<void> {
     await this.backlog.stop();
+    if (relay !== undefined) return this.startWalreceiver({ leader: relay, term, begins, isRelayed: true });
     const startWalreceiver = () => this.startWalreceiver({ leader, term, begins });
     if (from === undefined) return startWalreceiver();
     const instance = this.lifecycle.requireInstance();
@@ -93,7 +97,7 @@ export class Following {
   }
 
   private async startWalreceiver(
-    { leader, term, begins }: Upstream,
+    { leader, term, begins, isRelayed = false }: Upstream,
     address = this.sources.address(leader),
   ): Promise<void> {
     // The interim receiver looks up the address and password for each connection.
@@ -102,12 +106,18 @@ export class Following {
     const credentials = sources.credentials();
     const control = createPostgresControl(lifecycle.requireInstance());
     await Promise.all([
-      control.setAutoConf(upstreamSettings(this.options, term, address, credentials)),
+      control.setAutoConf(upstreamSettings(this.options, term, address, credentials, isRelayed)),
       begins === null ? null : this.makeFirstSegment(term, begins),
     ]);
     await control.reload();
-    this.followed = { leader, term, begins: null };
+    this.followed = { leader, term, begins: null, isRelayed };
     this.configuredAddress = address;
+  }
+
+  async setRelayed(op: OpId, { term, nodes }: ActionOf<"set_relayed">): Promise<PostgresReport> {
+    const names = nodes.map((id) => relaySlotName(id, term));
+    await restrictRelaySlots(this.lifecycle.requireInstance().session, names);
+    return { kind: "relayed_set", op, nodes };
   }
 
   /** A failure only makes the first commits wait slightly longer. */
@@ -238,11 +248,14 @@ export class Following {
     const stop = async () =>
       (await this.delayed.position(instance)) ??
       stopReplication({ instance, extraSettings, acceptsUnreplayed, deadlineMs: REVOKE_DEADLINE_MS });
-    const stopping = stop().catch((error: unknown) => {
+    const fail = (error: unknown) => {
       this.failedInstance = instance;
       throw error;
-    });
-    const [{ names: effectiveNames, ...end }] = await Promise.all([stopping, this.createSlots(instance, followers)]);
+    };
+    // A relayed node must not receive the WAL of this node's next term (docs/development/protocol.md#relays).
+    const relayEnded = revocation.noRelaySlots === true ? Promise.resolve() : restrictRelaySlots(instance.observer, []);
+    const slots = relayEnded.then(() => this.createSlots(instance, followers), fail);
+    const [{ names: effectiveNames, ...end }] = await Promise.all([stop().catch(fail), slots]);
     syncNames.setVerified(effectiveNames);
     return { instance, ...end };
   }
@@ -268,13 +281,14 @@ export function upstreamSettings(
   term: Term,
   address: ServerAddress,
   { replicationPassword }: Credentials,
+  isRelayed = false,
 ): Record<"primary_conninfo" | "primary_slot_name", string> {
   return {
     primary_conninfo: conninfo({
       ...libpqTarget(address),
       user: start.hba.replicationUser,
       password: replicationPassword,
-      application_name: followerName(self, term),
+      application_name: isRelayed ? relayedName(self, term) : followerName(self, term),
       connect_timeout: "3",
       // Not needed for streaming. From version 17 on, PostgreSQL uses it to synchronize the leader's logical slots.
       ...(start.binaries.major >= 17 ? { dbname: "postgres" } : {}),
@@ -282,6 +296,6 @@ export function upstreamSettings(
       ...TCP_KEEPALIVES,
       ...scramOnly(start.binaries.major),
     }),
-    primary_slot_name: slotName({ id: self, incarnation }),
+    primary_slot_name: isRelayed ? relaySlotName(self, term) : slotName({ id: self, incarnation }),
   };
 }

@@ -84,7 +84,13 @@ export class InterimStreaming {
   /** Adds this receiver's state to an observation, since no PostgreSQL view shows it. */
   amendObservation(observation: Observation): Observation {
     const flushLsn = maxLsn(this.flushedTo, observation.replayLsn ?? this.flushedTo);
-    const amended = { ...observation, flushLsn, streaming: this.receiver.streaming, receiverBusy: this.sink.isWriting };
+    const amended = {
+      ...observation,
+      isInterim: true,
+      flushLsn,
+      streaming: this.receiver.streaming,
+      receiverBusy: this.sink.isWriting,
+    };
     return this.archive?.isAdvancing === true ? { ...amended, fetchesWal: true } : amended;
   }
 

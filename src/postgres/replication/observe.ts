@@ -55,6 +55,7 @@ export interface StandbyView {
   /** The walreceiver is running or waiting for disk I/O, rather than waiting for the primary. */
   readonly receiverBusy: boolean;
   readonly replayPaused: boolean;
+  readonly synchronizesSlots: boolean;
 }
 
 export async function observeLeader(session: SqlRunner): Promise<LeaderView> {
@@ -95,6 +96,7 @@ export async function observeStandby(session: SqlRunner): Promise<StandbyView> {
     startupWait: row.startup_wait,
     receiverBusy: row.receiver_busy === true,
     replayPaused: row.replay_paused,
+    synchronizesSlots: row.synchronizes_slots === true,
   };
 }
 

@@ -37,6 +37,11 @@ export function slotName({ id, incarnation }: NodeIdentity): string {
   return `${SLOT_PREFIX}${nameInPostgres(id)}_${short}`;
 }
 
+/** Whether `relay_slots.ts` manages the slot. An incarnation is hexadecimal, so no follower's slot matches. */
+export function isRelaySlot(name: string): boolean {
+  return /_via\d+$/.test(name);
+}
+
 /**
  * Creates missing slots, reserving WAL immediately, and recreates lost ones. Returns the names of the created slots.
  */
@@ -94,7 +99,7 @@ export async function restrictToFollowers(
 }
 
 /** @returns false if the former follower has reconnected to the slot, which takes only a few milliseconds. */
-async function tryDropSlot(session: SqlRunner, slot: string): Promise<boolean> {
+export async function tryDropSlot(session: SqlRunner, slot: string): Promise<boolean> {
   try {
     await session.query(SLOT_DROP, [slot]);
     return true;
@@ -113,6 +118,7 @@ export async function maintainStandbySlots(session: SqlRunner, kept: readonly Ke
   const expected = new Map(kept.map(({ node, has }) => [slotName(node), has]));
   const remaining = new Set<string>();
   for (const { slot_name, active_pid, lost, pins_rows } of await listMemberSlots(session)) {
+    if (isRelaySlot(slot_name)) continue;
     const has = expected.get(slot_name);
     // A slot used while this node was the leader may still have an xmin, which standby feedback would pass to the new
     // leader.
@@ -146,7 +152,7 @@ export async function maintainArchiveSlot(session: SqlRunner, lsn: Lsn | null): 
   await session.query(SLOTS_ADVANCE, [[ARCHIVE_SLOT], [formatLsn(lsn)]]);
 }
 
-async function listMemberSlots(session: SqlRunner): Promise<SlotRow[]> {
+export async function listMemberSlots(session: SqlRunner): Promise<SlotRow[]> {
   const rows = await session.query<SlotRow>(SIDECAR_SLOTS, [`${SLOT_PREFIX}%`]);
   return rows.filter(({ slot_name }) => slot_name !== ARCHIVE_SLOT);
 }

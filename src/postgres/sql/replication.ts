@@ -27,6 +27,8 @@ export type ObserveStandbyRow = {
   receive_lsn: string | null;
   replay_lsn: string | null;
   replay_paused: boolean;
+  /** Null before PostgreSQL 17. */
+  synchronizes_slots: boolean | null;
   startup_wait: string | null;
   /** This and the following columns are null if there is no walreceiver. */
   receiver_busy: boolean | null;
@@ -47,6 +49,7 @@ export const OBSERVE_STANDBY = `
   select pg_last_wal_receive_lsn()::text as receive_lsn,
          pg_last_wal_replay_lsn()::text as replay_lsn,
          pg_get_wal_replay_pause_state() <> 'not paused' as replay_paused,
+         current_setting('sync_replication_slots', true) = 'on' as synchronizes_slots,
          a.startup_wait, a.receiver_busy,
          w.pid, w.status, w.slot_name, w.sender_host, w.sender_port, w.received_tli,
          w.flushed_lsn::text, w.latest_end_lsn::text

@@ -12,6 +12,7 @@ import type { State } from "../../core/state/state.js";
 import { statusOf } from "../../core/status/status.js";
 import { activeAdminRequests } from "../../core/view/active_requests.js";
 import { isFresh, isNonVoter } from "../../core/view/peers.js";
+import { relayedFollowers } from "../../core/view/relays.js";
 
 const reportShape = z.object({
   /** The text of the desired ruleset in the running configuration. */
@@ -93,7 +94,9 @@ function reportInStatus({ troubles = [] }: NodeStatus): MembershipReport | null 
   return isLeaving ? { desired: "", members: [], zone: null, stopping: true } : null;
 }
 
-function observeNode({ config, volatile }: State, leading: Leading, status: NodeStatus): Omit<ObservedNode, "report"> {
+function observeNode(state: State, leading: Leading, status: NodeStatus): Omit<ObservedNode, "report"> {
+  const { config, volatile } = state;
+  const isRelayed = relayedFollowers(state).includes(status.node);
   const { node: id, incarnation } = status;
   const sender = lookUp(leading.liveIncarnations, id) === incarnation ? lookUp(leading.senders, id) : undefined;
   const isMember = memberOf(leading.ruleset, id)?.incarnation === incarnation;
@@ -101,8 +104,8 @@ function observeNode({ config, volatile }: State, leading: Leading, status: Node
   return {
     id,
     witness: status.witness !== undefined,
-    counts: id === config.self || (sender !== undefined && status.streaming && votes),
-    caughtUp: sender !== undefined && sender.flushLsn + LAG_CAUGHT_UP_BYTES >= leading.quorumLsn,
+    counts: id === config.self || ((sender !== undefined || isRelayed) && status.streaming && votes),
+    caughtUp: isRelayed || (sender !== undefined && sender.flushLsn + LAG_CAUGHT_UP_BYTES >= leading.quorumLsn),
     invited: leading.invited.includes(id),
     rejectsLeader: status.promise > leading.term,
     activity: describeActivity(status),

@@ -3,6 +3,7 @@
 import type { SettingsStamp, SettingsStatus } from "../../core/messages/cluster_settings.js";
 import { type Blocked, NEVER_PAUSED, type NodeStatus, type Pause, type WitnessWal } from "../../core/messages/nodes.js";
 import type { DiskSpace } from "../../core/messages/postgres_facts.js";
+import type { RelayAssignment } from "../../core/messages/relays.js";
 import { isPortableName } from "../../core/ruleset/node_names.js";
 import * as pb from "../gen/quorate/v1/cluster.js";
 import { change, enforced, facts, problems, settings, unmanaged } from "./facts.js";
@@ -38,6 +39,8 @@ const clusterSettings = message<SettingsStatus, pb.SettingsStatus>({
   decided: orNull(message<SettingsStamp, pb.SettingsStamp>({ term: count, version: count, unconfirmed: flag })),
   applied: count,
 });
+
+const relayAssignment = message<RelayAssignment, pb.RelayAssignment>({ node: nodeId, relay: nodeId });
 
 const tlsOffer = enumOf(pb.TlsOffer);
 
@@ -108,6 +111,11 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   knowsWitnesses: trueOrAbsent,
   lowersParameters: trueOrAbsent,
   knowsRegions: trueOrAbsent,
+  upstream: orAbsent(nodeId),
+  relays: orEmpty(listOf(relayAssignment, WIRE_LIMITS.members)),
+  relaying: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
+  canRelay: trueOrAbsent,
+  acceptsRelay: trueOrAbsent,
   restoreTerm: orAbsent(term),
   branchPoint: orAbsent(position),
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),

@@ -18,6 +18,7 @@ const LOG_EVENTS = [
   ...["paused", "resumed", "switchover_asked", "failover_asked", "handover_refused", "draining", "drained"],
   ...["switchover_failed", "blocked_paused"],
   ...["stranger_refused", "found_voided", "replaces_wiped", "seated", "released", "outside", "inside"],
+  ...["relays_assigned", "relayed", "relay_left"],
   ...["lease_awaited", "lease_not_held", "lease_lost", "needs_catch_up", "catch_up_failed"],
 ].map((mark) => `note ${mark}`);
 

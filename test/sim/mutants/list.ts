@@ -11,6 +11,7 @@ import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
 import { REGION_CLONE_MUTANTS } from "./list_region_clone.js";
+import { RELAY_MUTANTS } from "./list_relay.js";
 import { RELOCATION_MUTANTS } from "./list_relocation.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CHANGE_MUTANTS,
   ...LEASE_MUTANTS,
   ...STANDBY_MUTANTS,
+  ...RELAY_MUTANTS,
   ...RESTART_MUTANTS,
   ...ADMIN_REQUEST_MUTANTS,
   ...FORCE_REMOVE_MUTANTS,

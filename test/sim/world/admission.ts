@@ -1,4 +1,5 @@
 import type { Postgres } from "./postgres.js";
+import { isRelayed } from "./relay_slots.js";
 import type { Slots } from "./slots.js";
 import { holds, lsnOf } from "./wal.js";
 
@@ -11,7 +12,7 @@ export function acceptsConnection(self: Postgres, slots: Slots, down: Postgres, 
   const { world } = machine;
   if (!self.running || self.flushed === null) return false;
   if (!world.network.bothWays(machine.index, down.machine.index, "wal")) return false;
-  const mayCascade = name.endsWith(CATCH_UP_SUFFIX) || machine.rng.chance(world.config.cascades);
+  const mayCascade = name.endsWith(CATCH_UP_SUFFIX) || isRelayed(name) || machine.rng.chance(world.config.cascades);
   if (self.primary === null && !mayCascade) return false;
   if (self.system !== down.system) return false;
   const { id } = down.machine;

@@ -5,6 +5,7 @@ import { CloneJob } from "./clone_job.js";
 import type { Queued, Range } from "./operation_queue.js";
 import { FOLLOW } from "./operation_queue.js";
 import { parseSyncStandbyNames, type SyncStandbyNames } from "./postgres.js";
+import { relayedName } from "./relay_slots.js";
 import { FENCE, RevocationOperations, START } from "./revocation.js";
 import type { Tip } from "./wal.js";
 import { Branch, historyOf, holds, lsnOf, positionOf, rulesetsOf, sameTip } from "./wal.js";
@@ -169,6 +170,11 @@ export class Operations extends RevocationOperations {
         return this.revoke(action);
       case "follow":
         return this.follow(action);
+      case "set_relayed":
+        return this.running(FOLLOW, () => {
+          this.postgres.replication.relay(action.nodes.map((id) => relayedName(id, action.term)));
+          this.finish({ kind: "relayed_set", nodes: action.nodes });
+        });
       case "promote":
         return this.promote(action);
       case "write_record":
@@ -217,12 +223,14 @@ export class Operations extends RevocationOperations {
 
   // ---- the operations ----
 
-  private follow({ leader, term, interimFrom }: Extract<PostgresAction, { kind: "follow" }>): void {
+  private follow({ leader, term, interimFrom, relay }: Extract<PostgresAction, { kind: "follow" }>): void {
     this.running(FOLLOW, () => {
-      const target = this.world.machineById(leader);
+      const target = this.world.machineById(relay ?? leader);
       if (target === undefined) return this.fail(`no address is known for ${leader}`);
       this.stopAwaitingReplay();
-      this.postgres.replication.connect(target, `${this.postgres.machine.id}@${term}`, interimFrom !== undefined);
+      const { id } = this.postgres.machine;
+      const name = relay === undefined ? `${id}@${term}` : relayedName(id, term);
+      this.postgres.replication.connect(target, name, interimFrom !== undefined);
       this.finish({ kind: "following" });
     });
   }

@@ -92,6 +92,7 @@ export class Poller {
       streaming: !primary && postgres.replication.streams,
       // Only a slow disk keeps a walreceiver busy long enough to be observed.
       receiverBusy: !primary && postgres.machine.slow(1) > 1 && !sameTip(postgres.pending, postgres.flushed),
+      isInterim: postgres.replication.isInterim,
       syncStandbyNames: primary ? postgres.syncStandbyNames.text : null,
       senders: primary ? postgres.replication.observedSenders() : [],
       rulesets: primary ? null : postgres.rulesets(),

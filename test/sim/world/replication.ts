@@ -4,6 +4,7 @@ import { acceptsConnection, admitsDiverged, markObserver } from "./admission.js"
 import type { Connection } from "./connection.js";
 import type { Machine } from "./machine.js";
 import type { Postgres } from "./postgres.js";
+import { checkRelayedWal, isRelayed } from "./relay_slots.js";
 import { Slots } from "./slots.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, sameTip } from "./wal.js";
@@ -22,6 +23,8 @@ export class Replication {
   private up: Connection | null = null;
   private senders: Connection[] = [];
   readonly slots: Slots;
+  /** The application names that have a relay slot. Slots survive a restart. */
+  private relaySlots: readonly string[] = [];
   private pids = 0;
   private retries = 0;
   private connectEpoch = 0;
@@ -49,11 +52,11 @@ export class Replication {
   }
 
   /** The upstream leader and the term in the application name. Null without a connection or during a catch-up. */
-  followed(): { readonly leader: string; readonly term: bigint } | null {
+  followed(): { readonly leader: string; readonly term: bigint; readonly isRelayed: boolean } | null {
     const { target, up } = this;
-    const name = /^[^@]+@(\d+)$/.exec(target?.name ?? "");
+    const name = /^[^@]+@(\d+)(\/relayed)?$/.exec(target?.name ?? "");
     if (target === null || up?.downOpen !== true || name === null) return null;
-    return { leader: target.leader.id, term: BigInt(name[1] ?? 0) };
+    return { leader: target.leader.id, term: BigInt(name[1] ?? 0), isRelayed: name[2] !== undefined };
   }
 
   /** Called when the server dies. Peers detect this through a connection reset, or when they next send. */
@@ -193,7 +196,8 @@ export class Replication {
     const id = down.machine.id;
     const incarnation = down.machine.disk?.incarnation ?? "";
     if (self.flushed === null || !acceptsConnection(self, this.slots, down, name)) return null;
-    const held = this.senders.find((c) => c.down.machine.id === id);
+    if (isRelayed(name) && !this.relaySlots.includes(name)) return null;
+    const held = this.senders.find((c) => c.down.machine.id === id && isRelayed(c.name) === isRelayed(name));
     if (held !== undefined && !world.config.slotless) {
       // The old walsender still holds the slot. The refused attempt makes it detect that its follower is gone.
       world.mark("slot_busy");
@@ -279,6 +283,7 @@ export class Replication {
       return;
     }
     if (!holds(tip, self.pending)) return;
+    checkRelayedWal(connection, tip);
     self.rewind.received(connection.up);
     self.receive(tip);
     self.walTail.connected(connection.up);
@@ -373,6 +378,15 @@ export class Replication {
     for (const connection of [...this.senders]) {
       if (this.slots.isExpected(connection.down.machine.id, connection.incarnation)) continue;
       this.machine.world.mark("follower_put_out");
+      this.dropSender(connection);
+      this.notifyDownstream(connection);
+    }
+  }
+
+  /** Keeps only these relay slots and their connections. */
+  relay(names: readonly string[]): void {
+    this.relaySlots = names;
+    for (const connection of this.senders.filter(({ name }) => isRelayed(name) && !names.includes(name))) {
       this.dropSender(connection);
       this.notifyDownstream(connection);
     }

@@ -117,9 +117,10 @@ export abstract class RevocationOperations extends OperationQueue {
     this.running(REVOKE, () => this.stopReplication(action));
   }
 
-  private stopReplication({ syncStandbyNames: names, acceptsUnreplayed }: Revocation): void {
+  private stopReplication({ syncStandbyNames: names, acceptsUnreplayed, noRelaySlots }: Revocation): void {
     const { postgres } = this;
     postgres.replication.stopReceiving();
+    if (noRelaySlots !== true) postgres.replication.relay([]);
     this.stopAwaitingReplay();
     if (names !== null) postgres.syncStandbyNames = parseSyncStandbyNames(names);
     if (acceptsUnreplayed === true && postgres.replaysSlowly) this.reportUnreplayed();

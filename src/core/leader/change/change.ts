@@ -23,6 +23,7 @@ import { updateLeading } from "../../state/step_context.js";
 import { refuseChange, replyToChange } from "../../term/change_reply.js";
 import { stepDown } from "../../term/leadership.js";
 import { isQuorumConnected, requiredSyncStandbyNames } from "../../view/leadership.js";
+import { recallMs, relayedFollowers } from "../../view/relays.js";
 import type { Lsn } from "../../wal/lsn.js";
 import { invitedWith } from "../followers.js";
 import { areSlotsCurrent } from "../slots.js";
@@ -131,7 +132,10 @@ function tryEnterJointConsensus(ctx: StepContext, leading: Leading, change: Wait
   }
   if (evaluation.kind === "may_begin") return enterJointConsensus(ctx, leading, change, evaluation.target);
   const { blocker } = evaluation;
-  if (!blocker.isTransient || ctx.nowMs >= change.untilMs) {
+  // Even a request that does not wait gives the nodes that it has recalled from a relay the time to connect.
+  const awaitsRecalled = leading.recalled.some(({ node }) => blocker.refusal.missing.includes(node));
+  const untilMs = awaitsRecalled ? Math.max(change.untilMs, change.sinceMs + recallMs(ctx)) : change.untilMs;
+  if (!blocker.isTransient || ctx.nowMs >= untilMs) {
     updateLeading(ctx, { change: null });
     return refuseChange(ctx, change.call, blocker.refusal);
   }
@@ -277,7 +281,7 @@ function rollbackRefusal(ctx: StepContext, change: Joint, code: AdminRefusal["co
 }
 
 function isStreaming(ctx: StepContext, id: NodeId): boolean {
-  return lookUp(ctx.volatile.leading?.senders, id) !== undefined;
+  return lookUp(ctx.volatile.leading?.senders, id) !== undefined || relayedFollowers(ctx.state()).includes(id);
 }
 
 /** The marker is durable under both rulesets, so the old one can end. */

@@ -16,6 +16,7 @@ import { describeConflictingChange } from "../../view/active_requests.js";
 import { isDelayedPeer } from "../../view/apply_delay.js";
 import { FORCE_REMOVED_HINT, wasForceRemoved } from "../../view/membership.js";
 import { isFresh, reportedIncarnation } from "../../view/peers.js";
+import { isRecalled, relayedFollowers } from "../../view/relays.js";
 import { buildTargetRuleset } from "./target_ruleset.js";
 import { checkMemberVersions } from "./versions.js";
 
@@ -127,7 +128,8 @@ function findChangeBlocker(ctx: StepContext, leading: Leading, target: Ruleset):
     return { isTransient: false, refusal: { code: "not_enforceable", reason, missing: [], nextStep } };
   }
   const followers = readyFollowers(ctx, leading);
-  const ready = new Set<NodeId>([ctx.self, ...followers]);
+  // A request recalls the relayed nodes that it needs. Only a dry run relies on one that is still relayed.
+  const ready = new Set<NodeId>([ctx.self, ...followers, ...relayedFollowers(ctx.state())]);
   const liveJoint = withLiveIncarnations(joint, leading.liveIncarnations);
   const missing = target.cohort
     .filter((m) => m.id !== ctx.self && (!ready.has(m.id) || lookUp(leading.liveIncarnations, m.id) !== m.incarnation))
@@ -195,6 +197,7 @@ function describeMissingNode(ctx: StepContext, leading: Leading, id: NodeId): st
   const status = lookUp(ctx.volatile.peers, id)?.status;
   if (!isReachable(ctx, id)) return "unreachable";
   if (sender !== undefined) return `${leading.quorumLsn - sender.flushLsn} bytes behind`;
+  if (isRecalled(leading, id)) return "returning from its relay";
   if (reportedIncarnation(ctx, id) === undefined || status == null) return "unreachable";
   if (status.promise > leading.term) return `promised term ${status.promise}, so it rejects leaders of lower terms`;
   return status.postgres === "cloning" || status.postgres === "rewinding" ? status.postgres : "not streaming";

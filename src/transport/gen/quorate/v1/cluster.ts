@@ -425,6 +425,11 @@ export interface NodeStatus {
   lowersParameters: boolean;
   knowsRegions: boolean;
   branchPoint: Position | undefined;
+  upstream?: string | undefined;
+  relays: RelayAssignment[];
+  relaying: string[];
+  canRelay: boolean;
+  acceptsRelay: boolean;
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
@@ -456,6 +461,11 @@ export interface Removal {
   removed: NodeIdentity[];
   remaining: NodeIdentity[];
   branchPoint: Position | undefined;
+}
+
+export interface RelayAssignment {
+  node: string;
+  relay: string;
 }
 
 function createBaseProtocolRange(): ProtocolRange {
@@ -3600,6 +3610,11 @@ function createBaseNodeStatus(): NodeStatus {
     lowersParameters: false,
     knowsRegions: false,
     branchPoint: undefined,
+    upstream: undefined,
+    relays: [],
+    relaying: [],
+    canRelay: false,
+    acceptsRelay: false,
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
@@ -3790,6 +3805,21 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.branchPoint !== undefined) {
       Position.encode(message.branchPoint, writer.uint32(882).fork()).join();
+    }
+    if (message.upstream !== undefined) {
+      writer.uint32(1202).string(message.upstream);
+    }
+    for (const v of message.relays) {
+      RelayAssignment.encode(v!, writer.uint32(1210).fork()).join();
+    }
+    for (const v of message.relaying) {
+      writer.uint32(1218).string(v!);
+    }
+    if (message.canRelay !== false) {
+      writer.uint32(1224).bool(message.canRelay);
+    }
+    if (message.acceptsRelay !== false) {
+      writer.uint32(1232).bool(message.acceptsRelay);
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4237,6 +4267,46 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             message.branchPoint = Position.decode(reader, reader.uint32());
             continue;
           }
+          case 150: {
+            if (tag !== 1202) {
+              break;
+            }
+
+            message.upstream = reader.string();
+            continue;
+          }
+          case 151: {
+            if (tag !== 1210) {
+              break;
+            }
+
+            message.relays.push(RelayAssignment.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 152: {
+            if (tag !== 1218) {
+              break;
+            }
+
+            message.relaying.push(reader.string());
+            continue;
+          }
+          case 153: {
+            if (tag !== 1224) {
+              break;
+            }
+
+            message.canRelay = reader.bool();
+            continue;
+          }
+          case 154: {
+            if (tag !== 1232) {
+              break;
+            }
+
+            message.acceptsRelay = reader.bool();
+            continue;
+          }
           case 69: {
             if (tag !== 552) {
               break;
@@ -4563,6 +4633,63 @@ export const Removal: MessageFns<Removal> = {
             }
 
             message.branchPoint = Position.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRelayAssignment(): RelayAssignment {
+  return { node: "", relay: "" };
+}
+
+export const RelayAssignment: MessageFns<RelayAssignment> = {
+  encode(message: RelayAssignment, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.node !== "") {
+      writer.uint32(10).string(message.node);
+    }
+    if (message.relay !== "") {
+      writer.uint32(18).string(message.relay);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RelayAssignment {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRelayAssignment();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.node = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.relay = reader.string();
             continue;
           }
         }
