@@ -48,11 +48,11 @@ export type SaveResult = { readonly report: SavedReport } | { readonly wanted: r
  * even if the removed nodes began one with the same number at the same LSN.
  */
 export function branchPoint(own: History, end: Position, cluster: History, term: Term): Position {
-  const before = (history: History): History =>
+  const before = (history: History, unshared: Term): History =>
     history.timeline < term
       ? history
-      : { timeline: term, ancestors: history.ancestors.filter(({ timeline }) => timeline < term) };
-  const fork = forkPoint(before(own), before(cluster));
+      : { timeline: unshared, ancestors: history.ancestors.filter(({ timeline }) => timeline < term) };
+  const fork = forkPoint(before(own, term + 1n), before(cluster, term));
   if (fork === null)
     throw new CodedError(
       "unrelated_history",
