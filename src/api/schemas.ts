@@ -131,6 +131,8 @@ const statusNode = z.looseObject({
   apply_delay_ms: ms.optional(),
   /** The leader or relay from which the node is streaming. Null if it is not streaming. */
   upstream: z.string().nullable().optional(),
+  /** Whether this is a standby whose reads no failover can undo, as `/replica?durable` reports. */
+  durable_reads: z.boolean().optional(),
   ack_age_ms: ms.nullable(),
   seen_age_ms: ms.nullable(),
   voter: z.boolean(),
@@ -199,6 +201,8 @@ export const statusShape = z.looseObject({
       /** Absent in responses from older versions. */
       members: z.array(member).optional(),
       regions: regionsShape.optional(),
+      /** Whether the policy gives durable reads on all standbys, only on some or under some leaders, or on none. */
+      durable_standby_reads: z.enum(["all", "some", "none"]).optional(),
       /** During a change, the earlier rulesets that are also in effect. */
       also: z.array(z.looseObject({ policy, cohort: z.array(id), members: z.array(member) })).optional(),
     })

@@ -3,6 +3,7 @@
 import { lookUp } from "../core/lookup.js";
 import { type NodeStatus, UNREPORTED_VERSION } from "../core/messages/nodes.js";
 import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
+import { durableStandbyReads } from "../core/quorum/durable_pairs.js";
 import type { EffectiveRulesets } from "../core/ruleset/effective_rulesets.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
 import type { Member, NodeId, Ruleset } from "../core/ruleset/ruleset.js";
@@ -176,6 +177,7 @@ function rulesetJson(effective: EffectiveRulesets) {
   return {
     number: [Number(newestNumber.term), newestNumber.subterm],
     decided: newestDecided,
+    durable_standby_reads: durableStandbyReads(newest),
     ...contentJson(newest),
     ...(also.length === 0 ? {} : { also }),
   };
@@ -283,6 +285,7 @@ function nodeJson(
     seen_age_ms: entry?.ageMs ?? null,
     streaming: status?.streaming ?? false,
     upstream: reachable && status?.streaming === true ? (status.upstream ?? status.leader) : null,
+    durable_reads: reachable && status?.durableReads === true,
     ...replicationTlsJson(reachable ? status : null, leader),
     ...voteJson(state, address.id, entry, effective),
     eligible: member?.eligible ?? true,

@@ -77,6 +77,7 @@ import type { State } from "./state/state.js";
 import { StepContext } from "./state/step_context.js";
 import { logConfigDrift } from "./status/config_drift.js";
 import { publishIfChanged } from "./status/publish.js";
+import { trackDurableReads } from "./term/durable_reads.js";
 import { stepDown } from "./term/leadership.js";
 import { exchangeLease } from "./term/lease_deadlines.js";
 import { isProvenMember } from "./view/membership.js";
@@ -131,6 +132,7 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   concludeLeaderTransfer,
   concludeRestore,
   // Publish the status last, so that it reflects the whole step.
+  trackDurableReads,
   updatePolling,
   logConfigDrift,
   trackForkedPeers,

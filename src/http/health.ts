@@ -91,8 +91,9 @@ function isReadyMember(query: URLSearchParams, view: View): boolean {
   return status.witness === undefined ? isReady(query, view) : isCaughtUp(query, "write", view);
 }
 
-/** Applies the `?lag=` and `?replication_state=` filters of Patroni's `/replica`. */
+/** Applies the `?lag=` and `?replication_state=` filters of Patroni's `/replica`, and `?durable`. */
 function matchesReplicaFilters(query: URLSearchParams, view: View): boolean {
+  if (isFlagSet(query, "durable") && view.local.status.durableReads !== true) return false;
   const requiredState = query.get("replication_state");
   if (requiredState !== null && (requiredState !== "streaming" || !view.local.status.streaming)) return false;
   // Patroni ignores an invalid value. Without a leader the lag is unknown, and replicas stay available to readers.

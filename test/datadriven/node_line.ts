@@ -43,6 +43,12 @@ export function voteLine({ id, loop }: Machine): string {
   return `${id} does not vote: ${fields.join(" ")}`;
 }
 
+/** Formats whether a node reports durable reads, for the `reads` command. */
+export function readsLine({ id, loop }: Machine): string {
+  if (loop === null) throw new Error(`${id} is not running`);
+  return `${id} durable_reads=${statusOf(loop.state).durableReads === true}`;
+}
+
 export function logText(log: Machine["postgres"]["log"]): string {
   let timeline = 0n;
   const words: string[] = [];

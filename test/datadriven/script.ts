@@ -9,7 +9,7 @@ import { detachSidecar } from "./detach.js";
 import { failOperation } from "./fault_injection.js";
 import { checkLostWrites, checkOneLeaderPerTerm, establishedLeaders, newestLeader } from "./invariants.js";
 import { leaseLine } from "./lease_line.js";
-import { nodeLine, rejoinLine, voteLine } from "./node_line.js";
+import { nodeLine, readsLine, rejoinLine, voteLine } from "./node_line.js";
 import { deliverPoolerResponses, routeLine } from "./poolers.js";
 import { RULESETS_DROPPED } from "./postgres_model.js";
 import { parseProbe } from "./probe_text.js";
@@ -70,6 +70,7 @@ import { World } from "./world.js";
  *   other-system N                             while N is down: give its data another system identifier
  *   vote N                                     print whether N is a voter, and if not, why
  *   may-rejoin N                               print whether N would accept a new incarnation from `quorate rejoin`
+ *   reads N                                    print whether N reports durable reads
  *   corrupt-pages N                            clones of N fail because its data has corrupt pages
  *   no-rewind N REASON                         N cannot be rewound
  *   no-clone N REASON                          N has no disk space for a clone; reset without REASON
@@ -213,6 +214,8 @@ export class Script {
         return this.world.print(voteLine(first()));
       case "may-rejoin":
         return this.world.print(rejoinLine(first()));
+      case "reads":
+        return this.world.print(readsLine(first()));
       case "retention":
         return this.world.print(retentionText(first()));
       case "settle":

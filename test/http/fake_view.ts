@@ -157,6 +157,7 @@ export const CLUSTER: Snapshot = {
   ruleset: {
     number: [3, 0],
     decided: true,
+    durable_standby_reads: "all",
     policy: "majority",
     cohort: ["n1", "n2", "n3"],
     members: ["n1", "n2", "n3"].map((id) => ({ id, labels: {}, lead: true, priority: 1 })),

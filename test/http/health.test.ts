@@ -71,6 +71,16 @@ describe("health endpoints", () => {
     expect(ok("/replica", follower({}, { leader: null }))).toBe(true);
   });
 
+  test("?durable requires durable reads on a standby, and combines with ?lag=", () => {
+    const view = follower();
+    const durable = { ...view, local: { ...view.local, status: { ...view.local.status, durableReads: true } } };
+    for (const path of ["/replica?durable", "/read-only?durable=true", "/sync?durable"])
+      expect([path, ok(path, durable), ok(path, view)]).toEqual([path, true, false]);
+    expect(ok("/replica?durable=false", view)).toBe(true);
+    expect([512, 511].map((lag) => ok(`/replica?durable&lag=${lag}`, durable))).toEqual([true, false]);
+    expect([ok("/read-only?durable", leader()), ok("/replica?durable", leader())]).toEqual([true, false]);
+  });
+
   test("/readiness has its own lag limit, for replayed or written WAL", () => {
     const behind = (replayed: string) =>
       follower(

@@ -110,7 +110,14 @@ describe("gauges", () => {
     const ids = ["n1", "n2", "n3", "n4", "n5", "n6"];
     const nodes = ids.map((id, i) => row(id, { labels: { zone: "abc".charAt(i / 2) } }));
     const policy = { spread: "zone", at_least: 2 } as const;
-    const ruleset = { number: [3, 0], decided: true, policy, cohort: ids, members: [] };
+    const ruleset = {
+      number: [3, 0],
+      decided: true,
+      durable_standby_reads: "all" as const,
+      policy,
+      cohort: ids,
+      members: [],
+    };
     const zones = {
       nodes,
       ruleset,
@@ -190,7 +197,14 @@ describe("gauges", () => {
 
   test("the priority of a node that is not eligible to lead is 0", async () => {
     const members = ["n1", "n2"].map((id) => ({ id, labels: {}, lead: id === "n2", priority: 5 }));
-    const ruleset = { number: [3, 0], decided: true, policy: "majority" as const, cohort: ["n1", "n2"], members };
+    const ruleset = {
+      number: [3, 0],
+      decided: true,
+      durable_standby_reads: "all" as const,
+      policy: "majority" as const,
+      cohort: ["n1", "n2"],
+      members,
+    };
     const priority = async (of: typeof leader) =>
       valuesOf(await renderPatroniMetrics(of({}, { ruleset }), FACTS)).patroni_failover_priority;
     expect([await priority(leader), await priority(follower)]).toEqual([0, 5]);

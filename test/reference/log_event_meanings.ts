@@ -77,6 +77,8 @@ export const LOG_EVENT_MEANINGS: Meanings = {
       "The node has direct evidence that the leader's term is over, such as a report from the leader itself.",
     recruiting: "The node starts an election as coordinator and requests votes for a new term.",
     promised: "The node voted for a new term, and rejects lower terms from now on.",
+    readers_disconnected:
+      "A standby terminates its client sessions before it receives WAL that a later election could still discard.",
     recruited: "The node has stopped replication and reported its WAL position to the coordinator.",
     recruit_refused: "Another node refused to vote for this coordinator's term.",
     needs_catch_up: "The candidate must fetch the newest WAL from another node before it is promoted.",

@@ -538,6 +538,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     relays: [{ node: "n5", relay: "n4" }],
   })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
+  withoutSettings.map((status) => ({ ...status, durableReads: true })),
   fc
     .tuple(withoutSettings, orNull(lsn))
     .map(([status, from]) => ({ ...status, knowsWitnesses: true, witness: { from } })),

@@ -11,6 +11,7 @@ import { PENDING_CALLS_MAX } from "../limits.js";
 import type { CatchUpRequest, RefusalCode, Sender } from "../messages/nodes.js";
 import { sameAttempt } from "../messages/nodes.js";
 import type { StepContext } from "../state/step_context.js";
+import { closeBeforeCatchUp } from "../term/durable_reads.js";
 import { finalPositionOf } from "../view/postgres.js";
 import { mayCrossRestore } from "../view/restore.js";
 import { hasVote, systemIdMismatch } from "../view/self.js";
@@ -107,6 +108,7 @@ export function advanceCatchUp(ctx: StepContext): void {
   }
   // The standby manager must restart PostgreSQL first.
   if (restartReasonForRecruitment(ctx) !== null) return;
+  if (closeBeforeCatchUp(ctx)) return;
   const op = ctx.operate({ kind: "catch_up", source, term, position }, term);
   ctx.set({ catchUp: { ...catchUp, op } });
   ctx.setPostgres({ finalPosition: null });

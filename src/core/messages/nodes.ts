@@ -338,6 +338,8 @@ export interface NodeStatus extends Findings, RelayStatus {
   readonly unreached?: readonly NodeId[];
   /** Follower only: it is not receiving WAL because it is busy with earlier WAL, usually waiting for its disk. */
   readonly receiverBusy?: boolean;
+  /** Standby only, for health checks and display: no election can lose what it shows to clients. */
+  readonly durableReads?: boolean;
   /**
    * A health probe of this node's server fails or hangs, however briefly (docs/development/protocol.md#health-probes).
    */

@@ -18,6 +18,7 @@ import { hasPassed } from "../state/clock.js";
 import type { FinalPosition } from "../state/postgres.js";
 import type { Following } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
+import { closeBeforeContestedWal, mayShowOwnWal } from "../term/durable_reads.js";
 import { lacksLeadersSettings } from "../view/cluster_settings.js";
 import { hasActiveLeader } from "../view/leaders.js";
 import { isFresh } from "../view/peers.js";
@@ -89,7 +90,7 @@ export function manageStandby(ctx: StepContext): void {
   if (following === null || volatile.pending !== null) return;
   if (following.ready === null) connectAhead(ctx, following);
   else if (postgres.finalPosition !== null) rejoinLeader(ctx, following);
-  else finishRejoin(ctx);
+  else finishRejoin(ctx, following);
 }
 
 /**
@@ -261,6 +262,7 @@ function needsInterimReceiver({ replayLsn, partialRecord, position }: FinalPosit
 /** @param timelineStart The LSN at which the leader's timeline begins. */
 function connectToLeader(ctx: StepContext, following: Following, timelineStart: Lsn | null): void {
   if (!isServed(ctx, following) || recoverFromUnavailableWal(ctx, following)) return;
+  if (closeBeforeContestedWal(ctx, following)) return;
   const { leader, term } = following;
   const local = ctx.postgres.finalPosition;
   const endsAtTimelineStart =
@@ -354,7 +356,7 @@ function cloneOrSwap(ctx: StepContext, following: Following): void {
 }
 
 /** Once this follower is streaming, opens client access and removes the data that a clone replaced. */
-function finishRejoin(ctx: StepContext): void {
+function finishRejoin(ctx: StepContext, following: Following): void {
   const { postgres } = ctx;
   if (postgres.receiver === null || !postgres.streaming) return;
   // A stream also starts if the required WAL is gone, and then ends immediately.
@@ -362,7 +364,7 @@ function finishRejoin(ctx: StepContext): void {
   if (postgres.archiveTerm !== TERM_NONE && isSteady) ctx.setPostgres({ archiveTerm: TERM_NONE });
   if (postgres.delay === "unserved" && isSteady) ctx.setPostgres({ delay: "active", slotLostInTerm: TERM_NONE });
   if (postgres.clientAccess === "closed" && ctx.config.witness !== true && !lacksLeadersSettings(ctx)) {
-    ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
+    if (mayShowOwnWal(ctx, following)) ctx.operate({ kind: "set_client_access", open: true }, postgres.receiver.term);
     return;
   }
   if (postgres.previousDataKept) {

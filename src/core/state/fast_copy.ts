@@ -73,6 +73,7 @@ export function copyPostgres(p: LocalPostgres, change: Partial<LocalPostgres>): 
     rejoinOptions: p.rejoinOptions,
     streaming: p.streaming,
     receiverBusy: p.receiverBusy,
+    durableReads: p.durableReads,
     clientAccess: p.clientAccess,
     op: p.op,
     retryAtMs: p.retryAtMs,

@@ -76,6 +76,8 @@ export interface LocalPostgres {
   readonly streaming: boolean;
   /** As of the last poll. */
   readonly receiverBusy: boolean;
+  /** No election can lose what this standby shows to clients (`term/durable_reads.ts`). */
+  readonly durableReads: boolean;
   readonly clientAccess: "closed" | "open";
   readonly op: { readonly id: OpId; readonly what: string; readonly term: Term } | null;
   readonly retryAtMs: number;
@@ -181,6 +183,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     rejoinOptions: null,
     streaming: false,
     receiverBusy: false,
+    durableReads: false,
     clientAccess: "closed",
     op: null,
     retryAtMs: 0,

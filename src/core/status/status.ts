@@ -136,6 +136,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (problems.length > 0) status.troubles = problems;
   if (config.witness === true) status.witness = { from: postgres.walFrom };
   if (config.tls === true) status.replicationTls = postgres.tlsOffer;
+  if (postgres.durableReads) status.durableReads = true;
   if (postgres.room !== null) status.room = postgres.room;
   if (postgres.unreached.length > 0) status.unreached = postgres.unreached;
   if (volatile.progress.probes.connect !== null) status.cannotConnect = true;

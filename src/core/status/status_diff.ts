@@ -94,6 +94,7 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   unreached: { acted: (unreached) => unreached?.join("+") },
   // Under load this changes with every poll, and the next heartbeat is soon enough.
   receiverBusy: NOT_COMPARED,
+  durableReads: WITH_HEARTBEAT,
   cannotConnect: IMMEDIATE,
   cannotFlush: IMMEDIATE,
   replicationTls: IMMEDIATE,

@@ -123,6 +123,7 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   receiverBusy: trueOrAbsent,
   cannotConnect: trueOrAbsent,
   cannotFlush: trueOrAbsent,
+  durableReads: trueOrAbsent,
   unadopted: orAbsent(unmanaged),
   replicationTls: orAbsent(tlsOffer),
 });

@@ -299,6 +299,7 @@ export class Checker {
     markLeasesAwaited(machine);
     this.established.set(term, { machine, tip, atUs: this.world.nowUs });
     this.world.staleReads.established(term);
+    this.world.standbyReads.established(tip);
   }
 
   private markEstablished(machine: Machine, term: bigint, tip: Tip): void {
@@ -323,5 +324,6 @@ export class Checker {
         `${postgres.machine.id} enabled client access in term ${postgres.primary} before it was established`,
       );
     if (postgres.primary === null) this.world.mark("standby_opens");
+    if (postgres.primary === null) this.world.standbyReads.opened(postgres);
   }
 }

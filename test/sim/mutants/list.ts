@@ -5,6 +5,7 @@ import { CATCH_UP_MUTANTS } from "./list_catch_up.js";
 import { CHANGE_MUTANTS } from "./list_change.js";
 import { CLUSTER_SETTINGS_MUTANTS } from "./list_cluster_settings.js";
 import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
+import { DURABLE_READS_MUTANTS } from "./list_durable_reads.js";
 import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
 import { FORK_MUTANTS } from "./list_forks.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LEASE_MUTANTS,
   ...STANDBY_MUTANTS,
   ...RELAY_MUTANTS,
+  ...DURABLE_READS_MUTANTS,
   ...RESTART_MUTANTS,
   ...ADMIN_REQUEST_MUTANTS,
   ...FORCE_REMOVE_MUTANTS,

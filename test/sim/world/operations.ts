@@ -165,6 +165,7 @@ export class Operations extends RevocationOperations {
   }
 
   protected begin(action: PostgresAction): void {
+    this.world.standbyReads.operationBegins(this.postgres, action);
     switch (action.kind) {
       case "revoke":
         return this.revoke(action);

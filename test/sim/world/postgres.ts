@@ -279,6 +279,7 @@ export class Postgres {
   /** Receives WAL from a replication connection. */
   receive(tip: Tip): void {
     this.pending = tip;
+    this.machine.world.standbyReads.received(this);
     this.flush();
   }
 
@@ -320,6 +321,7 @@ export class Postgres {
     this.wait(byRecord ? us : machine.slow(us), () => {
       this.replaying = false;
       this.replayed = target;
+      world.standbyReads.replayed(this);
       this.operations.replayedTo();
       this.replay();
     });

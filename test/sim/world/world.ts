@@ -4,6 +4,7 @@ import type { Recorder } from "../../../src/runtime/record.js";
 import { Checker } from "../checks/checker.js";
 import { Promises } from "../checks/promises.js";
 import { StaleReads } from "../checks/stale_reads.js";
+import { StandbyReads } from "../checks/standby_reads.js";
 import { Violation } from "../checks/violation.js";
 import type { SimConfig } from "../schedule/config.js";
 import { labelsOf } from "../schedule/regions.js";
@@ -35,6 +36,7 @@ export class World {
   readonly streams: Streams;
   readonly checker: Checker;
   readonly staleReads: StaleReads;
+  readonly standbyReads = new StandbyReads(this);
   readonly promises: Promises;
   readonly clients: Clients;
   readonly operators: Operators;

@@ -433,6 +433,7 @@ export interface NodeStatus {
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
+  durableReads: boolean;
   unadopted: Unadopted | undefined;
   moved: Move | undefined;
   leftWhy?: string | undefined;
@@ -3618,6 +3619,7 @@ function createBaseNodeStatus(): NodeStatus {
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
+    durableReads: false,
     unadopted: undefined,
     moved: undefined,
     leftWhy: undefined,
@@ -3832,6 +3834,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.cannotFlush !== false) {
       writer.uint32(536).bool(message.cannotFlush);
+    }
+    if (message.durableReads !== false) {
+      writer.uint32(1280).bool(message.durableReads);
     }
     if (message.unadopted !== undefined) {
       Unadopted.encode(message.unadopted, writer.uint32(562).fork()).join();
@@ -4329,6 +4334,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.cannotFlush = reader.bool();
+            continue;
+          }
+          case 160: {
+            if (tag !== 1280) {
+              break;
+            }
+
+            message.durableReads = reader.bool();
             continue;
           }
           case 70: {
