@@ -31,6 +31,12 @@ export const handoverShape = z.looseObject({
   reason: z.string().nullable(),
   /** On success, what must still complete before the cluster regains its previous fault tolerance. Null if nothing. */
   under_way: z.string().nullable().optional(),
+  /** Only with `--region`: that region, the node chosen in it, and the home region afterwards, if known. */
+  region: z.string().optional(),
+  candidate: id.nullable().optional(),
+  home: z.string().nullable().optional(),
+  /** If true, nothing was changed, and `ok` indicates whether the switch could start now. */
+  dry_run: z.boolean().optional(),
 });
 
 const position = { timeline: count.nullable(), flush_lsn: parts.lsn.nullable() };

@@ -6,6 +6,7 @@ import { isLowOnDiskSpace } from "../core/messages/postgres_facts.js";
 import { durableStandbyReads } from "../core/quorum/durable_pairs.js";
 import type { EffectiveRulesets } from "../core/ruleset/effective_rulesets.js";
 import { effectiveRulesetsOf } from "../core/ruleset/effective_rulesets.js";
+import { isAwayFromHome } from "../core/ruleset/home.js";
 import type { Member, NodeId, Ruleset } from "../core/ruleset/ruleset.js";
 import { memberOf, parseBootstrapNodes, priorityOf, sameRuleset } from "../core/ruleset/ruleset.js";
 import { lastContactMsOf } from "../core/state/clock.js";
@@ -244,9 +245,12 @@ function estimateFailover(
     const status = observed.get(id)?.status;
     if (status == null || (established && id === leader.node)) return [];
     const eligible = memberOf(effective.newest, id)?.eligible === true;
-    return [{ status, eligible, flushLsn: flushLsnOf(state, id, status) ?? LSN_ZERO }];
+    const isAway = isAwayFromHome(effective.newest, id);
+    return [{ status, eligible, isAway, flushLsn: flushLsnOf(state, id, status) ?? LSN_ZERO }];
   });
-  return failoverEstimateJson({ voters, established, detectMs: state.config.timings.detectMs }, rates);
+  const staysHome = voters.some(({ eligible, isAway }) => eligible && !isAway);
+  const preferred = voters.map((voter) => (staysHome && voter.isAway ? { ...voter, eligible: false } : voter));
+  return failoverEstimateJson({ voters: preferred, established, detectMs: state.config.timings.detectMs }, rates);
 }
 
 function nodeJson(

@@ -2,6 +2,7 @@
 
 import { LAG_CAUGHT_UP_BYTES } from "../core/limits.js";
 import { lookUp } from "../core/lookup.js";
+import { isAwayFromHome } from "../core/ruleset/home.js";
 import { type Member, priorityOf } from "../core/ruleset/ruleset.js";
 import type { State } from "../core/state/state.js";
 import { hasFullDisk } from "../core/view/blocked.js";
@@ -49,6 +50,8 @@ function readySuccessors(state: State): readonly Member[] {
   const reachable = Object.values(peers).flatMap((peer) => (isFresh(state, peer) ? [peer.status] : []));
   const unreached = [...postgres.unreached, ...reachable.flatMap((status) => status.unreached ?? [])];
   return leading.ruleset.cohort.filter(({ id, eligible, incarnation }) => {
+    // Only the core decides to leave the home region.
+    if (isAwayFromHome(leading.ruleset, id)) return false;
     const sender = lookUp(leading.senders, id);
     const peer = lookUp(peers, id);
     if (!eligible || sender === undefined || !isFresh(state, peer) || isNonVoter(peer)) return false;

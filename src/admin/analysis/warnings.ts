@@ -12,6 +12,7 @@ import { rulesetDriftWarnings } from "../configuration/checks.js";
 import type { AdminContext } from "../context.js";
 import { invocationCommand } from "../context.js";
 import { mostCurrentStatus, type StatusResponse, unreachableStatus } from "../sidecars/status_query.js";
+import { homeWarnings } from "./home_region.js";
 
 /** Returns the most current status, or a placeholder if no node responded, with the warnings added. */
 export function statusWithWarnings(
@@ -32,6 +33,7 @@ export function statusWithWarnings(
       // With automatic membership, a member that the files omit is about to be removed.
       ...(config.automatic?.membership === true ? [] : staleConfigWarnings(status)),
       ...rulesetDriftWarnings(config, status),
+      ...homeWarnings(status),
       ...(tls === null ? localAuthWarnings(config, platform) : []),
       ...certificateWarnings(responses, tls),
       ...replicationTlsWarnings(status),

@@ -1,4 +1,5 @@
 /** Requests a switchover or a failover, and waits for its outcome. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HandoverJson } from "../../api/operation_schemas.js";
 import type { StatusJson } from "../../api/schemas.js";
@@ -8,6 +9,7 @@ import type { LeaderTransfer } from "../../core/state/operations.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { TlsMaterial } from "../../tls/material.js";
 import { ADMIN_CALLS, type AdminRequestReply, sendAdminRequest } from "../../transport/admin_request_client.js";
+import { memberRegion } from "../analysis/home_region.js";
 import type { AdminContext, Cluster, Interrupts } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { sendInterruptibly } from "../sidecars/cancellation.js";
@@ -68,6 +70,17 @@ export function warnOfUnloggedTables({ stderr }: AdminContext, { nodes, leader }
   stderr.write(`${leader} has ${what} with rows that will be lost: unlogged tables are not replicated\n`);
 }
 
+/** With manual failover, the leader refuses such a target instead. */
+function warnOfLeavingHome({ stderr }: AdminContext, status: StatusJson, to: string | undefined): void {
+  const { home, failover } = status.ruleset?.regions ?? {};
+  const region = memberRegion(status, to ?? null);
+  if (failover !== "automatic" || region === null || region === home) return;
+  stderr.write(
+    `${to} is outside home region ${home}, where the next failover returns. Hint: to move the home too, run quorate ` +
+      `switchover --region ${region}.\n`,
+  );
+}
+
 /** Exceeds the time that the sidecar may still wait after its deadline for a leader to be established. */
 const RESPONSE_MARGIN_MS = 30_000;
 const LEADER_POLL_INTERVAL_MS = 200;
@@ -100,6 +113,7 @@ export async function transferLeadership(
   const goal = options.to ?? "the best candidate";
   context.stderr.write(`requesting a ${kind} from ${before.leader ?? "no leader"} to ${goal}, via ${recipient.id}\n`);
   warnOfUnloggedTables(context, before);
+  warnOfLeavingHome(context, before, options.to);
   const startedMs = performance.now();
   const { id } = recipient;
   const to = { ...requestTarget(config, recipient, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };

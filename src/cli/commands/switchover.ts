@@ -1,10 +1,12 @@
 /** The `switchover` and `failover` commands. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { requireNodeByName } from "../../admin/configuration/lookup.js";
 import { type Interrupts, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { transferLeadership } from "../../admin/leadership/handover.js";
+import { switchRegion } from "../../admin/leadership/region_switch.js";
 import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import { DEFAULT_REASON, exitCodeOf, formatRefusal } from "../../admin/sidecars/requests.js";
 import type { HandoverJson } from "../../api/operation_schemas.js";
@@ -20,6 +22,7 @@ Examples:
   quorate switchover -c quorate.yaml                     switch over to the best candidate
   quorate switchover -c quorate.yaml --to n2
   quorate switchover -c quorate.yaml --to n2 --deadline 5s -o json
+  quorate switchover --region west                       move the leader and the home region; repeat if interrupted
   quorate switchover --at 03:00                          wait until 03:00, then switch over; Ctrl-C cancels the wait
 
 The leader rejects new connections, terminates each session once its commit has reached a quorum, and sends its
@@ -46,6 +49,8 @@ Exit codes: 0 success, 1 a different node is the leader or outcome unknown (see 
 interface HandoverOptions extends CommonOptions {
   readonly at?: string;
   readonly to?: string;
+  readonly region?: string;
+  readonly dryRun?: boolean;
   readonly deadline: string;
   readonly force?: boolean;
   readonly reason: string;
@@ -82,6 +87,8 @@ function register(
     .addHelpText("after", examples);
   if (kind === "switchover")
     command
+      .option("--region <region>", "switch over to a node in this region, and make it the home region")
+      .option("--dry-run", "with --region: check whether the switch can start now, without changing anything")
       .option("--at <time>", "wait until this local time before starting, such as 03:00 or 2026-01-31T03:00")
       .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
   addCommonOptions(
@@ -110,10 +117,17 @@ async function run(
       "invalid_argument",
       `invalid --deadline ${options.deadline}: expected a duration such as 5s, 1500ms or 1m`,
     );
+  const { region } = options;
+  if (options.dryRun === true && region === undefined)
+    throw new CommandFailed(EXIT.usage, "invalid_argument", "--dry-run requires --region");
   for (const id of [options.to, options.node]) if (id !== undefined) requireNodeByName(config, id);
   if (!(await waitForSchedule(context, options.at, interrupts))) return context.exitWith(EXIT.interrupted);
   const tls = await requireClientTlsForNode(context, config, options.node);
-  const json = await transferLeadership(context, { config, tls }, { ...options, kind, deadlineMs }, interrupts);
+  const cluster = { config, tls };
+  const json =
+    region === undefined
+      ? await transferLeadership(context, cluster, { ...options, kind, deadlineMs }, interrupts)
+      : await switchRegion({ context, cluster, options: { ...options, region, deadlineMs }, interrupts });
   if (json === null) return context.exitWith(EXIT.interrupted);
   report(context, options, json);
   const inProgress = json.under_way ?? null;
@@ -148,11 +162,10 @@ function report(context: CliContext, { output }: HandoverOptions, json: Handover
   context.exitWith(exitCodeOf(json));
   if (output === "json") writeJson(context.stdout, json);
   const leaderText = leader === null ? "no leader is known" : `${leader} is the leader in term ${term}`;
-  const message = ok
-    ? `${leaderText} (took ${took_ms} ms)`
-    : refusal !== null
-      ? formatRefusal(refusal)
-      : `${leaderText}: ${reason}`;
+  const done = json.dry_run
+    ? `the switch to ${json.candidate} in region ${json.region} can start now; nothing was changed`
+    : `${leaderText}${json.home == null ? "" : `, and ${json.home} is the home region`} (took ${took_ms} ms)`;
+  const message = ok ? done : refusal !== null ? formatRefusal(refusal) : `${leaderText}: ${reason}`;
   writeLines(output === "json" || !ok ? context.stderr : context.stdout, message);
 }
 

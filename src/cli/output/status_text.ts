@@ -7,6 +7,7 @@ import type { StatusResponse } from "../../admin/sidecars/status_query.js";
 import type { StatusJson } from "../../api/schemas.js";
 import { formatApplyDelay } from "../../config/apply_delay.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
+import { regionOf } from "../../core/ruleset/regions.js";
 import { clusterState, hasPostgres, headline } from "../../core/status/cluster_state.js";
 import { formatPolicyYaml } from "../../core/status/config_drift.js";
 import { formatBytes, formatDuration, formatMegabytes, formatSeconds } from "../../platform/format.js";
@@ -71,6 +72,13 @@ function settingsFields({ nodes }: StatusJson): [string, string][] {
   return [["settings", `version ${newest}${behind.length === 0 ? "" : `, not yet applied on ${behind.join(", ")}`}`]];
 }
 
+function homeFields({ ruleset }: StatusJson): [string, string][] {
+  const { regions } = ruleset ?? {};
+  return regions === undefined
+    ? []
+    : [["home region", `${regions.home}, ${regions.failover} failover to other regions`]];
+}
+
 function poolerFields({ poolers = [] }: StatusJson): [string, string][] {
   return poolers.length === 0 ? [] : [["poolers", poolers.map(({ name }) => name).join(", ")]];
 }
@@ -98,6 +106,7 @@ export function summaryFields(status: StatusJson): (readonly [string, string])[]
     ["leader", leader === null ? "none" : `${leader}, term ${term}${established ? "" : ", not established yet"}`],
     ...leaseField(status),
     ["policy", policy],
+    ...homeFields(status),
     [
       "tolerates loss of",
       survives.length === 0
@@ -169,8 +178,10 @@ export function renderStatus(status: StatusJson, answers: readonly StatusRespons
     ["cluster", `${status.cluster}  ${formatClusterState(status, answers, paint)}`],
     ...summaryFields(status),
   ]);
+  const regionColumn = (text: string) => (status.nodes.some((n) => regionOf(n) !== null) ? [text] : []);
   const rows = status.nodes.map((n) => [
     n.id,
+    ...regionColumn(regionOf(n) ?? "-"),
     n.role,
     postgresText(n),
     `${n.host}:${n.port}`,
@@ -183,7 +194,20 @@ export function renderStatus(status: StatusJson, answers: readonly StatusRespons
     nodeDetail(n, answers) || (n.upstream == null || n.upstream === status.leader ? "" : `via ${n.upstream}`),
   ]);
   const table = renderTable(
-    ["node", "role", "postgres", "address", "timeline", "flushed", "behind", "replay lag", "free", "quorate", ""],
+    [
+      "node",
+      ...regionColumn("region"),
+      "role",
+      "postgres",
+      "address",
+      "timeline",
+      "flushed",
+      "behind",
+      "replay lag",
+      "free",
+      "quorate",
+      "",
+    ],
     rows,
   );
   // Show a pause first, because it is easily forgotten.

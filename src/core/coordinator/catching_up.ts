@@ -14,6 +14,7 @@ import type { StepContext } from "../state/step_context.js";
 import { formatPosition } from "../wal/position.js";
 import { afterProvisionalCatchUp, awaitReplay, hasReplayed, hasRulesetsAtPosition } from "./awaiting_replay.js";
 import { abandonElection, decideOnReplies, isElectionSuperseded } from "./election.js";
+import { catchesUpForHome } from "./home_preference.js";
 import { sendPromote } from "./promoting.js";
 
 /** Promotes the candidate, after it has replayed its WAL and caught up if necessary. */
@@ -27,6 +28,8 @@ export function executeProposal(ctx: StepContext, recruiting: Recruiting, propos
   const { term, attempt, failedAttempts } = recruiting;
   const { timings } = ctx.config;
   const request: CatchUpRequest = { term, attempt, source, position };
+  const isForHome = catchesUpForHome(ctx, recruiting, proposal);
+  const timeoutMs = isForHome ? timings.detectMs : timings.bootstrapMs;
   const election: CatchingUp = {
     stage: "catching_up",
     term,
@@ -38,11 +41,12 @@ export function executeProposal(ctx: StepContext, recruiting: Recruiting, propos
     recruiting,
     resendAtMs: ctx.nowMs + timings.resendIntervalMs,
     // After the deadline of an operator request any node may lead, including one that already has the WAL.
-    deadlineMs: Math.min(ctx.nowMs + timings.bootstrapMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
+    deadlineMs: Math.min(ctx.nowMs + timeoutMs, candidateRuleEndsMs(ctx) ?? Number.POSITIVE_INFINITY),
   };
   ctx.set({ election, blocked: null });
   const notLeading = candidateRule(ctx).mayBeCandidate(source) ? "cannot become leader" : "is not the requested leader";
-  const reason = hasReplayed(recruiting, source) ? notLeading : "has replay lag";
+  const replayed = isForHome ? "is outside the home region" : notLeading;
+  const reason = hasReplayed(recruiting, source) ? replayed : "has replay lag";
   const text =
     `leader election: candidate ${candidate} must first catch up to ${formatPosition(position)} from ${source}, ` +
     `which has the newest WAL but ${reason}`;

@@ -6,12 +6,14 @@ import { FAILED_ELECTIONS_PER_HOUR_MAX } from "../limits.js";
 import type { RecruitReply } from "../messages/nodes.js";
 import { candidateRule } from "../operations/failover.js";
 import { anyNode, decideCached } from "../proposal/decision_cache.js";
+import { isAwayFromHome } from "../ruleset/home.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import type { CatchingUp, Decision, NodeReply, Promoting, Recruiting } from "../state/election.js";
 import type { StepContext } from "../state/step_context.js";
 import { knownLeader } from "../view/leaders.js";
 import { isMember, membersWithStatus } from "../view/membership.js";
 import { isFresh, replyShowsLostPromise } from "../view/peers.js";
+import { hasHomeReplayedTooLong } from "./home_preference.js";
 
 /** The `Recruit` replies received so far. */
 export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
@@ -31,6 +33,12 @@ export function decideOnReplies(ctx: StepContext, election: Recruiting): Decisio
   const rule = candidateRule(ctx);
   const { failedCatchUps } = election;
   const preferred = decideCached(ctx.config, answers, rule, failedCatchUps);
+  if (preferred.ok && hasHomeReplayedTooLong(ctx, election, preferred.proposal)) {
+    // With the home region ranked last, the node that has replayed most is chosen.
+    const away = (id: NodeId) => Number(isAwayFromHome(preferred.proposal.ruleset, id));
+    const prefer = (a: NodeId, b: NodeId) => away(b) - away(a) || rule.prefer(a, b);
+    return decideCached(ctx.config, answers, { ...rule, prefer }, failedCatchUps);
+  }
   if (preferred.ok || failedCatchUps.length === 0) return preferred;
   // The operator's target could not catch up, and any leader is better than none.
   return decideCached(ctx.config, answers, { ...rule, mayBeCandidate: anyNode }, failedCatchUps);

@@ -5,6 +5,7 @@ import { lookUp } from "../lookup.js";
 import type { Unreachable } from "../messages/events.js";
 import type { ElectionPhases } from "../messages/informational.js";
 import { type PromoteRequest, type PromoteResult, type RecruitReply, sameAttempt } from "../messages/nodes.js";
+import { isAwayFromHome } from "../ruleset/home.js";
 import { memberAmong, memberOf, type NodeId, priorityOf } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Promoting, Proposal, Recruiting } from "../state/election.js";
@@ -180,6 +181,9 @@ function describeChoice({ volatile }: StepContext, { replies }: Recruiting, prop
   const at = `${position.timeline}:${formatLsn(position.lsn)}`;
   if (catchUpFrom !== null)
     return `it caught up to the newest WAL position (${at}) from ${catchUpFrom}, which could not be chosen`;
+  const isRival = (id: NodeId) => isAwayFromHome(ruleset, id) && memberOf(ruleset, id)?.eligible === true;
+  if (!isAwayFromHome(ruleset, candidate) && proposal.recruited.some(isRival))
+    return `it is the best candidate in home region ${ruleset.home}`;
   const priority = (id: NodeId) => priorityOf(memberOf(ruleset, id) ?? {});
   const tiedNodes = proposal.recruited.filter((id) => {
     const log = lookUp(replies, id)?.position;

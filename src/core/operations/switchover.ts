@@ -12,6 +12,8 @@ import type { AdminRefusal, HandoverRequest } from "../messages/admin_requests.j
 import type { Observation } from "../messages/postgres.js";
 import { decide } from "../proposal/decide.js";
 import { byRank, predictReplies } from "../proposal/pre_vote.js";
+import { preferredHomeNodes } from "../ruleset/home.js";
+import { regionOf } from "../ruleset/regions.js";
 import { memberOf, type NodeId } from "../ruleset/ruleset.js";
 import { hasPassed } from "../state/clock.js";
 import type { Leading } from "../state/leading.js";
@@ -218,7 +220,9 @@ function findTargetBlocker(ctx: StepContext, leading: Leading, to: NodeId): Bloc
     return permanentBlocker(
       "target_not_eligible",
       `${to} is not eligible to lead under the current ruleset`,
-      "specify another node",
+      member.outsideHome
+        ? `to move the home region, run quorate switchover --region ${regionOf(member)} --to ${to}`
+        : "specify another node",
     );
   if (isRecalled(leading, to))
     return blocker(true, {
@@ -287,7 +291,7 @@ function possibleSuccessors(ctx: StepContext, leading: Leading): NodeId[] {
   });
 }
 
-/** The possible successor with the most WAL among those with free disk space. Ties are broken by rank. */
+/** Among the possible successors with free disk space: the home region, then the most WAL, then the best rank. */
 function bestSuccessor(
   ctx: StepContext,
   leading: Leading,
@@ -299,7 +303,8 @@ function bestSuccessor(
   const waits = (id: NodeId) => Number(waiting.has(id));
   const lsn = (id: NodeId) => lookUp(leading.senders, id)?.flushLsn ?? 0n;
   able.sort((a, b) => waits(a) - waits(b) || (lsn(a) === lsn(b) ? byName(a, b) : lsn(a) > lsn(b) ? -1 : 1));
-  return able[0] ?? null;
+  const atHome = preferredHomeNodes(leading.ruleset, able, byName);
+  return able.find((id) => atHome.has(id)) ?? able[0] ?? null;
 }
 
 /** Once clients are rejected and no commit is waiting, each poll shows whether the target has all WAL. */

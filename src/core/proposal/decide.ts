@@ -12,7 +12,7 @@
 import { enforcementFor } from "../quorum/enforcement.js";
 import { meetsCandidacy, missingFor, revokes } from "../quorum/sufficiency.js";
 import { type EffectiveRulesets, effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
-import { withDesiredHome } from "../ruleset/home.js";
+import { preferredHomeNodes, withDesiredHome } from "../ruleset/home.js";
 import {
   BOOTSTRAP_DISABLED,
   type InitialRuleset,
@@ -115,9 +115,11 @@ export function chooseCandidate(
   { prefer, failed, mayBeCandidate }: Choice,
 ): Proposal | null {
   const failures = (id: NodeId) => failed.filter(({ candidate }) => candidate === id).length;
+  const atHome = preferredHomeNodes(rules.newest, idsOf(recruited), prefer);
+  const homeFirst = (a: NodeReply, b: NodeReply) => Number(atHome.has(b.id)) - Number(atHome.has(a.id));
   // Try another candidate before another source, because the candidate may have caused the failed catch-up.
   const ranked = [...recruited].sort(
-    (a, b) => failures(a.id) - failures(b.id) || mostReplayedFirst(a, b) || prefer(a.id, b.id),
+    (a, b) => failures(a.id) - failures(b.id) || homeFirst(a, b) || mostReplayedFirst(a, b) || prefer(a.id, b.id),
   );
   const sources = ranked.filter((answer) => comparePositions(answer.position, position) === 0);
   for (const answer of ranked) {

@@ -6,6 +6,7 @@
 import type { NodeStatus } from "../messages/nodes.js";
 import { isLowOnDiskSpace } from "../messages/postgres_facts.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { regionOf } from "../ruleset/regions.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { priorityOf } from "../ruleset/ruleset.js";
 import type { NodeReply } from "../state/election.js";
@@ -76,8 +77,8 @@ function hasLaterLeader({ role, term, suspects }: NodeStatus, reason: Suspicion)
 
 /**
  * The ranking of coordinators, and of candidates with equal positions. Nodes rank first if they pass their health
- * probes, have free disk space and can be followed by all others. Next come readiness, priority and name. All nodes use
- * the same statuses, so they agree.
+ * probes, have free disk space and can be followed by all others. Next come readiness, the home region, priority and
+ * name. All nodes use the same statuses, so they agree.
  */
 export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => number) => {
   const { config, durable, volatile } = state;
@@ -99,9 +100,13 @@ export const byRank = memoizeByState((state: State): ((a: NodeId, b: NodeId) => 
           unreachablePenalty(id),
       );
   const ready = (id: NodeId) => readiness.get(id) ?? 0;
-  const rules = effectiveRulesetsOf(volatile.postgres.rulesets)?.newest.cohort ?? config.initial.nodes;
+  const newest = effectiveRulesetsOf(volatile.postgres.rulesets)?.newest;
+  const rules = newest?.cohort ?? config.initial.nodes;
+  const home = newest === undefined ? config.initial.regions?.home : newest.home;
+  const atHome = (id: NodeId) => Number(home !== undefined && regionOf(rules.find((node) => node.id === id)) === home);
   const priority = (id: NodeId) => priorityOf(rules.find((node) => node.id === id) ?? {});
-  return (a, b) => ready(b) - ready(a) || priority(b) - priority(a) || (a < b ? -1 : a > b ? 1 : 0);
+  return (a, b) =>
+    ready(b) - ready(a) || atHome(b) - atHome(a) || priority(b) - priority(a) || (a < b ? -1 : a > b ? 1 : 0);
 });
 
 /** Outweighs any difference in readiness. */

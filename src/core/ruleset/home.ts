@@ -4,7 +4,7 @@
  */
 
 import { regionOf } from "./regions.js";
-import type { Member, RegionSettings, Ruleset } from "./ruleset.js";
+import { type Member, memberOf, type RegionSettings, type Ruleset } from "./ruleset.js";
 
 export type Home = { readonly [K in "home" | "manualFailover" | "previousHome"]?: Ruleset[K] | undefined };
 
@@ -36,8 +36,8 @@ export function dataMembersIn({ cohort: members }: Pick<Ruleset, "cohort">, regi
 }
 
 /** Whether the ruleset has a home region that does not contain this node. */
-export function isAwayFromHome({ home, cohort: members }: Ruleset, id: string): boolean {
-  return home !== undefined && regionOf(members.find((member) => member.id === id)) !== home;
+export function isAwayFromHome(ruleset: Ruleset, id: string): boolean {
+  return ruleset.home !== undefined && regionOf(memberOf(ruleset, id)) !== ruleset.home;
 }
 
 /** The policy and members of the first argument, with the home region of the second. */
@@ -90,4 +90,18 @@ export function withSurvivingHome(remaining: Ruleset, before: Home): Ruleset {
   const size = (region: string) => regions.filter((other) => other === region).length;
   const [home] = [...regions].sort((a, b) => size(b) - size(a) || (a < b ? -1 : 1));
   return withHome(remaining, { home, manualFailover: before.manualFailover });
+}
+
+/**
+ * The nodes of the home region that rank before every eligible node outside it. They are chosen even if another node
+ * has more WAL. The ranking puts health before the region, so an unhealthy node is not among them.
+ */
+export function preferredHomeNodes(
+  ruleset: Ruleset,
+  ids: readonly string[],
+  rank: (a: string, b: string) => number,
+): ReadonlySet<string> {
+  const rivals = ids.filter((id) => isAwayFromHome(ruleset, id) && memberOf(ruleset, id)?.eligible === true);
+  if (rivals.length === 0) return new Set();
+  return new Set(ids.filter((id) => !isAwayFromHome(ruleset, id) && rivals.every((rival) => rank(id, rival) < 0)));
 }
