@@ -1,7 +1,7 @@
 import type { ChangeResult, MembershipRequest, RulesetChangeRequest } from "../../src/core/messages/admin_requests.js";
 import type { EnforcedSetting } from "../../src/core/messages/informational.js";
 import { readPolicy } from "../../src/core/ruleset/read_policy.js";
-import type { Ruleset } from "../../src/core/ruleset/ruleset.js";
+import type { RegionSettings, Ruleset } from "../../src/core/ruleset/ruleset.js";
 import { buildChangeRequest, type TargetMember } from "../core/change_request.js";
 import { refusalText } from "./admin_request_text.js";
 import { parsePolicy } from "./craft.js";
@@ -39,7 +39,16 @@ export function parseMembershipChange(words: readonly string[]): MembershipReque
   return { join: named("+"), remove: named("-"), waitMs, cause: "the script asks" };
 }
 
-/** Parses a ruleset change request: `[JSON of a policy] [+n4] [-n3] [n2/zone:b] [n2!] [n2^3] [dry] [wait MS]`. */
+/** Parses the section `regions`: `home=east [manual]`. */
+export function parseRegions(words: readonly string[]): RegionSettings | undefined {
+  const home = words.find((word) => word.startsWith("home="))?.slice("home=".length);
+  return home === undefined ? undefined : { home, failover: words.includes("manual") ? "manual" : "automatic" };
+}
+
+/**
+ * Parses a ruleset change request: `[JSON of a policy] [+n4] [-n3] [n2/zone:b] [n2!] [n2^3] [dry] [wait MS]`, with the
+ * section `regions` or a region switch, `switch=TO[,FROM]`.
+ */
 export function parseRulesetChange(words: readonly string[]): RulesetChangeRequest {
   const json = words.find((word) => word.startsWith("{") || word.startsWith('"'));
   const read = json === undefined ? null : readPolicy(JSON.parse(json));
@@ -51,7 +60,15 @@ export function parseRulesetChange(words: readonly string[]): RulesetChangeReque
       const { id, labels, eligible } = memberFrom(word.replace(/\^\d+$/, ""));
       return { id, labels, eligible, priority: priority === undefined ? null : Number(priority) };
     });
-  return { ...parseMembershipChange(words), policy: read?.policy ?? null, members, dryRun: words.includes("dry") };
+  const [, to, from = null] = /\bswitch=(\w+)(?:,(\w+))?/.exec(words.join(" ")) ?? [];
+  const home = { regions: parseRegions(words), homeSwitch: to === undefined ? undefined : { to, from } };
+  return {
+    ...parseMembershipChange(words),
+    ...home,
+    policy: read?.policy ?? null,
+    members,
+    dryRun: words.includes("dry"),
+  };
 }
 
 function memberFrom(word: string): TargetMember {
@@ -87,12 +104,12 @@ export function changeText(result: ChangeResult): string {
   }
 }
 
-function rulesText({ policy, cohort }: Ruleset): string {
+function rulesText({ policy, cohort, home }: Ruleset): string {
   const members = cohort.map(({ id, labels, eligible, priority }) => {
     const labelTexts = Object.entries(labels).map(([key, value]) => `/${key}:${value}`);
     return `${id}${eligible ? "" : "!"}${labelTexts.join("")}${priority === undefined ? "" : `^${priority}`}`;
   });
-  return `${JSON.stringify(policy)} {${members.join(" ")}}`;
+  return `${JSON.stringify(policy)} {${members.join(" ")}}${home === undefined ? "" : ` home=${home}`}`;
 }
 
 function settingText(enforced: EnforcedSetting | null): string {

@@ -2,7 +2,7 @@ import type { InitialRuleset } from "../../src/core/ruleset/ruleset.js";
 import { withPromise } from "../../src/core/state/durable.js";
 import { reportedRuleset } from "../core/change_request.js";
 import { parseAdminRequest, parseAdoptRequest } from "./admin_request_text.js";
-import { parseChange, parseMembershipChange, parseRulesetChange } from "./change_text.js";
+import { parseChange, parseMembershipChange, parseRegions, parseRulesetChange } from "./change_text.js";
 import { deliverAck, writeAt } from "./clients.js";
 import { craft, parsePolicy, parseZone } from "./craft.js";
 import { detachSidecar } from "./detach.js";
@@ -111,6 +111,7 @@ import { World } from "./world.js";
  *   new-password N                             the passwords on N have changed
  *   members N CALL +n4 -n3 [wait MS]           request to add and remove members
  *   ruleset N CALL WORDS                       request a ruleset change (change_text.ts)
+ *   cluster ... home=east [manual]             set the section `regions`; `n1@east` sets the region of a node
  *   had-promised A TERM                        while A is down: store a promise to an unknown node in its state file
  *   admit-observers [asked]                    before `start`: serve spare nodes (or only requested ones) as observers,
  *                                              and let wiped nodes rejoin
@@ -535,5 +536,10 @@ function configuration(words: readonly string[]): InitialRuleset {
   const nodes = words
     .filter((w) => /^n\d[!*]?([/@]\w+)?$/.test(w))
     .map((w) => ({ id: w.slice(0, 2), labels: parseZone(w), ...NODE_SUFFIXES[w[2] ?? ""] }));
-  return { policy: parsePolicy(words), nodes, ...(words.includes("founded") ? { founded: true } : {}) };
+  return {
+    policy: parsePolicy(words),
+    nodes,
+    regions: parseRegions(words),
+    ...(words.includes("founded") ? { founded: true } : {}),
+  };
 }

@@ -217,7 +217,7 @@ function layoutOf(topology: Topology, options: RegionOptions): readonly NodeLayo
   return nodes.map((node) => ({ ...node, keys: { ...node.keys, ...options.nodeKeys?.[node.id] } }));
 }
 
-function hasSection({ olderSpelling = true }: RegionOptions): boolean {
+function hasSection({ olderSpelling = false }: RegionOptions): boolean {
   return !olderSpelling;
 }
 

@@ -1,13 +1,14 @@
 import { holdMs } from "../../../src/core/lease_bounds.js";
 import { FLUSH_GRACE_MS, PROBE_EVERY_MS } from "../../../src/core/messages/probes.js";
 import { suffices } from "../../../src/core/quorum/sufficiency.js";
+import { isAwayFromHome } from "../../../src/core/ruleset/home.js";
 import { memberOf } from "../../../src/core/ruleset/ruleset.js";
 import { timingsFrom } from "../../../src/core/timings.js";
 import type { LeaderFault } from "../schedule/config.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { describeMachine, isSettled, leaderOf } from "./convergence.js";
-import { mustElectLeader } from "./sufficient_sets.js";
+import { incarnationOf, mustElectLeader } from "./sufficient_sets.js";
 
 /** Interval between client writes. */
 const WRITE_EVERY_US = 100_000;
@@ -57,7 +58,11 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
   // Only the new primary's own replay may take longer with more WAL.
   const candidates = others.filter((m) => m !== lagging);
   const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
-  const boundUs = replayUs + failoverBoundUs(world, fault, others);
+  const atHome = homeCandidates(leader, others);
+  // The election waits for the replay of a node in the home region, until its next retry after `detect`.
+  const homeUs = lagging !== undefined && atHome.includes(lagging) ? (4 / 3) * world.detectMs * 1000 : 0;
+  const boundUs = replayUs + homeUs + failoverBoundUs(world, fault, others);
+  const mustStayHome = replayUs < world.detectMs * 500 && atHome.some((m) => m !== lagging);
   world.log(`--- a single fault of ${leader.id}: ${fault}`);
   injectFault(world, leader, fault);
   const faultUs = world.nowUs;
@@ -69,6 +74,7 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
     writes.push(world.clients.write((m) => others.includes(m) || (m === leader && fault === "postmaster_killed")));
     world.run(world.nowUs + WRITE_EVERY_US, resumed);
   }
+  if (resumed() && mustStayHome) assertLeaderAtHome(world, [leader, ...others]);
   if (resumed() && lagging !== undefined) world.mark("failover_in_time with replay lag");
   if (resumed()) return world.mark(`failover_in_time ${fault}`);
   const ms = Math.round((world.nowUs - faultUs) / 1000);
@@ -77,6 +83,27 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
     `no write was acknowledged for ${ms} ms after ${fault} on ${leader.id}: ` +
       `${core.map((m) => describeMachine(m)).join("; ")}`,
   );
+}
+
+/** The machines of the home region that could succeed the leader. */
+function homeCandidates(leader: Machine, others: readonly Machine[]): readonly Machine[] {
+  const ruleset = leader.loop?.state.volatile.leading?.ruleset;
+  if (ruleset?.home === undefined) return [];
+  const members = others.filter((m) => memberOf(ruleset, m.id)?.incarnation === incarnationOf(m));
+  const voters = new Set(members.map(({ id }) => id));
+  return members.filter(
+    ({ id }) => !isAwayFromHome(ruleset, id) && memberOf(ruleset, id)?.eligible && suffices([ruleset], voters, id),
+  );
+}
+
+function assertLeaderAtHome(world: World, machines: readonly Machine[]): void {
+  const leaders = machines.flatMap(({ id, loop }) => {
+    const leading = loop?.state.volatile.leading;
+    return leading == null ? [] : [{ id, leading }];
+  });
+  const [newest] = leaders.sort((a, b) => Number(b.leading.term - a.leading.term));
+  if (newest === undefined || !isAwayFromHome(newest.leading.ruleset, newest.id)) return world.mark("stayed_home");
+  world.violate("I12", `${newest.id} was elected outside the home region, which had a healthy candidate`);
 }
 
 /** Gives one standby a replay lag far beyond the bound, provided that another can be elected. Returns that standby. */

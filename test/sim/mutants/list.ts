@@ -8,6 +8,7 @@ import { COORDINATOR_MUTANTS } from "./list_coordinator.js";
 import { DURABLE_READS_MUTANTS } from "./list_durable_reads.js";
 import { FORCE_REMOVE_MUTANTS } from "./list_force_remove.js";
 import { FORK_MUTANTS } from "./list_forks.js";
+import { HOME_MUTANTS } from "./list_home.js";
 import { LEADER_MUTANTS } from "./list_leader.js";
 import { LEASE_MUTANTS } from "./list_lease.js";
 import { QUORUM_MUTANTS } from "./list_quorum.js";
@@ -50,6 +51,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REWIND_MUTANTS,
   ...REGION_CLONE_MUTANTS,
   ...ADOPT_MUTANTS,
+  ...HOME_MUTANTS,
   ...RESTORE_MUTANTS,
   ...WITNESS_MUTANTS,
   ...CLUSTER_SETTINGS_MUTANTS,

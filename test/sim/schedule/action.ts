@@ -127,4 +127,4 @@ export const CHANGE_KINDS = [
 /** Used only with `anyRules`. */
 export const RULE_KINDS = ["any_policy", "any_policy", "labels", "priorities"] as const;
 /** `demote` makes a follower ineligible to lead. */
-export type ChangeKind = (typeof CHANGE_KINDS)[number] | (typeof RULE_KINDS)[number] | "demote";
+export type ChangeKind = (typeof CHANGE_KINDS)[number] | (typeof RULE_KINDS)[number] | "demote" | "home";

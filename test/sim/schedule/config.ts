@@ -27,6 +27,10 @@ export interface SimConfig {
   readonly zones: readonly string[];
   /** The region of each machine. Empty if the nodes have no such label. */
   readonly regions: readonly string[];
+  /** East is the initial home region. */
+  readonly hasHome: boolean;
+  /** Only the home region is eligible. */
+  readonly manualFailover: boolean;
   readonly policy: Policy;
   readonly detectMs: number;
   /** Whether the cluster is bootstrapped before the faults start. */
@@ -371,6 +375,8 @@ export const FEATURE_DEFAULTS = {
   dataBytes: 0,
   observers: [],
   regions: [],
+  hasHome: false,
+  manualFailover: false,
   neverLead: 0,
   preferred: 0,
   anyRules: false,

@@ -3,7 +3,7 @@
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { REGION_LABEL } from "../../../src/core/ruleset/regions.js";
 import { Rng } from "../world/prng.js";
-import type { Action } from "./action.js";
+import { type Action, LEADER } from "./action.js";
 import type { SimConfig } from "./config.js";
 import { labelsIn, NO_ZONE } from "./rulesets.js";
 
@@ -45,16 +45,20 @@ export function withRegions(config: SimConfig): SimConfig {
   ];
   const regions = members.length < config.nodes ? [...members, rng.pick([EAST, WEST])] : members;
   const founders = members.length;
+  const hasHome = new Rng(config.seed, "home").below(3) > 0;
+  const manualFailover = hasHome && topology === "standby_region";
   return {
     ...config,
     regions,
+    hasHome,
+    manualFailover,
     nodes: regions.length,
     founders,
     zones: regions.map((_, i) => "abc"[i % 3] ?? NO_ZONE),
     observers: regions.length > founders && rng.below(2) === 0 ? [`n${regions.length}`] : [],
-    policy: POLICIES[topology],
+    policy: POLICIES[manualFailover ? "two_eligible" : topology],
     witnesses: regionMask(members, THIRD),
-    neverLead: topology === "standby_region" ? regionMask(members, WEST) : 0,
+    neverLead: topology === "standby_region" && !manualFailover ? regionMask(members, WEST) : 0,
     preferred: 0,
     anyRules: false,
     // Quorums differ between leaders, so another leader may be able to commit when the current one cannot.
@@ -107,4 +111,16 @@ export function regionKilled({ regions }: SimConfig, region: string, at: number,
   return regions.flatMap((each, node): Action[] =>
     each === region ? [{ at, kind: "machine_dies", node, forUs }] : [],
   );
+}
+
+/** The requests of a region switch. Faults and refusals interrupt it at any step. */
+export function drawRegionSwitch({ seed, hasHome, changes, chaosUs, detectMs }: SimConfig): Action[] {
+  if (!hasHome || changes === 0) return [];
+  const rng = new Rng(seed, "region switch");
+  const at = rng.below(chaosUs);
+  const change = { kind: "change", node: LEADER, what: "home", draw: 0, waitMs: detectMs } as const;
+  return [
+    { ...change, at },
+    { ...change, at: Math.min(chaosUs, at + rng.below(8_000 * detectMs)) },
+  ];
 }

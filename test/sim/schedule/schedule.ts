@@ -5,7 +5,7 @@ import type { Action } from "./action.js";
 import { CHANGE_KINDS, LEADER } from "./action.js";
 import type { FaultKind, SimConfig } from "./config.js";
 import { FAULT_KINDS } from "./config.js";
-import { drawRegionFaults } from "./regions.js";
+import { drawRegionFaults, drawRegionSwitch } from "./regions.js";
 import { drawRulesetChanges } from "./rulesets.js";
 import { drawScenes } from "./scenes.js";
 
@@ -24,7 +24,12 @@ export function drawSchedule(config: SimConfig): Action[] {
   for (let i = 0; i < config.reads; i++)
     actions.push({ at: clients.below(config.chaosUs), kind: "read", client: clients.below(4) });
   actions.push(...drawChanges(config), ...drawScenes(config), ...drawAdminRequests(config), ...drawRestarts(config));
-  actions.push(...drawRulesetChanges(config), ...drawRestores(config), ...drawRegionFaults(config));
+  actions.push(
+    ...drawRulesetChanges(config),
+    ...drawRestores(config),
+    ...drawRegionFaults(config),
+    ...drawRegionSwitch(config),
+  );
   return actions.sort((a, b) => a.at - b.at);
 }
 

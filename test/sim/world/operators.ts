@@ -1,4 +1,5 @@
 import type { ChangeResult, RulesetChangeRequest } from "../../../src/core/messages/admin_requests.js";
+import type { HomeSwitch } from "../../../src/core/ruleset/home.js";
 import { type Policy, plainCopyCount, policyText } from "../../../src/core/ruleset/policy.js";
 import {
   compareNumbers,
@@ -13,7 +14,7 @@ import {
   type TargetMember,
 } from "../../core/change_request.js";
 import type { Action, ChangeKind } from "../schedule/action.js";
-import { labelsOf } from "../schedule/regions.js";
+import { EAST, labelsOf, WEST } from "../schedule/regions.js";
 import type { Machine } from "./machine.js";
 import { Rng } from "./prng.js";
 import { drawRulesetChange } from "./ruleset_changes.js";
@@ -49,7 +50,8 @@ export class Operators {
     }
     const call = `operator ${this.ledger.size + 1}`;
     const desired = drawChange(world, machine, current, action);
-    const change = { ...buildChangeRequest(current, desired), waitMs: action.waitMs, cause: call };
+    const homeSwitch = action.what === "home" ? nextHomeSwitch(current) : undefined;
+    const change = { ...buildChangeRequest(current, desired), homeSwitch, waitMs: action.waitMs, cause: call };
     const request = { ...change, dryRun: new Rng(action.draw, "dry").below(8) === 0 };
     this.ledger.set(call, { outcome: "waiting", written: [], number: null, proposed: null });
     world.mark(`change_of ${action.what}`);
@@ -116,6 +118,11 @@ export class Operators {
   }
 }
 
+/** Completes the region switch in progress, or starts one. */
+function nextHomeSwitch({ home = EAST, previousHome }: Ruleset): HomeSwitch {
+  return previousHome === undefined ? { to: home === EAST ? WEST : EAST, from: home } : { to: home, from: null };
+}
+
 interface ChangeSpec {
   readonly what: ChangeKind;
   readonly draw: number;
@@ -136,6 +143,8 @@ function drawChange(world: World, leader: Machine, now: Ruleset, { what, draw }:
     case "labels":
     case "priorities":
       return drawRulesetChange(rng, now, what);
+    case "home":
+      return { policy: null, targetMembers: null };
     case "policy":
       return { policy: anyPolicy(rng, ids.length), targetMembers: null };
     case "grow":

@@ -7,7 +7,7 @@ import { StaleReads } from "../checks/stale_reads.js";
 import { StandbyReads } from "../checks/standby_reads.js";
 import { Violation } from "../checks/violation.js";
 import type { SimConfig } from "../schedule/config.js";
-import { labelsOf } from "../schedule/regions.js";
+import { EAST, labelsOf } from "../schedule/regions.js";
 import { AdminRequests } from "./admin_requests.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
@@ -62,6 +62,7 @@ export class World {
     this.trace = tracing ? [] : null;
     this.initial = {
       policy: config.policy,
+      regions: config.hasHome ? { home: EAST, failover: config.manualFailover ? "manual" : "automatic" } : undefined,
       nodes: Array.from({ length: config.founders }, (_, i) => {
         const is = (bits: number) => (bits & (1 << i)) !== 0;
         return {
