@@ -126,6 +126,7 @@ process.exitCode = await runCli(
     commandModule(["pause"], async () => (await import("./cli/commands/pause.js")).registerPause),
     commandModule(["resume"], async () => (await import("./cli/commands/pause.js")).registerResume),
     commandModule(["join"], async () => (await import("./cli/commands/membership.js")).registerJoin),
+    commandModule(["rejoin"], async () => (await import("./cli/commands/rejoin.js")).registerRejoin),
     commandModule(["remove"], async () => (await import("./cli/commands/membership.js")).registerRemove),
     commandModule(["policy"], async () => (await import("./cli/commands/policy.js")).registerPolicy),
     commandModule(["reinit"], async () => {

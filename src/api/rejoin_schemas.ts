@@ -16,6 +16,7 @@ export const rejoinRequestShape = z.discriminatedUnion("action", [
 ]);
 
 export const rejoinStateShape = z.looseObject({
+  kind: z.literal("state"),
   node: id,
   incarnation: z.string(),
   /** A member has reported that this incarnation was force-removed. */

@@ -63,7 +63,17 @@ const RENAMED = new Map([
  * Options to drop. In patronictl, --force skips the prompt, but here it terminates transactions. Commands always wait.
  */
 const IGNORED_OPTIONS = new Set(["force", "wait"]);
-const TAKES_NODE = new Set(["restart", "reload", "reinit", "remove", "join", "maintenance", "leave", "give-up"]);
+const TAKES_NODE = new Set([
+  "restart",
+  "reload",
+  "reinit",
+  "remove",
+  "join",
+  "maintenance",
+  "leave",
+  "give-up",
+  "rejoin",
+]);
 const NODE_BY_OPTION = new Set(["run", "password", "history"]);
 const LEADER_TRANSFERS = new Set(["switchover", "failover"]);
 /**

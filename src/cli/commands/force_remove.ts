@@ -22,9 +22,9 @@ Examples:
   quorate give-up n1 n2 --yes -c quorate.yaml       skip the prompt, for scripts
 
 Use this only if too many members are destroyed to elect a leader, and their disks cannot be recovered. Commits stored
-only on those nodes are lost. Never start them again: isolated from the others, they could form a second cluster (split
-brain). The command refuses if one of them is reachable, another member does not respond, or a normal election is
-possible.
+only on those nodes are lost. Never start them while they are isolated from the others: they could form a second cluster
+(split brain). Once they can reach the leader, quorate rejoin adds them again. The command refuses if one of them is
+reachable, another member does not respond, or a normal election is possible.
 
 Exit codes: 0 success, 1 no node removed or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;

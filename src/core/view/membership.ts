@@ -240,5 +240,4 @@ export function wasForceRemoved(ctx: StepContext, node: NodeIdentity): boolean {
 
 /** The hint for a force-removed node that is running again. */
 export const FORCE_REMOVED_HINT =
-  "keep the node's data directory, which may hold the only copy of lost commits; to reuse the host, move its " +
-  "data and state directories away so that it joins as a new node";
+  "run quorate rejoin, which saves the lost commits, keeps the old data directory and adds the node again";

@@ -48,6 +48,7 @@ export class RejoinService {
     if (request.action === "discard") await removeOldData(this.liveDir).finally(() => this.reportOldData());
     const bytes = request.action === "inspect" && !this.parts.node.witness ? request.clone_bytes : null;
     const response: RejoinStateJson = {
+      kind: "state",
       node: state.config.self,
       incarnation: state.durable.incarnation,
       is_force_removed: state.durable.givenUp === true,
@@ -81,7 +82,9 @@ export class RejoinService {
   /** Whatever the command has checked, this node decides whether its data may be replaced. */
   private async renew(): Promise<void> {
     const { node, environment, link, log } = this.parts;
-    if ((await link.lost?.saved()) == null) throw new Error(`${node.id} has not saved its lost commits`);
+    // An observer that has not been stopped has no WAL that the forced removal discarded.
+    const mayHaveLoss = this.state().durable.givenUp === true;
+    if (mayHaveLoss && (await link.lost?.saved()) == null) throw new Error(`${node.id} has not saved its lost commits`);
     if (await isMountPoint(this.liveDir)) throw new Error(`${this.liveDir} is a mount point and cannot be renamed`);
     await access(dirname(this.liveDir), constants.W_OK);
     const state = this.state();

@@ -1,0 +1,90 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { rejoinShape } from "../../src/api/rejoin_schemas.js";
+import { errorCode } from "../cli/cli_run.js";
+import { HEAL_MS } from "./cluster/cluster.js";
+import { RegionCluster } from "./cluster/regions.js";
+import { waitFor } from "./cluster/waiting.js";
+
+async function rejoin(regions: RegionCluster, ...args: readonly string[]) {
+  const { code, stdout, stderr } = await regions.commandOn("b1", ["rejoin", ...args, "-o", "json"]);
+  const parsed = rejoinShape.safeParse(JSON.parse(stdout || "null"));
+  if (!parsed.success) throw new Error(`quorate rejoin exited with code ${code}: ${stdout}${stderr}`);
+  return { code, ...parsed.data };
+}
+
+async function bringEastBack(regions: RegionCluster): Promise<void> {
+  regions.heal();
+  regions.startRegion("east");
+  for (const id of regions.ids("east"))
+    await waitFor(`${id} to be notified`, HEAL_MS, () => regions.cluster.logEvents(id, "given_up").length > 0);
+}
+
+/** The sources of the clones that these nodes have started. */
+function cloneSources({ cluster }: RegionCluster, ids: readonly string[]): unknown[] {
+  return ids.flatMap((id) => cluster.logEvents(id, "cloning").map(({ data }) => data.source ?? data.leader));
+}
+
+test("one command brings the old region back, with one clone from the other region", async (context) => {
+  const regions = await RegionCluster.start(context, "A", { olderSpelling: true });
+  const { cluster } = regions;
+  const east = regions.ids("east");
+  expect(cloneSources(regions, regions.ids("west"))).toEqual([await cluster.leader(), "b1"]);
+  const { kept, missing, leader, oldLeader } = await regions.forcePromotion();
+  const later = await regions.write(leader, 5);
+  expect(await rejoin(regions, "--yes")).toMatchObject({ code: 4, refusal: { code: "node_unreachable" } });
+  await bringEastBack(regions);
+
+  expect(await rejoin(regions, "b2", "--yes")).toMatchObject({ code: 4, refusal: { code: "not_force_removed" } });
+  const policy = { at_least: 2, of: { region: "west" } };
+  const planned = east.map((id) => ({ id, steps: ["renew", "join"], old_data: [] }));
+  expect(await rejoin(regions, "--dry-run")).toMatchObject({ code: 0, nodes: planned, policy });
+  const unconfirmed = await regions.commandOn("b1", ["rejoin"]);
+  expect([unconfirmed.code, errorCode(unconfirmed)]).toEqual([64, "confirmation_required"]);
+
+  const before = east.map((id) => cloneSources(regions, [id]).length);
+  const result = await rejoin(regions, "--yes");
+  expect(result).toMatchObject({ code: 0, leader, remaining: [] });
+  expect(east.flatMap((id, i) => cloneSources(regions, [id]).slice(before[i])).sort()).toEqual([
+    expect.stringMatching(/^a/),
+    leader,
+  ]);
+  expect(result.nodes.find(({ id }) => id === oldLeader)?.lost?.transactions).toBeGreaterThanOrEqual(missing.length);
+  const oldData = result.nodes.flatMap(({ old_data }) => old_data);
+  expect(oldData.map((dir) => existsSync(join(dir, "global", "pg_control")))).toEqual([true, true]);
+  await regions.untilRowsIn("east", [...kept, ...later]);
+  for (const id of east) expect(await regions.rowsOn(id)).toEqual([...kept, ...later]);
+  expect(await rejoin(regions, "--yes")).toMatchObject({ code: 0, nodes: [] });
+
+  expect(await rejoin(regions, "--discard-old-data", "--yes")).toMatchObject({ code: 0 });
+  expect(oldData.filter((dir) => existsSync(dir))).toEqual([]);
+  expect(result.nodes.map(({ lost }) => existsSync(lost?.directory ?? ""))).toEqual([true, true]);
+  expect((await regions.commandOn("b1", ["policy", "set", cluster.configOf("b1")])).code).toBe(0);
+  const last = await regions.write(await regions.untilLeaderIn("east"), 1);
+  await regions.untilRowsIn("west", [...kept, ...later, ...last]);
+});
+
+test("the command resumes after the returning nodes were killed", async (context) => {
+  const regions = await RegionCluster.start(context, "A");
+  const { cluster } = regions;
+  const { kept, leader } = await regions.forcePromotion();
+  await bringEastBack(regions);
+
+  const interrupted = regions.commandOn("b1", ["rejoin", "--yes", "--wait", "1s"]);
+  const isCloning = (id: string) => cluster.logEvents(id, "cloning").some(({ data }) => data.leader === leader);
+  await waitFor("a clone to begin", HEAL_MS, () => regions.ids("east").some(isCloning));
+  await regions.killRegion("east");
+  regions.startRegion("east");
+  await interrupted;
+  await cluster.untilStatus("all sidecars to run", ({ nodes }) => nodes.every(({ reachable }) => reachable));
+
+  expect(await rejoin(regions, "--yes")).toMatchObject({ code: 0, leader, remaining: [] });
+  const later = await regions.write(leader, 5);
+  await regions.untilRowsIn("east", [...kept, ...later]);
+  const { nodes } = await rejoin(regions, "--discard-old-data", "--dry-run");
+  expect(nodes.map(({ steps, old_data }) => [steps, old_data.length])).toEqual([
+    [["discard"], 1],
+    [["discard"], 1],
+  ]);
+});
