@@ -79,11 +79,15 @@ export function regionalSource(ctx: StepContext, following: Leader): string | nu
 }
 
 /** Whether a node is cloning or rewinding for the first time in this term, or has done so and is catching up. */
-function isCopying({ term: followed, postgres, streaming, facts: { rejoin } }: NodeStatus, term: Term): boolean {
+function isCopying(
+  { term: followed, postgres, streaming, whyNot, facts: { rejoin } }: NodeStatus,
+  term: Term,
+): boolean {
   if (followed !== term || rejoin?.term !== term || rejoin.method === "stream") return false;
   // A clone from a backup does not cross regions, so this node can build its own meanwhile.
   if (rejoin.work !== null && (rejoin.work.attempt > 1 || rejoin.work.origin !== undefined)) return false;
-  return postgres === "cloning" || postgres === "rewinding" || rejoin.percent === 100 || streaming;
+  const isStartingCopy = rejoin.work?.phase !== "waiting" && whyNot === null;
+  return postgres === "cloning" || postgres === "rewinding" || isStartingCopy || streaming;
 }
 
 /** Whether a node may be about to clone. It may not have received `Follow` yet. */
@@ -95,7 +99,8 @@ function mayBeginClone({ term: followed, streaming, position, facts }: NodeStatu
 function isNeeded(ctx: StepContext, { leader, term }: Leader, region: Region, awaited: NodeStatus): boolean {
   const rules = effectiveRulesetsOf(region.leader.rulesets)?.effectiveRulesets;
   // At bootstrap, the leader's first ruleset and the other nodes' clones are reported a moment after `Follow`.
-  const isEarly = !hasPassed(ctx, ctx.volatile.following?.sinceMs ?? 0, ctx.config.timings.detectMs);
+  const { cloneWait } = ctx.postgres;
+  const isEarly = cloneWait?.term !== term || !hasPassed(ctx, cloneWait.sinceMs, ctx.config.timings.detectMs);
   if (rules === undefined) return !isEarly;
   const willCount = (status: NodeStatus) =>
     (status.streaming && status.term === term) ||
@@ -130,7 +135,8 @@ function trackProgress(ctx: StepContext, term: Term, awaited: NodeStatus, leader
   const before = ctx.postgres.cloneWait;
   const isSameNode = before?.term === term && before.node === node;
   if (isSameNode && before.stage === stage && before.lagBytes <= lagBytes) return before.progressMs;
-  ctx.setPostgres({ cloneWait: { term, node, stage, lagBytes, progressMs: ctx.nowMs } });
+  const sinceMs = before?.term === term ? before.sinceMs : ctx.nowMs;
+  ctx.setPostgres({ cloneWait: { term, sinceMs, node, stage, lagBytes, progressMs: ctx.nowMs } });
   if (isSameNode) return ctx.nowMs;
   const reason = `${node} is copying the data into this region first`;
   const work = { source: node, attempt: 1, reason, ...initialCopyProgress("waiting") };

@@ -146,6 +146,7 @@ export interface Clone {
 
 export interface CloneWait {
   readonly term: Term;
+  readonly sinceMs: number;
   readonly node: NodeId;
   /** What that node last reported about its clone, its lowest lag since then, and when either last improved. */
   readonly stage: string;
