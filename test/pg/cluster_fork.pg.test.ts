@@ -48,29 +48,42 @@ async function historyOn({ cluster }: RegionCluster, id: string) {
 test("both sides report a fork with one timeline number, and its observer keeps its data", async (context) => {
   const sites = await startSites(context, 3);
   const { cluster } = sites;
-  await sites.untilRowsIn("east", await sites.write(await sites.untilLeaderIn("east"), 1));
-  await sites.loseEast();
   cluster.losesCommits = true;
-  await sites.untilStatusIn("west", "the loss", ({ blocked, leader }) => blocked !== null && leader === null);
-  expect(await sites.commandOn("b1", ["give-up", "a1", "a2", "--yes"])).toMatchObject({ code: 0 });
-  const west = await sites.untilLeaderIn("west");
+  const leader = await sites.untilLeaderIn("east");
+  const shared = await sites.write(leader, 1);
+  for (const side of ["east", "west"] as const) await sites.untilRowsIn(side, shared);
+  await sites.killRegion("west");
+  // The two timelines get different branch points.
+  await sites.write(leader, 1);
+  await sites.killRegion("east");
   sites.startRegion("east");
   const east = await sites.untilLeaderIn("east");
   await sites.untilRowsIn("east", await sites.write(east, 3));
-  const [surviving, forked] = [await historyOn(sites, west), await historyOn(sites, east)];
+  await cluster.queryValue(east, "checkpoint");
+  const forked = await historyOn(sites, east);
+  await sites.killRegion("east");
+  sites.cut("east");
+  sites.startRegion("west");
+  const isBlocked = ({ blocked, nodes }: LocalStatus) =>
+    blocked !== null && nodes.every(({ id, postgres }) => id.startsWith("a") || postgres === "running");
+  await sites.untilStatusIn("west", "the loss of the east", isBlocked);
+  expect(await sites.commandOn("b1", ["give-up", "a1", "a2", "--yes"])).toMatchObject({ code: 0 });
+  const west = await sites.untilLeaderIn("west");
+  const surviving = await historyOn(sites, west);
   expect(forked.timeline).toBe(surviving.timeline);
+  await expect(checkRewindable(`${cluster.node(east).dataDir}/pgdata`, surviving)).rejects.toMatchObject({
+    code: "history_forked",
+  });
 
+  // The east continues with a higher term.
+  for (const id of ["a1", "a2"]) cluster.start(id);
+  await sites.untilLeaderIn("east");
   // The command reaches both sides, which cannot reach each other.
   const { stdout } = await quorate(["status", "-c", cluster.home.config, "--json"]);
   const split = statusShape.parse(JSON.parse(stdout));
   expect(split).toMatchObject({ leader: west, forced_removal: { nodes: ["a1", "a2"] } });
   expect(clusterState(split)).toBe("degraded");
 
-  await cluster.queryValue(east, "checkpoint");
-  await expect(checkRewindable(`${cluster.node(east).dataDir}/pgdata`, surviving)).rejects.toMatchObject({
-    code: "history_forked",
-  });
-  await cluster.killNodes(["a3"]);
   sites.heal();
   cluster.start("a3");
   const isReported = (status: LocalStatus) =>
