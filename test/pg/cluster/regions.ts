@@ -1,4 +1,3 @@
-import { dirname, join } from "node:path";
 import { expect, onTestFinished, type TestContext } from "vitest";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
@@ -7,11 +6,11 @@ import { type ClusterPlan, dataNodes, HOST, type NodePlan } from "../../../src/l
 import { HEAL_MS, TestCluster } from "./cluster.js";
 import { type CommandResult, quorate } from "./command.js";
 import { TestNetwork } from "./network.js";
+import { type NodeLayout, readExample, type Topology, withLayout } from "./region_examples.js";
 import { dedicatedCluster } from "./scenarios.js";
+import { createCertificates } from "./tls.js";
 import { waitFor, waitForValue } from "./waiting.js";
 
-/** A: asynchronous standby region. B: two eligible regions. C: a witness at a third site. */
-export type Topology = "A" | "B" | "C";
 /** The nodes are a1, a2, ... in the east, b1, b2, ... in the west, and the witness w1 at the third site. */
 export type Region = "east" | "west" | "third";
 
@@ -24,6 +23,8 @@ export interface RegionOptions {
   readonly observers?: number;
   /** Uses `of: { region: east }` and `lead: false` for A, and no `regions` section. */
   readonly olderSpelling?: boolean;
+  /** Takes the nodes, the policy and all sections from deploy/examples/regions, which includes TLS. */
+  readonly example?: true;
   /** Further keys of single nodes, such as `{ b1: { priority: 5 } }`. */
   readonly nodeKeys?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Overrides, such as `detect`, `policy` or `settings`. `sections` is merged with the `regions` section. */
@@ -55,11 +56,16 @@ export class RegionCluster {
 
   /** Writes the configuration without starting a sidecar. The cluster is removed when the test ends. */
   static async create(context: Pick<TestContext, "task">, topology: Topology, options: RegionOptions = {}) {
-    const layout = layoutOf(topology, options);
-    const sections = { ...sectionsOf(topology, options), ...options.plan?.sections };
-    const overrides = { policy: policyOf(topology, options), ...options.plan, sections };
+    const { layout, plan } = options.example
+      ? await readExample(topology)
+      : {
+          layout: layoutOf(topology, options),
+          plan: { policy: policyOf(topology, options), sections: sectionsOf(topology, options) },
+        };
+    const overrides = { ...plan, ...options.plan, sections: { ...plan.sections, ...options.plan?.sections } };
     const cluster = await TestCluster.create(layout.length, overrides, (planned) => withLayout(planned, layout));
     await dedicatedCluster(context, cluster);
+    if (options.example) await createCertificates(cluster);
     await options.prepare?.(cluster);
     const network = await TestNetwork.create(cluster);
     onTestFinished(() => network.close());
@@ -106,7 +112,10 @@ export class RegionCluster {
 
   /** The most recent status among the sidecars of one region. */
   statusIn(region: Region): Promise<LocalStatus | null> {
-    return fetchClusterStatus({ cluster: this.cluster.plan.cluster, nodes: this.#nodes(region) });
+    return fetchClusterStatus(
+      { cluster: this.cluster.plan.cluster, nodes: this.#nodes(region) },
+      this.cluster.adminTls,
+    );
   }
 
   untilStatusIn(region: Region, what: string, predicate: (status: LocalStatus) => boolean): Promise<LocalStatus> {
@@ -193,16 +202,6 @@ export class RegionCluster {
   #nodes(region: Region): readonly NodePlan[] {
     return this.cluster.plan.nodes.filter((node) => node.region === region);
   }
-}
-
-export type NodeLayout = Pick<NodePlan, "id" | "region" | "witness" | "keys">;
-
-/** Gives the planned nodes the names and properties of a layout with as many nodes. */
-export function withLayout(planned: readonly NodePlan[], layout: readonly NodeLayout[]): readonly NodePlan[] {
-  return planned.map((node, index) => {
-    const named = { ...node, ...layout[index] };
-    return { ...named, dataDir: join(dirname(node.dataDir), named.id) };
-  });
 }
 
 function layoutOf(topology: Topology, options: RegionOptions): readonly NodeLayout[] {

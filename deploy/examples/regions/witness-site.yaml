@@ -1,0 +1,11 @@
+# A witness at a third site, near the east. Every commit is stored at two sites, so a region can fail without data loss.
+cluster: shop
+nodes:
+  a1: { host: 10.1.0.1, labels: { region: east } }
+  a2: { host: 10.1.0.2, labels: { region: east } }
+  b1: { host: 10.2.0.1, labels: { region: west } }
+  b2: { host: 10.2.0.2, labels: { region: west } }
+  w1: { host: 10.3.0.1, labels: { region: third }, witness: true }
+policy: { label: region, at_least: 2 }
+regions: { home: east }
+tls: { ca: tls/ca.crt, cert: tls/tls.crt, key: tls/tls.key }
