@@ -315,7 +315,7 @@ export const tlsShape = z.looseObject({
 
 export const phases = z.looseObject({ detect_ms: ms, recruit_ms: ms, promote_ms: ms, establish_ms: ms });
 /** `zone` occurs only with `--policy zones:2`. */
-const fault = z.enum(["postmaster", "node", "zone"]);
+const fault = z.enum(["postmaster", "node", "zone", "region"]);
 
 /** `quorate demo -o json`. Stages that a failed demo did not reach are null. */
 export const demoShape = z
@@ -343,6 +343,8 @@ export const demoShape = z
       .looseObject({ fault, old_leader: id, new_leader: id, term: count, timeline: count, outage_ms: ms, phases })
       .nullable(),
     rejoin: z.looseObject({ node: id, method: z.enum(["stream", "rewind", "clone"]), ms }).nullable(),
+    /** Null without `--regions`. */
+    switchback: z.looseObject({ new_leader: id, outage_ms: ms }).nullable().optional(),
     verify: z
       .looseObject({
         lost: count,

@@ -9,6 +9,7 @@ import { findClusterDir } from "../local_cluster/cluster_dir.js";
 import { FAULTS } from "../local_cluster/fault.js";
 import { hasZones, parsePolicy } from "../local_cluster/plan.js";
 import { LocalClusterError } from "../local_cluster/waiting.js";
+import { REGION_OPTIONS } from "./regions.js";
 import { type DemoOptions, runDemo } from "./run_demo.js";
 
 const NODES_MIN = 3;
@@ -21,6 +22,7 @@ Examples:
   quorate demo --nodes 5 --policy at_least:3
   quorate demo --policy zones:2         kill the leader's zone, one of three
   quorate demo --witness --fault node   use two data nodes and a witness, which also tolerate one node failure
+  quorate demo --regions                kill the home region, fail over to a second region, and switch back
   quorate demo --keep --dir ./mydemo    leave the cluster running for experiments
   quorate demo stop --dir ./mydemo      stop that cluster and remove its directory
   quorate demo -o json                  print one JSON object at the end, and progress to standard error
@@ -47,6 +49,11 @@ export function registerDemo(program: Command, context: CliContext): void {
         .default("postmaster"),
     )
     .option("--witness", "make the last node a witness, which stores only recent WAL", false)
+    .addOption(
+      new Option("--regions", "use two regions and a witness at a third site, and kill the whole home region")
+        .conflicts(["nodes", "policy", "fault", "witness"])
+        .default(false),
+    )
     .option("--keep", "leave the cluster running at the end", false);
   addDirAndOutputOptions(demo, "empty or new directory for the cluster (default: a temporary directory)");
   // Accept an argument only to reject it with a hint. commander would just report "too many arguments".
@@ -57,6 +64,7 @@ export function registerDemo(program: Command, context: CliContext): void {
       if (word !== undefined)
         throw new CommandFailed(EXIT.usage, "unexpected_argument", unknownSubcommandMessage(word));
       const options = self.opts<DemoOptions>();
+      if (options.regions) return runDemo({ ...options, ...REGION_OPTIONS }, context);
       const zone = hasZones(options.policy) && self.getOptionValueSource("fault") === "default";
       return runDemo(zone ? { ...options, fault: "zone" } : options, context);
     });

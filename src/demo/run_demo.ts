@@ -20,6 +20,7 @@ import {
 } from "../local_cluster/plan.js";
 import { errorMessage } from "../platform/errors.js";
 import { formatCount, formatElapsed, Progress } from "./progress.js";
+import { inRegions } from "./regions.js";
 import { type DemoReport, emptyReport, runScenario, type ScenarioContext } from "./scenario.js";
 
 export interface DemoOptions {
@@ -28,6 +29,7 @@ export interface DemoOptions {
   readonly fault: AnyFault;
   readonly keep: boolean;
   readonly witness: boolean;
+  readonly regions: boolean;
   readonly dir?: string;
   readonly output: "text" | "json";
 }
@@ -102,7 +104,7 @@ async function plan(demoDir: ClusterPaths, options: DemoOptions): Promise<Cluste
   const password = randomBytes(18).toString("base64url");
   // The clients in this process read the password from the environment, as libpq does.
   process.env.PGPASSWORD = password;
-  return {
+  const oneRegion = {
     cluster: "demo",
     declaredNew: true,
     nodes,
@@ -111,6 +113,7 @@ async function plan(demoDir: ClusterPaths, options: DemoOptions): Promise<Cluste
     binDir: null,
     password,
   };
+  return options.regions ? inRegions(oneRegion) : oneRegion;
 }
 
 async function cleanUp(demoDir: ClusterPaths, progress: Progress): Promise<readonly string[]> {

@@ -12,6 +12,7 @@ import { createTable, isClean, readAllNodes, verifyRows } from "../local_cluster
 import { LocalClusterError, pause } from "../local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../local_cluster/writer.js";
 import { formatCount, formatElapsed, type Progress } from "./progress.js";
+import { describeRegions, HOME_REGION, switchBack } from "./regions.js";
 
 export type DemoReport = z.output<typeof demoShape>;
 
@@ -49,6 +50,7 @@ export function emptyReport({ home, plan }: Pick<ScenarioContext, "home" | "plan
     writer: { acked: 0, refused: 0, unknown: 0 },
     failover: null,
     rejoin: null,
+    switchback: null,
     verify: null,
     left_behind: [],
   };
@@ -63,7 +65,10 @@ export async function runScenario(scenario: ScenarioContext, report: DemoReport)
   await cluster.writeConfig();
   try {
     await bootstrap(scenario, cluster, report);
-    const ledger = await underLoad(scenario, report, (writer) => failOverAndRejoin(scenario, cluster, writer, report));
+    const ledger = await underLoad(scenario, report, async (writer) => {
+      await failOverAndRejoin(scenario, cluster, writer, report);
+      if (scenario.fault === "region") await returnHome(scenario, cluster, writer, report);
+    });
     await verify(scenario, cluster, ledger, report);
   } catch (error) {
     // Print the log tails now, because the logs are removed with the directory.
@@ -73,7 +78,7 @@ export async function runScenario(scenario: ScenarioContext, report: DemoReport)
 }
 
 async function bootstrap(
-  { progress, plan, home }: ScenarioContext,
+  { progress, plan, home, fault }: ScenarioContext,
   cluster: LocalCluster,
   report: DemoReport,
 ): Promise<void> {
@@ -92,6 +97,7 @@ async function bootstrap(
     `${describe(status)}${postgres === null ? "" : `; PostgreSQL ${postgres.version} (binaries: ${postgres.source})`}`,
   );
   if (zones.length > 0) progress.detail(`${zones.join(", ")}; a commit is acknowledged once two zones have flushed it`);
+  if (fault === "region") progress.detail(describeRegions(plan.nodes));
   const leader = plan.nodes.find(({ id }) => id === status.leader);
   if (leader === undefined) throw new LocalClusterError(`leader ${status.leader} is not a node of this demo`);
   await createTable(leader);
@@ -144,6 +150,7 @@ async function failOverAndRejoin(
   );
   progress.detail(phaseLine(failover));
   if (fault === "zone") progress.detail(describeZoneTolerance(scenario.plan, failover));
+  if (fault === "region") progress.detail("no commit is lost, because the witness or the west has flushed each one");
   await pause(WRITE_AFTER_MS, signal);
   if (fault !== "postmaster") progress.step(`restarting the sidecar of ${failover.struck.join(" and ")}`);
   const rejoin = await progress.during(recoverAfter(cluster, failover), () => cluster.problem);
@@ -152,6 +159,21 @@ async function failOverAndRejoin(
     rejoin.led_again
       ? `${rejoin.node} was re-elected, and the other nodes are streaming from it`
       : `${rejoin.node} rejoined and is streaming (${rejoin.method}, ${formatElapsed(rejoin.ms)})`,
+  );
+}
+
+async function returnHome(
+  { progress, signal }: ScenarioContext,
+  cluster: LocalCluster,
+  writer: Writer,
+  report: DemoReport,
+): Promise<void> {
+  progress.step(`switching back: quorate switchover --region ${HOME_REGION}`);
+  const switchback = await progress.during(switchBack(cluster, writer, signal), () => "the switchover to complete");
+  report.switchback = { ...switchback };
+  progress.step(
+    `${progress.good(`${switchback.new_leader} is the leader`)} in region ${HOME_REGION}; write downtime ` +
+      `${progress.strong(formatElapsed(switchback.outage_ms))}`,
   );
 }
 
@@ -174,8 +196,8 @@ async function verify(
 function describeFault(fault: AnyFault, nodes: readonly LocalStatusNode[], killed: readonly number[]): string {
   const ids = nodes.map((node) => node.id);
   const [id] = ids;
-  if (fault === "zone")
-    return `kill -9 of all nodes in the leader's zone ${nodes[0]?.labels.zone}: ${ids.join(" and ")}`;
+  if (fault === "zone" || fault === "region")
+    return `kill -9 of all nodes in the leader's ${fault} ${nodes[0]?.labels[fault]}: ${ids.join(" and ")}`;
   return fault === "postmaster"
     ? `kill -9 ${killed.join(" ")}: the postmaster of leader ${id}`
     : `kill -9 of leader ${id}: its sidecar, its postmaster and ${killed.length - 2} child processes`;

@@ -42,8 +42,9 @@ export async function failOver(options: FailoverOptions): Promise<Failover> {
   const { cluster, fault, signal } = options;
   const before = await cluster.untilHealthy("a healthy cluster before the fault", RECOVERY_MAX_MS);
   const victim = leaderOf(before);
-  const sameZone = before.nodes.filter(({ id, labels }) => id !== victim.id && labels.zone === victim.labels.zone);
-  const victims = fault === "zone" ? [victim, ...sameZone] : [victim];
+  const label = fault === "zone" || fault === "region" ? fault : null;
+  const sharesLabel = ({ labels }: LocalStatusNode) => label !== null && labels[label] === victim.labels[label];
+  const victims = [victim, ...before.nodes.filter((node) => node !== victim && sharesLabel(node))];
   if (fault !== "postmaster") for (const { id } of victims) cluster.expectDeath(id);
   const kills = await Promise.all(victims.map((node) => injectFault(fault, cluster.paths, node, signal)));
   const atMs = Math.min(...kills.map((each) => each.atMs));

@@ -7,8 +7,8 @@ import { LocalClusterError, until, wallMs } from "./waiting.js";
 /** `postmaster` kills PostgreSQL but not its sidecar. `node` kills both at once, like a host crash. */
 export type Fault = "postmaster" | "node";
 
-/** `zone` kills all nodes in the leader's zone at once. It needs a policy that requires two zones. */
-export type AnyFault = Fault | "zone";
+/** `zone` and `region` kill all nodes that share this label with the leader. The policy must require two values of it. */
+export type AnyFault = Fault | "zone" | "region";
 
 export const FAULTS: readonly Fault[] = ["postmaster", "node"];
 

@@ -6,7 +6,7 @@ import type { ClusterPaths } from "./cluster_dir.js";
 
 /** With such a policy the nodes are spread over three zones, and the demo kills one zone. */
 export function hasZones(policy: Policy): boolean {
-  return typeof policy === "object" && "spread" in policy;
+  return typeof policy === "object" && "spread" in policy && policy.spread === "zone";
 }
 
 export interface NodePlan {
@@ -39,7 +39,7 @@ export function startingText(nodes: readonly NodePlan[]): string {
   if (witness === undefined)
     return `starting ${nodes.length} sidecars, each with its own PostgreSQL server: ${ids.join(", ")}`;
   return (
-    `starting ${nodes.length} sidecars: ${ids.join(" and ")}, each with its own PostgreSQL server, and the witness ` +
+    `starting ${nodes.length} sidecars: ${ids.join(ids.length > 2 ? ", " : " and ")}, each with its own PostgreSQL server, and the witness ` +
     `${witness.id}, which stores only WAL`
   );
 }

@@ -14,6 +14,8 @@ describe("arguments of quorate demo", () => {
     [["--policy", "most"], /at_least:2/],
     [["--policy", "zones:3"], /'zones:3'.*zones:2/],
     [["--fault", "earthquake"], /Allowed choices are postmaster, node/],
+    [["--regions", "--nodes", "4"], /--regions.*--nodes/],
+    [["--regions", "--witness"], /--regions.*--witness/],
     [["-o", "xml"], /Allowed choices/],
     [["stop"], /--dir.*^error code: missing_argument$/ms],
     [["bogus"], /`quorate demo stop --dir.*^error code: unexpected_argument$/ms],

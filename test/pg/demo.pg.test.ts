@@ -9,6 +9,7 @@ import { FAULTS } from "../../src/local_cluster/fault.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { LOW_MEMORY_SETTINGS, planNodes, portsNeeded } from "../../src/local_cluster/plan.js";
 import { listClusterProcesses } from "../../src/local_cluster/processes.js";
+import { quorate } from "./cluster/command.js";
 import { binaries } from "./harness/instance.js";
 
 const CASES = [
@@ -42,4 +43,20 @@ test.each(CASES)("the demo loses no row and cleans up when the leader's %s is ki
   expect(await destroyLocalCluster(home)).toEqual([]);
   expect(listClusterProcesses(home)).toEqual([]);
   await expect(stat(home.dir)).rejects.toThrow(/ENOENT/);
+});
+
+test("the demo with --regions loses no row with the home region, and switches back", async () => {
+  const { code, stdout, stderr } = await quorate(["demo", "--regions", "-o", "json"], 240_000);
+  expect(code, stderr).toBe(0);
+  const report = demoShape.parse(JSON.parse(stdout));
+  expect(report).toMatchObject({
+    ok: true,
+    failover: { fault: "region", new_leader: expect.stringMatching(/^b/) },
+    switchback: { new_leader: expect.stringMatching(/^a/) },
+    verify: { lost: 0, duplicated: 0, phantom: 0 },
+    left_behind: [],
+  });
+  expect(report.failover?.struck).toEqual(expect.arrayContaining(["a1", "a2"]));
+  expect(report.verify?.nodes.map(({ id }) => id)).toEqual(["a1", "a2", "b1", "b2"]);
+  expect(report.writer.acked).toBeGreaterThan(0);
 });
