@@ -55,3 +55,10 @@ export function millisecondsFlag(flags: Flags, name: string): number {
   if (Number.isFinite(value) && value >= 0) return value;
   throw new UsageError(`--${name} ${text}: expected a duration such as 1ms`);
 }
+
+/** Parses a comma-separated subset of `known`. */
+export function choicesFlag<T extends string>(flags: Flags, name: string, known: readonly T[]): readonly T[] {
+  const given = flag(flags, name).split(",");
+  if (given.every((text) => known.some((choice) => choice === text))) return known.filter((c) => given.includes(c));
+  throw new UsageError(`invalid value for --${name}: "${flag(flags, name)}". Choose from ${known.join(",")}.`);
+}

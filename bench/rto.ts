@@ -2,7 +2,7 @@ import { join, resolve } from "node:path";
 import { parseKilobytes } from "../src/config/units.js";
 import { quorateCommand } from "../src/local_cluster/sidecars.js";
 import { type Bench, describeMachine, runBench } from "./bench.js";
-import { type Flags, flag, integerFlag, UsageError } from "./options.js";
+import { choicesFlag, type Flags, flag, integerFlag, UsageError } from "./options.js";
 import { measureCell } from "./rto/cell.js";
 import { type Cell, COLUMNS, describeMeasurement, missedTargets, ROWS, type Row, renderMatrix } from "./rto/matrix.js";
 import { createBridge } from "./rto/network.js";
@@ -13,8 +13,8 @@ const ROW_NAMES = Object.keys(ROWS) as Row[];
 
 async function measure(bench: Bench) {
   const { flags, log, signal } = bench;
-  const rows = choices(flags, "rows", ROW_NAMES);
-  const columns = choices(flags, "columns", COLUMNS);
+  const rows = choicesFlag(flags, "rows", ROW_NAMES);
+  const columns = choicesFlag(flags, "columns", COLUMNS);
   const settings = {
     wal_kb: kilobytes(flags, "wal"),
     lag_kb: kilobytes(flags, "lag"),
@@ -53,12 +53,6 @@ async function measure(bench: Bench) {
   const missed = missedTargets(cells);
   if (missed.length > 0) process.exitCode = 1;
   return { schema: "quorate.bench/1", bench: "rto", machine: describeMachine(bench.binaries), settings, cells, missed };
-}
-
-function choices<T extends string>(flags: Flags, name: string, known: readonly T[]): readonly T[] {
-  const given = flag(flags, name).split(",");
-  if (given.every((text) => known.some((choice) => choice === text))) return known.filter((c) => given.includes(c));
-  throw new UsageError(`invalid value for --${name}: "${flag(flags, name)}". Choose from ${known.join(",")}.`);
 }
 
 function kilobytes(flags: Flags, name: string): number {

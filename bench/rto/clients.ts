@@ -66,7 +66,10 @@ export class ReconnectingClient {
 
   async #writeTo(node: Node): Promise<void> {
     this.#reconnect = false;
-    const client = await connect({ host: node.host.address, port: PG_PORT, user: ROLE }, CONNECT_TIMEOUT_MS);
+    const client = await connect(
+      { host: node.host.address, port: node.pgPort ?? PG_PORT, user: ROLE },
+      CONNECT_TIMEOUT_MS,
+    );
     try {
       const timeline = (await query<{ timeline: number | null }>(client, TIMELINE)).rows[0]?.timeline ?? null;
       if (timeline === null) return;

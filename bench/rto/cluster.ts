@@ -1,6 +1,7 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cp, open, writeFile } from "node:fs/promises";
+import { closeSync, openSync } from "node:fs";
+import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type pg from "pg";
 import { stringify } from "yaml";
@@ -44,6 +45,8 @@ export interface Node {
   readonly id: string;
   readonly host: Host;
   readonly dataDir: string;
+  /** Defaults to `PG_PORT`. */
+  readonly pgPort?: number;
 }
 
 /** Three nodes with default timings, each with its own network and file system. The first one bootstraps the cluster and leads it. */
@@ -161,23 +164,23 @@ export class RtoCluster {
   }
 
   async #startSidecar(node: Node, entryPoint: string): Promise<void> {
-    const { home } = this;
-    const log = await open(logFile(home, node.id), "a");
-    try {
-      const command = node.host.enter(process.execPath, entryPoint, "run", "-c", home.config, "--node", node.id);
-      const env = { ...process.env, [CLUSTER_DIR_VARIABLE]: home.dir };
-      const child = spawn("nsenter", command, {
-        cwd: home.dir,
-        detached: true,
-        stdio: ["ignore", log.fd, log.fd],
-        env,
-      });
-      await once(child, "spawn");
-      child.once("exit", () => this.#sidecarPids.delete(node));
-      if (child.pid !== undefined) this.#sidecarPids.set(node, child.pid);
-    } finally {
-      await log.close();
-    }
+    const child = await spawnSidecar(this.home, node, entryPoint);
+    child.once("exit", () => this.#sidecarPids.delete(node));
+    if (child.pid !== undefined) this.#sidecarPids.set(node, child.pid);
+  }
+}
+
+/** Starts `quorate run` in the node's network namespace. */
+export async function spawnSidecar(home: ClusterPaths, node: Node, entryPoint: string): Promise<ChildProcess> {
+  const log = openSync(logFile(home, node.id), "a");
+  try {
+    const command = node.host.enter(process.execPath, entryPoint, "run", "-c", home.config, "--node", node.id);
+    const env = { ...process.env, [CLUSTER_DIR_VARIABLE]: home.dir };
+    const child = spawn("nsenter", command, { cwd: home.dir, detached: true, stdio: ["ignore", log, log], env });
+    await once(child, "spawn");
+    return child;
+  } finally {
+    closeSync(log);
   }
 }
 

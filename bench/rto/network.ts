@@ -6,6 +6,7 @@ import { UsageError } from "../options.js";
 
 const run = promisify(execFile);
 
+const OUTPUT_MAX_BYTES = 64 * 1024 * 1024;
 const BRIDGE = "br0";
 const PREFIX = "10.43.0";
 export const SUBNET = `${PREFIX}.0/24`;
@@ -15,7 +16,7 @@ export async function createBridge(): Promise<void> {
   const [own, parent] = await Promise.all([process.pid, process.ppid].map((pid) => readlink(`/proc/${pid}/ns/net`)));
   const { stdout: addresses } = await run("ip", ["-oneline", "address"]);
   if (own === parent || addresses !== "")
-    throw new UsageError("this benchmark needs an empty network namespace. Hint: run `npm run bench:rto` as root.");
+    throw new UsageError("this benchmark needs an empty network namespace. Hint: start it with `npm run`, as root.");
   await run("ip", ["link", "add", BRIDGE, "type", "bridge"]);
   await run("ip", ["address", "add", `${PREFIX}.254/24`, "dev", BRIDGE]);
   for (const device of ["lo", BRIDGE]) await run("ip", ["link", "set", device, "up"]);
@@ -50,8 +51,18 @@ export class Host {
   async block(peers: readonly string[]): Promise<void> {
     const chain = (hook: string, match: string) =>
       `chain ${hook} { type filter hook ${hook} priority 0; ${match} { ${peers.join(", ")} } counter drop; }`;
-    const chains = [chain("input", 'iifname "eth0" ip saddr'), chain("output", 'oifname "eth0" ip daddr')];
+    const chains = [chain("input", 'iifname != "lo" ip saddr'), chain("output", 'oifname != "lo" ip daddr')];
     await this.run("nft", `table ip fault { ${chains.join("; ")}; }`);
+  }
+
+  async unblock(): Promise<void> {
+    // Declaring the table first makes this succeed on a host that is not blocked.
+    await this.run("nft", "add table ip fault; delete table ip fault");
+  }
+
+  /** Moves a network device of this process to the host. */
+  async moveIn(device: string): Promise<void> {
+    await run("ip", ["link", "set", device, "netns", this.namespace]);
   }
 
   async droppedPackets(): Promise<number> {
@@ -66,7 +77,8 @@ export class Host {
     await run("ip", ["neighbour", "flush", "dev", BRIDGE]);
   }
 
-  private async run(...command: readonly string[]): Promise<string> {
-    return (await run("nsenter", this.enter(...command))).stdout;
+  /** Runs a command on this host and returns its standard output. */
+  async run(...command: readonly string[]): Promise<string> {
+    return (await run("nsenter", this.enter(...command), { maxBuffer: OUTPUT_MAX_BYTES })).stdout;
   }
 }
