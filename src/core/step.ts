@@ -9,6 +9,7 @@
 import { handleForceRemoval, onPromote, onRecruit, replyToPendingRecruits } from "./acceptor/acceptor.js";
 import { abandonStaleCatchUp, advanceCatchUp, onCatchUp, replyToCatchUp } from "./acceptor/catch_up.js";
 import { checkOwnWal, onFollowAfterRemoval, onReportedRemoval } from "./acceptor/forks.js";
+import { trackRestart } from "./acceptor/region_evidence.js";
 import { completeRelocation } from "./acceptor/relocation.js";
 import { onPeerReportedPromise, regainVote } from "./acceptor/restored.js";
 import { onCatchUpResult } from "./coordinator/catching_up.js";
@@ -107,6 +108,7 @@ const PHASES: readonly ((ctx: StepContext) => void)[] = [
   establish,
   stepDownIfRemoved,
   trackLeader,
+  trackRestart,
   detectFailure,
   // Recall relayed nodes before a switchover or ruleset change checks whether they are connected.
   assignRelays,

@@ -20,6 +20,7 @@ export interface RequiredNodesOptions {
 export function nodeSetsToUnblock({ blocked, rulesets, leader, available }: RequiredNodesOptions): NodeId[][] {
   if (rulesets === undefined) return blocked.missing.length === 0 ? [] : [[...blocked.missing]];
   if (blocked.code === "not_enough") return missingFor(rulesets.all, available);
+  if (blocked.code === "region_unconfirmed") return blocked.missing.map((id) => [id]);
   if (blocked.code !== "no_quorum" || leader === null) return [];
   const connected = new Set([leader, ...available]);
   const absent = followersOf(rulesets.effectiveRulesets, leader).filter((id) => !connected.has(id));

@@ -73,8 +73,14 @@ function isFileState(value: unknown): value is FileState {
     (value.givenUp === undefined || typeof value.givenUp === "boolean") &&
     (value.restoreTerm === undefined || typeof value.restoreTerm === "bigint") &&
     (value.divergence === undefined || isDivergence(value.divergence)) &&
+    (value.removal === undefined || isRemoval(value.removal)) &&
     isPause(value.pause)
   );
+}
+
+function isRemoval(value: unknown): boolean {
+  if (!isRecord(value) || !Array.isArray(value.nodes)) return false;
+  return typeof value.term === "bigint" && value.nodes.every((id) => typeof id === "string");
 }
 
 function isRelocation(value: unknown): value is Record<string, unknown> {

@@ -31,7 +31,7 @@ export function parseAdminRequest(verb: string, [call = "", ...words]: readonly 
     return { kind: "failover", call, request: { to: null, deadlineMs, cause, giveUp } };
   }
   const force = words.includes("force") ? { force: true } : {};
-  const request = { to: value("to"), deadlineMs, cause, ...force };
+  const request = { to: value("to"), deadlineMs, cause, ...force, confirmRegion: value("confirm-region") ?? undefined };
   return { kind: verb === "failover" ? "failover" : "switchover", call, request };
 }
 

@@ -83,6 +83,7 @@ import { World } from "./world.js";
  *                                              request a ruleset change (change_text.ts)
  *   switchover|failover N CALL [to n2] [force] [deadline MS]
  *                                              request a switchover or failover (admin_request_text.ts)
+ *   failover N CALL confirm-region REGION      confirm a restarted region
  *   cancel N CALL [CAUSE]                      cancel the requests in progress on N, or only that with CAUSE
  *   pause|resume N CALL                        pause or resume elections
  *   give-up N CALL n2 n3 [policy POLICY] [deadline MS]

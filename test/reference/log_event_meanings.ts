@@ -94,6 +94,9 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     blocked_not_enough:
       "Too few nodes are reachable to elect a leader without risking the loss of acknowledged commits.",
     blocked_no_quorum: "The leader or candidate has too few streaming standbys for a quorum, so writes are blocked.",
+    blocked_region_unconfirmed:
+      "All available nodes of a region have restarted, and no voter of another region or operator has confirmed it.",
+    region_confirmed: "An operator confirmed that a restarted region was not force-removed, so it may elect a leader.",
     blocked_paused: "An election is needed, but automatic failover is paused.",
     blocked_needs_catch_up: "The newest WAL is on a node that may not lead, and no eligible node can fetch it.",
     blocked_wiped_node: "A node that the election needs has lost its data, so its vote does not count.",

@@ -8,7 +8,7 @@ import { stateWrites } from "./state_writes.js";
  */
 const OWNERS: Readonly<Record<string, string>> = {
   acceptor: `durable.divergence volatile.reportedRemoval durable.givenUp durable.moved durable.place durable.promise durable.promises durable.promotionStarted durable.restoreTerm volatile.catchUp volatile.following
-    volatile.pending volatile.lastLoggedUnknownNode`,
+    volatile.pending volatile.lastLoggedUnknownNode durable.removal volatile.restarted`,
   coordinator:
     "volatile.blocked volatile.lastLoggedBlock volatile.election volatile.phases volatile.possibleSinceMs volatile.nextOp",
   detector:

@@ -160,6 +160,7 @@ export const recruit: fc.Arbitrary<RecruitRequest> = fc.record(
     adopts: system,
     acceptsUnreplayed: fc.boolean(),
     restores: fc.constant(true),
+    removes: fc.constant(["n1", "n2"]),
   },
   { requiredKeys: ["term", "attempt", "seen"] },
 );
@@ -181,7 +182,7 @@ export const recruited: fc.Arbitrary<RecruitResult> = fc.oneof(
   fc.tuple(answer, lsn).map(([given, walFrom]) => ({ ok: true as const, answer: { ...given, walFrom } })),
   fc.tuple(answer, lsn).map(([given, replayLsn]) => ({
     ok: true as const,
-    answer: { ...given, replayLsn, partialRecord: true, restores: true },
+    answer: { ...given, replayLsn, partialRecord: true, restores: true, restarted: true, removes: ["n1"] },
   })),
   refused,
 );
@@ -529,7 +530,6 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
       fc.constantFrom("unknown", "off", "unverified", "ca", "channel_binding", "ca_and_channel_binding"),
     )
     .map(([status, replicationTls]) => ({ ...status, replicationTls })),
-  withoutSettings.map((status) => ({ ...status, knowsRegions: true })),
   withoutSettings.map((status) => ({ ...status, upstream: "n4", acceptsRelay: true })),
   withoutSettings.map((status) => ({
     ...status,
@@ -537,6 +537,7 @@ export const nodeStatus: fc.Arbitrary<NodeStatus> = fc.oneof(
     relaying: ["n5"],
     relays: [{ node: "n5", relay: "n4" }],
   })),
+  withoutSettings.map((status) => ({ ...status, knowsRegions: true, restarted: true, removes: ["n1"] })),
   withoutSettings.map((status) => ({ ...status, cannotConnect: true, cannotFlush: true })),
   withoutSettings.map((status) => ({ ...status, durableReads: true })),
   fc

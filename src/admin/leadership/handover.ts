@@ -95,6 +95,7 @@ interface HandoverOptions {
   readonly node?: string;
   readonly deadlineMs: number;
   readonly force?: boolean;
+  readonly confirmRegion?: string;
   readonly reason: string;
 }
 
@@ -118,7 +119,13 @@ export async function transferLeadership(
   const { id } = recipient;
   const to = { ...requestTarget(config, recipient, tls), deadlineMs: deadlineMs + RESPONSE_MARGIN_MS };
   const force = options.force === true ? { force: true } : {};
-  const request = { to: options.to ?? null, deadlineMs, cause: requestCause(context, options.reason), ...force };
+  const request = {
+    to: options.to ?? null,
+    deadlineMs,
+    cause: requestCause(context, options.reason),
+    ...force,
+    confirmRegion: options.confirmRegion,
+  };
   const reply = await sendInterruptibly({
     context,
     interrupts,

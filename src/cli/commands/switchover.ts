@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import { requireNodeByName } from "../../admin/configuration/lookup.js";
 import { type Interrupts, writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
+import { confirmRegion } from "../../admin/leadership/confirm_region.js";
 import { transferLeadership } from "../../admin/leadership/handover.js";
 import { switchRegion } from "../../admin/leadership/region_switch.js";
 import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
@@ -13,6 +14,7 @@ import type { HandoverJson } from "../../api/operation_schemas.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
 import { parseDuration } from "../../config/units.js";
 import type { LeaderTransfer } from "../../core/state/operations.js";
+import { terminalPrompter } from "../arguments/confirmation.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { writeJson } from "../output/render.js";
@@ -38,10 +40,15 @@ Examples:
   quorate failover -c quorate.yaml                       replace a leader that is reachable but not working
   quorate failover -c quorate.yaml --to n3
   quorate failover -c quorate.yaml                       while automatic failover is paused: run one election
+  quorate failover --confirm-region east                 let a restarted region elect a leader without the others
 
 Use this if the leader has failed and the sidecars have not detected it; for a healthy leader, use switchover. The
 normal election rules apply, so the command refuses if too few nodes are available. Sessions are terminated, and the
 outcome of commits in progress is unknown.
+
+A region whose nodes have all restarted elects no leader until a voter of another region takes part (status code
+region_unconfirmed). --confirm-region lifts this condition. It causes split brain if quorate give-up has promoted a node
+in another region.
 
 Exit codes: 0 success, 1 a different node is the leader or outcome unknown (see the message), 3 no sidecar responded,
 4 refused with no changes, 130 interrupted (the message states whether the request continues).`;
@@ -53,6 +60,8 @@ interface HandoverOptions extends CommonOptions {
   readonly dryRun?: boolean;
   readonly deadline: string;
   readonly force?: boolean;
+  readonly confirmRegion?: string;
+  readonly yes?: boolean;
   readonly reason: string;
 }
 
@@ -91,6 +100,10 @@ function register(
       .option("--dry-run", "with --region: check whether the switch can start now, without changing anything")
       .option("--at <time>", "wait until this local time before starting, such as 03:00 or 2026-01-31T03:00")
       .option("--force", "terminate long transactions behind quorate pooler, instead of refusing");
+  else
+    command
+      .option("--confirm-region <region>", "confirm that no other region was promoted while this one was down")
+      .option("-y, --yes", "skip the confirmation prompt of --confirm-region; required without a terminal");
   addCommonOptions(
     command,
     kind === "failover"
@@ -124,10 +137,15 @@ async function run(
   if (!(await waitForSchedule(context, options.at, interrupts))) return context.exitWith(EXIT.interrupted);
   const tls = await requireClientTlsForNode(context, config, options.node);
   const cluster = { config, tls };
+  const request = { ...options, kind, deadlineMs };
+  const { confirmRegion: confirmed } = options;
+  const terminal = { interrupts, prompter: terminalPrompter() };
   const json =
-    region === undefined
-      ? await transferLeadership(context, cluster, { ...options, kind, deadlineMs }, interrupts)
-      : await switchRegion({ context, cluster, options: { ...options, region, deadlineMs }, interrupts });
+    confirmed !== undefined
+      ? await confirmRegion(context, cluster, { ...request, confirmRegion: confirmed }, terminal)
+      : region === undefined
+        ? await transferLeadership(context, cluster, request, interrupts)
+        : await switchRegion({ context, cluster, options: { ...options, region, deadlineMs }, interrupts });
   if (json === null) return context.exitWith(EXIT.interrupted);
   report(context, options, json);
   const inProgress = json.under_way ?? null;

@@ -33,11 +33,13 @@ import { isAbstaining } from "../view/leadership.js";
 import { isForceRemovedIn, isMember, mayLeadTerm } from "../view/membership.js";
 import { allPeerRecords } from "../view/peers.js";
 import { finalPositionOf, flushedPositionOf } from "../view/postgres.js";
+import { regionEvidence } from "../view/region_evidence.js";
 import { isRelocating } from "../view/relocation.js";
 import { bootstrapText, hasLostData, hasVote, isBootstrapDisabled, systemIdMismatch } from "../view/self.js";
 import { contains } from "../wal/history.js";
 import { formatLsn } from "../wal/lsn.js";
 import { comparePositions, formatPosition, isEmptyPosition, TERM_NONE, type Term } from "../wal/position.js";
+import { recordRemoval } from "./region_evidence.js";
 import { startRelocation } from "./relocation.js";
 
 const DUPLICATE_INSTANCE_REASON = "data_dir was copied, and another instance of the node may still be able to vote";
@@ -111,6 +113,7 @@ export function onRecruit(ctx: StepContext, call: string, from: Sender, request:
   failPendingRecruits(ctx, "stale_term", `${ctx.self} has since promised term ${request.term}`);
   ctx.promise({ promise: { term: request.term, attempt: request.attempt } });
   if (request.restores === true) ctx.promise({ restoreTerm: request.term });
+  recordRemoval(ctx, request);
   stepDown(ctx, "higher_promise", `promised term ${request.term} to coordinator ${request.attempt.node}`);
   takeOverAdoptedData(ctx);
   ctx.set({ following: null });
@@ -172,6 +175,7 @@ export function replyToPendingRecruits(ctx: StepContext): void {
           leases: unexpiredGrants(ctx.state()),
           promises: ctx.durable.promises,
           seen: allPeerRecords(ctx.state()),
+          ...regionEvidence(ctx.state()),
           ...(ctx.postgres.walFrom === null ? {} : { walFrom: ctx.postgres.walFrom }),
           ...(local.replayLsn === null ? {} : { replayLsn: local.replayLsn }),
           ...(local.partialRecord || local.receivedMore ? { partialRecord: true } : {}),

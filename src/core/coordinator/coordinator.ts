@@ -24,6 +24,7 @@ import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } fro
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
 import { waitsForQuorum } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
+import { requestedRemoval } from "../view/region_evidence.js";
 import { blockedByRestore, restoringPeer } from "../view/restore.js";
 import { hasVote } from "../view/self.js";
 import {
@@ -35,6 +36,7 @@ import {
 } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 import { advanceCatchingUp } from "./catching_up.js";
+import { abandonElection } from "./election.js";
 import { reasonToEndOwnTerm } from "./own_term.js";
 import { advancePromoting } from "./promoting.js";
 import { advanceRecruiting, startElection } from "./recruiting.js";
@@ -48,6 +50,7 @@ const SAME_LEADER_PAUSE_MS = 600_000;
 
 /** Starts, advances or ends an election. Called after every event. */
 export function coordinate(ctx: StepContext): void {
+  restartForRemoval(ctx);
   const { election } = ctx.volatile;
   switch (election.stage) {
     case "idle":
@@ -59,6 +62,15 @@ export function coordinate(ctx: StepContext): void {
     case "promoting":
       return advancePromoting(ctx, election);
   }
+}
+
+/** Promises that were made before a forced removal was requested do not record it, so it needs a term of its own. */
+function restartForRemoval(ctx: StepContext): void {
+  const { election } = ctx.volatile;
+  if (election.stage !== "recruiting" && election.stage !== "catching_up") return;
+  const { removes = [] } = election.stage === "recruiting" ? election : election.recruiting;
+  if (requestedRemoval(ctx.state())?.some((id) => !removes.includes(id)))
+    abandonElection(ctx, election, "force_removal", "an operator requested a forced removal", false);
 }
 
 function considerElection(ctx: StepContext, idle: Extract<Election, { stage: "idle" }>): void {

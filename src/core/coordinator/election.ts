@@ -25,6 +25,8 @@ export function repliesOf(ctx: StepContext, election: Recruiting): NodeReply[] {
     ...a,
     voter: a.voter && !replyShowsLostPromise(state, id, memberReplies, election.term),
     unknownNode: !isKnown(id, a),
+    // An operator may have confirmed this node since its reply.
+    restarted: id === ctx.self ? ctx.volatile.restarted : a.restarted,
   }));
 }
 

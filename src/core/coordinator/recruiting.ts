@@ -15,6 +15,7 @@ import { canOutbid, nextTerm } from "../view/leaders.js";
 import { isMember } from "../view/membership.js";
 import { isFresh, peerRecordOf } from "../view/peers.js";
 import { finalPositionOf } from "../view/postgres.js";
+import { requestedRemoval } from "../view/region_evidence.js";
 import { comparePositions, TERM_NONE, type Term } from "../wal/position.js";
 import { acceptsUnreplayed, anyNodeHasReplayLag, hasReplayed, withRecruitDue } from "./awaiting_replay.js";
 import { executeProposal } from "./catching_up.js";
@@ -34,6 +35,7 @@ export function startElection(ctx: StepContext, reason: Suspicion, failedAttempt
     attempt,
     cause: reason.cause,
     restores: restoreTerm !== undefined,
+    removes: requestedRemoval(ctx.state()),
     suspectedMs: reason.sinceMs,
     startedMs: ctx.nowMs,
     resendAtMs: ctx.nowMs + timings.resendIntervalMs,
@@ -110,6 +112,7 @@ function sendRecruits(ctx: StepContext, election: Recruiting): Recruiting {
       acceptsUnreplayed: acceptsUnreplayed(ctx, election, id),
       restores: election.restores,
       ...adopts,
+      ...(election.removes === undefined ? {} : { removes: election.removes }),
     };
     ctx.emit({ kind: "send_recruit", to: id, request: request });
   }

@@ -24,6 +24,8 @@ export interface HandoverRequest {
   readonly force?: boolean;
   /** Failover only: force-removes permanently lost members without which no leader can be elected. */
   readonly giveUp?: ForceRemoveRequest;
+  /** Failover only: the operator attests that no other region has force-removed this one. */
+  readonly confirmRegion?: string | undefined;
 }
 
 export interface ForceRemoveRequest {

@@ -12,6 +12,7 @@ import type { Removal } from "./forks.js";
 import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
 import type { RelayStatus } from "./relays.js";
+import type { RegionEvidence } from "./region_evidence.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 
@@ -114,12 +115,14 @@ export interface RecruitRequest {
   readonly acceptsUnreplayed?: boolean;
   /** The term is that of a restore, which the receiver persists with its promise. */
   readonly restores?: boolean;
+  /** The members that this election force-removes, if the cluster has regions. Persisted with the promise. */
+  readonly removes?: readonly NodeId[] | undefined;
 }
 
 /**
  * The reply of a node that has promised the term, with its final position (docs/development/protocol.md#recruitment).
  */
-export interface RecruitReply {
+export interface RecruitReply extends RegionEvidence {
   readonly position: Position;
   /** Set in an unreplayed reply: the LSN that replay has reached. */
   readonly replayLsn?: Lsn;
@@ -237,7 +240,7 @@ export interface FollowRequest {
 export type PostgresState = "running" | "starting" | "stopped" | "cloning" | "rewinding" | "failed";
 
 /** The status that each sidecar sends to all peers, on every change and as a heartbeat. */
-export interface NodeStatus extends Findings, RelayStatus {
+export interface NodeStatus extends Findings, RelayStatus, RegionEvidence {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
   /** A random value, generated at each start of the sidecar. */

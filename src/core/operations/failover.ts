@@ -20,6 +20,7 @@ import { isFresh } from "../view/peers.js";
 import { hasVote } from "../view/self.js";
 import type { Term } from "../wal/position.js";
 import { TERM_NONE } from "../wal/position.js";
+import { checkRegion } from "./confirm_region.js";
 import { areForceRemoved, checkForceRemoval, formatRemovedNodes, resolveForceRemoval } from "./force_remove.js";
 import { refuseLeaderTransfer, replyToLeaderTransfer } from "./replies.js";
 import { restoreInProgress } from "./restore.js";
@@ -42,6 +43,7 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
     from: known?.leader ?? null,
     term: known?.term ?? TERM_NONE,
     cause: request.cause,
+    confirmRegion: request.confirmRegion,
     sinceMs: ctx.nowMs,
     untilMs: ctx.nowMs + request.deadlineMs,
     ...(removal === null ? {} : { forceRemoval: removal.forceRemoval, minTerm: removal.minTerm }),
@@ -52,6 +54,9 @@ export function onFailover(ctx: StepContext, call: string, request: HandoverRequ
       : (restoreInProgress(ctx) ?? checkFailover(ctx, requested));
   if (refusal !== null) return refuseLeaderTransfer(ctx, call, refusal);
   ctx.set({ leaderTransfer: requested });
+  const { confirmRegion: region } = request;
+  if (region !== undefined)
+    ctx.logEvent("warn", "region_confirmed", `an operator confirmed region ${region}: ${request.cause}`, { region });
   ctx.logEvent(
     "warn",
     "failover_asked",
@@ -96,7 +101,8 @@ function checkFailover(ctx: StepContext, requested: LeaderTransfer): AdminRefusa
   const rank = byRank(ctx.state());
   if (requested.forceRemoval !== undefined) return checkForceRemoval(ctx, requested.forceRemoval, answers);
   const decision = decide(answers, ctx.config.initial, rank, [], (id) => isRequestedLeader(requested, id));
-  if (decision.ok && !decision.proposal.founding) return null;
+  if (decision.ok && !decision.proposal.founding)
+    return checkRegion(ctx.self, decision.proposal, answers, requested.confirmRegion);
   if (decision.ok)
     return refusal(
       "no_cluster",
@@ -134,8 +140,10 @@ function isRequestedLeader({ to, from, forceRemoval }: LeaderTransfer, id: NodeI
   return to === null ? id !== from : id === to;
 }
 
-function suspicionFor({ kind, call, term, from, cause, sinceMs, forceRemoval }: LeaderTransfer): Suspicion {
-  const what = forceRemoval === undefined ? kind : `forced removal of ${formatRemovedNodes(forceRemoval)}`;
+function suspicionFor(transfer: LeaderTransfer): Suspicion {
+  const { kind, call, term, from, cause, sinceMs, forceRemoval, confirmRegion } = transfer;
+  const plain = confirmRegion === undefined ? kind : `${kind} with confirmation of region ${confirmRegion}`;
+  const what = forceRemoval === undefined ? plain : `forced removal of ${formatRemovedNodes(forceRemoval)}`;
   const requested = call === null ? cause : operatorCause(what, cause);
   return { term, leader: from, firstHand: true, cause: requested, sinceMs };
 }

@@ -18,6 +18,7 @@ import { nextTerm } from "../view/leaders.js";
 import { isForceRemovedIn, knownMembers } from "../view/membership.js";
 import { isFresh, reportedIncarnation } from "../view/peers.js";
 import { TERM_NONE, type Term } from "../wal/position.js";
+import { checkRegion } from "./confirm_region.js";
 
 type ForceRemovalCheck =
   | { readonly ok: true; readonly forceRemoval: ForceRemoval; readonly minTerm: Term }
@@ -125,12 +126,14 @@ export function checkForceRemoval(
   const ordinary = decide(answers, ctx.config.initial, prefer);
   const names = formatRemovedNodes(forceRemoval);
   if (ordinary.ok)
-    return {
-      code: "not_needed",
-      reason: `forced removal of ${names} is not needed: the running nodes can elect a leader without data loss`,
-      missing: [],
-      nextStep: `when there is a leader, use quorate remove to remove ${names} from the cluster`,
-    };
+    return (
+      checkRegion(ctx.self, ordinary.proposal, answers) ?? {
+        code: "not_needed",
+        reason: `forced removal of ${names} is not needed: the running nodes can elect a leader without data loss`,
+        missing: [],
+        nextStep: `when there is a leader, use quorate remove to remove ${names} from the cluster`,
+      }
+    );
   const decision = decideForceRemoval(ordinary, answers, forceRemoval, {
     prefer,
     failed: [],

@@ -6,6 +6,7 @@ import type { Decision, FailedCatchUp, ForceRemoval, NodeReply } from "../state/
 import type { NodeConfig } from "../state/state.js";
 import { decide } from "./decide.js";
 import { decideForceRemoval } from "./force_remove.js";
+import { guardRestartedRegion } from "./restarted_region.js";
 
 /** The constraints that an operator request puts on an election. They can only remove candidates. */
 export interface CandidateRule {
@@ -54,10 +55,11 @@ export function decideCached(
   )
     return last.decision;
   const ordinary = decide(answers, config.initial, prefer, failed, mayBeCandidate);
-  const decision =
+  const unguarded =
     forceRemoval === null
       ? ordinary
       : decideForceRemoval(ordinary, answers, forceRemoval, { prefer, failed, mayBeCandidate });
+  const decision = guardRestartedRegion(unguarded, answers);
   decisionCache.set(config, { answers, preference, candidates, failed, forceRemoval, decision });
   return decision;
 }
@@ -76,6 +78,8 @@ function sameReply(a: NodeReply, b: NodeReply | undefined): boolean {
     a.replayLsn === b.replayLsn &&
     a.rulesets === b.rulesets &&
     a.voter === b.voter &&
+    a.restarted === b.restarted &&
+    a.removes === b.removes &&
     a.systemIdentifier === b.systemIdentifier &&
     a.initial === b.initial &&
     a.unknownNode === b.unknownNode

@@ -18,6 +18,7 @@ import { corroborates } from "../view/leaders.js";
 import { isMember, mayCoordinate, membersWithStatus, newestTrustedRulesets } from "../view/membership.js";
 import { isFresh, isNonVoter } from "../view/peers.js";
 import { postgresState } from "../view/postgres.js";
+import { regionEvidence } from "../view/region_evidence.js";
 import { bootstrapText, hasVote } from "../view/self.js";
 import { TERM_NONE } from "../wal/position.js";
 
@@ -44,6 +45,7 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       systemIdentifier: unmanaged?.systemIdentifier ?? durable.systemIdentifier,
       initial: bootstrapText(state),
       unknownNode: false,
+      ...regionEvidence(state),
     });
   }
   for (const [id, peer] of Object.entries(volatile.peers)) {
@@ -65,6 +67,8 @@ export function predictReplies(state: State, reason: Suspicion): NodeReply[] {
       initial: status.initial,
       ...(status.witness?.from == null ? {} : { walFrom: status.witness.from }),
       unknownNode: !isMember(state, status),
+      restarted: status.restarted,
+      removes: status.removes,
     });
   }
   return answers;

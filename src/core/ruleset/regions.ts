@@ -1,11 +1,16 @@
 /** Regions are the values of the node label `region` (docs/development/protocol.md#regions). */
 
 import { lookUp } from "../lookup.js";
-import type { Member } from "./ruleset.js";
+import type { Member, Ruleset } from "./ruleset.js";
 
 export const REGION_LABEL = "region";
 
 /** Null for a node without the label, whose location is unknown. */
 export function regionOf(node: Pick<Member, "labels"> | undefined): string | null {
   return lookUp(node?.labels, REGION_LABEL) ?? null;
+}
+
+/** Whether any member of these rulesets has a region. */
+export function hasRegions(rulesets: readonly Ruleset[] = []): boolean {
+  return rulesets.some(({ cohort }) => cohort.some((member) => regionOf(member) !== null));
 }

@@ -64,6 +64,8 @@ export interface Durable {
    * discarded (`view/restore.ts`). Absent before the first attempt.
    */
   readonly restoreTerm?: Term;
+  /** The last term promised to a forced removal in a cluster with regions, and the members to be removed. */
+  readonly removal?: { readonly term: Term; readonly nodes: readonly NodeId[] };
   /** The latest known pause state of elections. */
   readonly pause: Pause;
 }

@@ -1,4 +1,5 @@
 import type { Attempt, Blocked, CatchUpRequest, PromoteRequest, RecruitReply, Refusal } from "../messages/nodes.js";
+import type { RegionEvidence } from "../messages/region_evidence.js";
 import type { Policy } from "../ruleset/policy.js";
 import type { Incarnation, NodeId, NodeIdentity, Ruleset, RulesetNumber, RulesetRecord } from "../ruleset/ruleset.js";
 import type { Lsn } from "../wal/lsn.js";
@@ -18,6 +19,8 @@ export interface Recruiting {
   readonly cause: string;
   /** The term is reserved for a restore, so this attempt promotes no candidate. */
   readonly restores: boolean;
+  /** See `RecruitRequest`. */
+  readonly removes?: readonly NodeId[] | undefined;
   readonly suspectedMs: number;
   readonly startedMs: number;
   readonly resendAtMs: number;
@@ -70,7 +73,7 @@ export interface Promoting {
 }
 
 /** One node's reply in a recruitment. */
-export interface NodeReply {
+export interface NodeReply extends RegionEvidence {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
   readonly position: Position;

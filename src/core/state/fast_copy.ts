@@ -18,6 +18,7 @@ export function copyVolatile(v: Volatile, change: Partial<Volatile>): Volatile {
     nowMs: v.nowMs,
     jitter: v.jitter,
     startedMs: v.startedMs,
+    restarted: v.restarted,
     stopping: v.stopping,
     nextOp: v.nextOp,
     postgres: v.postgres,

@@ -23,6 +23,8 @@ export interface LeaderTransfer {
   readonly from: NodeId | null;
   readonly term: Term;
   readonly cause: string;
+  /** See `HandoverRequest`. */
+  readonly confirmRegion?: string | undefined;
   readonly sinceMs: number;
   readonly untilMs: number;
   /** What the request is waiting for, for display; empty if it is not waiting. */

@@ -76,6 +76,8 @@ export interface Volatile {
   readonly nowMs: number;
   readonly jitter: number;
   readonly startedMs: number;
+  /** See `RegionEvidence`. */
+  readonly restarted: boolean;
   readonly stopping: boolean;
   /**
    * Set before a planned sidecar restart, during which PostgreSQL keeps running: the time until it returns. Otherwise
@@ -194,6 +196,7 @@ export function initialState(config: NodeConfig, onDisk: Durable, data: StartupD
       nowMs,
       jitter: 0,
       startedMs: nowMs,
+      restarted: true,
       stopping: false,
       backWithinMs: 0,
       stepDownReason: null,

@@ -90,6 +90,7 @@ function isUnchangedButLease(cached: CachedStatus, { durable, volatile: v }: Sta
     was.forkProblems !== v.forkProblems ||
     was.backWithinMs !== v.backWithinMs ||
     was.phases !== v.phases ||
+    was.restarted !== v.restarted ||
     was.rejoin !== v.rejoin
   )
     return false;

@@ -29,6 +29,7 @@ import { FORCE_REMOVED_HINT, mayCoordinate } from "../view/membership.js";
 import { allPeerRecords, isFresh } from "../view/peers.js";
 import { currentPosition, pendingSettingsOf, postgresState } from "../view/postgres.js";
 import { relayStatusOf } from "../view/relays.js";
+import { regionEvidence } from "../view/region_evidence.js";
 import { isRelocating, missingConfirmations, ONLY_COPY } from "../view/relocation.js";
 import { restoredDataProblems } from "../view/restored_data.js";
 import { bootstrapText, hasLostData, hasLostRulesets, hasVote, isBootstrapDisabled } from "../view/self.js";
@@ -141,7 +142,7 @@ export function buildStatus(state: State, before?: NodeStatus): NodeStatus {
   if (postgres.unreached.length > 0) status.unreached = postgres.unreached;
   if (volatile.progress.probes.connect !== null) status.cannotConnect = true;
   if (volatile.progress.probes.flush !== null) status.cannotFlush = true;
-  return Object.assign(status, findings, relayStatusOf(state));
+  return Object.assign(status, findings, relayStatusOf(state), regionEvidence(state));
 }
 
 function reuseIfUnchanged<T extends object | null>(before: T | undefined, now: T): T {

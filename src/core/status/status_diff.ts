@@ -3,6 +3,8 @@
 import { type Findings, NO_FINDINGS } from "../messages/informational.js";
 import type { NodeStatus } from "../messages/nodes.js";
 import type { UnmanagedPostgres } from "../messages/unmanaged.js";
+import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
+import { hasRegions } from "../ruleset/regions.js";
 import { bootstrapHoldOf } from "../ruleset/ruleset.js";
 
 /**
@@ -87,6 +89,10 @@ const FIELDS: { readonly [K in Exclude<keyof NodeStatus, keyof Findings>]-?: Fie
   knowsRegions: NOT_COMPARED,
   restoreTerm: IMMEDIATE,
   branchPoint: { shown: (position) => position?.lsn },
+  restarted: {
+    acted: (restarted, { rulesets }) => restarted === true && hasRegions(effectiveRulesetsOf(rulesets)?.all),
+  },
+  removes: IMMEDIATE,
   witness: { shown: (witness) => witness?.from },
   unadopted: { acted: (unmanaged) => unmanaged && unmanagedKey(unmanaged), paced: (seen) => seen?.position.lsn },
   troubles: { shown: textOf(({ text }) => text) },

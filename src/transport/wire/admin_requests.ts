@@ -46,11 +46,12 @@ import { arranged, listOf, message, named, oneOf, orAbsent, orEmpty, orNull } fr
 export const handoverRequest = codec(
   "Handover",
   pb.HandoverRequest,
-  message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force">, pb.HandoverRequest>({
+  message<Pick<HandoverRequest, "to" | "deadlineMs" | "cause" | "force" | "confirmRegion">, pb.HandoverRequest>({
     to: orNull(nodeId),
     deadlineMs: requestTimeout,
     cause: text,
     force: trueOrAbsent,
+    confirmRegion: orAbsent(text),
   }),
 );
 

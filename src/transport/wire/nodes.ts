@@ -41,7 +41,19 @@ import { WIRE_LIMITS } from "./limits.js";
 import { allSeen, leases, promises, seen } from "./promises.js";
 import { empty, forceRemoved, history, records, removal, ruleset, rulesetNumber } from "./rulesets.js";
 import { status } from "./status.js";
-import { arranged, type Case, listOf, type Message, message, named, oneOf, orAbsent, orNull, when } from "./table.js";
+import {
+  arranged,
+  type Case,
+  listOf,
+  type Message,
+  message,
+  named,
+  oneOf,
+  orAbsent,
+  orEmpty,
+  orNull,
+  when,
+} from "./table.js";
 
 /** The address of a sidecar. */
 export interface Address {
@@ -92,6 +104,7 @@ export const recruitRequest = codec(
     adopts: orAbsent(systemIdentifier),
     acceptsUnreplayed: orAbsent(flag),
     restores: trueOrAbsent,
+    removes: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   }),
 );
 
@@ -100,6 +113,8 @@ const answer = message<RecruitReply, pb.RecruitAnswer>({
   replayLsn: orAbsent(lsn),
   partialRecord: trueOrAbsent,
   restores: trueOrAbsent,
+  restarted: trueOrAbsent,
+  removes: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   position,
   rulesets: records,
   voter: flag,

@@ -116,6 +116,8 @@ export const status = message<NodeStatus, pb.NodeStatus>({
   relaying: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   canRelay: trueOrAbsent,
   acceptsRelay: trueOrAbsent,
+  restarted: trueOrAbsent,
+  removes: orEmpty(listOf(nodeId, WIRE_LIMITS.members)),
   restoreTerm: orAbsent(term),
   branchPoint: orAbsent(position),
   witness: orAbsent(message<WitnessWal, pb.WitnessLog>({ from: orNull(lsn) })),

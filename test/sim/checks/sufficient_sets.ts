@@ -1,6 +1,7 @@
 /** Determines which sets of machines must be able to elect a leader (a "core"), and which are too small to commit. */
 
 import { buildInitialRuleset } from "../../../src/core/proposal/decide.js";
+import { regionOf } from "../../../src/core/ruleset/regions.js";
 import type { Ruleset } from "../../../src/core/ruleset/ruleset.js";
 import type { Position } from "../../../src/core/wal/position.js";
 import { hasCaughtUp } from "../schedule/faults.js";
@@ -67,12 +68,26 @@ function mustElectLeaderWith(world: World, voters: readonly Machine[], walOf: Wa
     const candidates = notNewer.filter(
       (m) => m === source || (isMember && canCatchUp(m, walOf(m), walOf(source)) && retainsWalFor(source, m, walOf(m))),
     );
+    if (needsConfirmation(rulesetsInEffect(rulesetsOf(walOf(source))), notNewer)) return false;
     return candidates.some((candidate) =>
       rulesetsInEffect(rulesetsOf(walOf(source))).every((ruleset, i, all) =>
         suffices(ruleset, candidate, notNewer, i === all.length - 1),
       ),
     );
   });
+}
+
+/** Whether all these voters have restarted and are in one region, and a data member is in another. */
+function needsConfirmation(rulesets: readonly Ruleset[], voters: readonly Machine[]): boolean {
+  const members = rulesets.flatMap(({ cohort }) => cohort);
+  const present = members.filter((m) => voters.some((v) => v.id === m.id && incarnationOf(v) === m.incarnation));
+  const regions = new Set(present.flatMap((m) => regionOf(m) ?? []));
+  const isElsewhere = (region: string | null) => region !== null && !regions.has(region);
+  return (
+    regions.size === 1 &&
+    members.some((m) => m.witness !== true && isElsewhere(regionOf(m))) &&
+    voters.every(({ id, loop }) => !present.some((m) => m.id === id) || loop?.state.volatile.restarted !== false)
+  );
 }
 
 /** A candidate can catch up only if its WAL is a prefix of the source's, and not across the term of a restore. */

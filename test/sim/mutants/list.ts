@@ -17,6 +17,7 @@ import { RELAY_MUTANTS } from "./list_relay.js";
 import { RELOCATION_MUTANTS } from "./list_relocation.js";
 import { REPLAY_LAG_MUTANTS } from "./list_replay_lag.js";
 import { RESTART_MUTANTS } from "./list_restart.js";
+import { RESTARTED_REGION_MUTANTS } from "./list_restarted_region.js";
 import { RESTORE_MUTANTS } from "./list_restore.js";
 import { REWIND_MUTANTS } from "./list_rewind.js";
 import { STANDBY_MUTANTS } from "./list_standby.js";
@@ -48,6 +49,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ADMIN_REQUEST_MUTANTS,
   ...FORCE_REMOVE_MUTANTS,
   ...FORK_MUTANTS,
+  ...RESTARTED_REGION_MUTANTS,
   ...REWIND_MUTANTS,
   ...REGION_CLONE_MUTANTS,
   ...ADOPT_MUTANTS,

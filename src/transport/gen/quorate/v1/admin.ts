@@ -155,6 +155,7 @@ export interface HandoverRequest {
   deadlineMs: number;
   cause: string;
   force: boolean;
+  confirmRegion?: string | undefined;
 }
 
 export interface GiveUpRequest {
@@ -1970,7 +1971,7 @@ export const ReportResponse: MessageFns<ReportResponse> = {
 };
 
 function createBaseHandoverRequest(): HandoverRequest {
-  return { envelope: undefined, to: undefined, deadlineMs: 0, cause: "", force: false };
+  return { envelope: undefined, to: undefined, deadlineMs: 0, cause: "", force: false, confirmRegion: undefined };
 }
 
 export const HandoverRequest: MessageFns<HandoverRequest> = {
@@ -1989,6 +1990,9 @@ export const HandoverRequest: MessageFns<HandoverRequest> = {
     }
     if (message.force !== false) {
       writer.uint32(40).bool(message.force);
+    }
+    if (message.confirmRegion !== undefined) {
+      writer.uint32(810).string(message.confirmRegion);
     }
     return writer;
   },
@@ -2044,6 +2048,14 @@ export const HandoverRequest: MessageFns<HandoverRequest> = {
             }
 
             message.force = reader.bool();
+            continue;
+          }
+          case 101: {
+            if (tag !== 810) {
+              break;
+            }
+
+            message.confirmRegion = reader.string();
             continue;
           }
         }

@@ -430,6 +430,8 @@ export interface NodeStatus {
   relaying: string[];
   canRelay: boolean;
   acceptsRelay: boolean;
+  restarted: boolean;
+  removes: string[];
   restoreTerm?: bigint | undefined;
   cannotConnect: boolean;
   cannotFlush: boolean;
@@ -3616,6 +3618,8 @@ function createBaseNodeStatus(): NodeStatus {
     relaying: [],
     canRelay: false,
     acceptsRelay: false,
+    restarted: false,
+    removes: [],
     restoreTerm: undefined,
     cannotConnect: false,
     cannotFlush: false,
@@ -3822,6 +3826,12 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.acceptsRelay !== false) {
       writer.uint32(1232).bool(message.acceptsRelay);
+    }
+    if (message.restarted !== false) {
+      writer.uint32(808).bool(message.restarted);
+    }
+    for (const v of message.removes) {
+      writer.uint32(818).string(v!);
     }
     if (message.restoreTerm !== undefined) {
       if (BigInt.asUintN(64, message.restoreTerm) !== message.restoreTerm) {
@@ -4310,6 +4320,22 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.acceptsRelay = reader.bool();
+            continue;
+          }
+          case 101: {
+            if (tag !== 808) {
+              break;
+            }
+
+            message.restarted = reader.bool();
+            continue;
+          }
+          case 102: {
+            if (tag !== 818) {
+              break;
+            }
+
+            message.removes.push(reader.string());
             continue;
           }
           case 69: {

@@ -74,6 +74,7 @@ export interface RecruitRequest {
   adopts?: string | undefined;
   acceptsUnreplayed?: boolean | undefined;
   restores: boolean;
+  removes: string[];
 }
 
 export interface RecruitAnswer {
@@ -91,6 +92,8 @@ export interface RecruitAnswer {
   replayLsn?: bigint | undefined;
   partialRecord: boolean;
   restores: boolean;
+  restarted: boolean;
+  removes: string[];
 }
 
 export interface RecruitResponse {
@@ -274,6 +277,7 @@ function createBaseRecruitRequest(): RecruitRequest {
     adopts: undefined,
     acceptsUnreplayed: undefined,
     restores: false,
+    removes: [],
   };
 }
 
@@ -302,6 +306,9 @@ export const RecruitRequest: MessageFns<RecruitRequest> = {
     }
     if (message.restores !== false) {
       writer.uint32(56).bool(message.restores);
+    }
+    for (const v of message.removes) {
+      writer.uint32(810).string(v!);
     }
     return writer;
   },
@@ -375,6 +382,14 @@ export const RecruitRequest: MessageFns<RecruitRequest> = {
             message.restores = reader.bool();
             continue;
           }
+          case 101: {
+            if (tag !== 810) {
+              break;
+            }
+
+            message.removes.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -404,6 +419,8 @@ function createBaseRecruitAnswer(): RecruitAnswer {
     replayLsn: undefined,
     partialRecord: false,
     restores: false,
+    restarted: false,
+    removes: [],
   };
 }
 
@@ -456,6 +473,12 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
     }
     if (message.restores !== false) {
       writer.uint32(120).bool(message.restores);
+    }
+    if (message.restarted !== false) {
+      writer.uint32(808).bool(message.restarted);
+    }
+    for (const v of message.removes) {
+      writer.uint32(818).string(v!);
     }
     return writer;
   },
@@ -583,6 +606,22 @@ export const RecruitAnswer: MessageFns<RecruitAnswer> = {
             }
 
             message.restores = reader.bool();
+            continue;
+          }
+          case 101: {
+            if (tag !== 808) {
+              break;
+            }
+
+            message.restarted = reader.bool();
+            continue;
+          }
+          case 102: {
+            if (tag !== 818) {
+              break;
+            }
+
+            message.removes.push(reader.string());
             continue;
           }
         }
