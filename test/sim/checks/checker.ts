@@ -38,14 +38,32 @@ export class Checker {
   readonly tenureUs = new Map<bigint, number>();
   acknowledgedCount = 0;
   private readonly branches = new Map<bigint, Branch>();
-  private readonly chosen: Chosen[] = [];
+  private chosen: Chosen[] = [];
   private readonly observedLeadership: ObservedLeadership[] = [];
   private readonly electing: string[] = [];
   private readonly firstRecords = new Map<bigint, Tip>();
-  private readonly durability: Durability;
 
-  constructor(private readonly world: World) {
-    this.durability = new Durability(world);
+  constructor(
+    private readonly world: World,
+    private readonly durability = new Durability(world),
+  ) {}
+
+  /** Returns a copy for the side that a forced promotion in `term` removes. Both may use the terms from then on. */
+  split(term: bigint): Checker {
+    const copy = new Checker(this.world, this.durability);
+    copy.decided = this.decided;
+    copy.chosen.push(...this.chosen);
+    copy.observedLeadership.push(...this.observedLeadership);
+    copy.electing.push(...this.electing);
+    const divide = <T>(own: Map<bigint, T>, other: Map<bigint, T>) => {
+      for (const [key, value] of own) other.set(key, value);
+      for (const key of other.keys()) if (key >= term) own.delete(key);
+    };
+    divide(this.established, copy.established);
+    divide(this.branches, copy.branches);
+    divide(this.firstRecords, copy.firstRecords);
+    this.chosen = this.chosen.filter((c) => c.term < term);
+    return copy;
   }
 
   started(machine: Machine): void {
@@ -62,10 +80,12 @@ export class Checker {
     // Any WAL that reaches this position will do, because all are identical up to it.
     const holder = this.world.machines.find((m) => {
       const at = positionOf(m.postgres.flushed);
-      return at.timeline === request.position.timeline && at.lsn >= request.position.lsn;
+      const isSameSide = this.world.checkerOf(m) === this;
+      return isSameSide && at.timeline === request.position.timeline && at.lsn >= request.position.lsn;
     });
     if (holder === undefined) return;
     const at = truncateAt(holder.postgres.flushed, request.position.lsn, request.position.timeline);
+    if (request.givenUp !== undefined) this.world.forcedPromotions.chosen(request, at);
     this.chosen.push({ term: request.term, at });
     this.world.mark("chosen");
     if (machine.durable().promise.term > request.term) this.world.mark("chosen_though_outbid");
@@ -211,7 +231,7 @@ export class Checker {
   private markDecided(records: readonly RulesetRecord[], proposal: RulesetRecord): void {
     const { number, ruleset } = proposal;
     const earlierRulesets = rulesetsInEffect(records.filter((r) => r.number.term < number.term));
-    const finishes = number.subterm === 0 && new Set(earlierRulesets.map(rulesetKey)).size > 1;
+    const finishes = number.subterm === 0 && proposal.givenUp === undefined && new Set(earlierRulesets.map(rulesetKey)).size > 1;
     this.world.operators.decided(number, finishes ? earlierRulesets.at(-1) : undefined);
     if (finishes) {
       this.world.mark("found_undecided_finished");
@@ -283,6 +303,7 @@ export class Checker {
   }
 
   private establish(machine: Machine, term: bigint): void {
+    this.world.forcedPromotions.established(machine, term);
     const tip = this.firstRecords.get(term);
     if (tip === undefined)
       this.world.violate("I1", `${machine.id} was established in term ${term} without a first record`);
@@ -298,8 +319,8 @@ export class Checker {
     this.markEstablished(machine, term, tip);
     markLeasesAwaited(machine);
     this.established.set(term, { machine, tip, atUs: this.world.nowUs });
-    this.world.staleReads.established(term);
     this.world.standbyReads.established(tip);
+    this.world.staleReads.established(machine.postgres, term);
   }
 
   private markEstablished(machine: Machine, term: bigint, tip: Tip): void {

@@ -1,3 +1,4 @@
+import { REGION_LOSSES } from "../schedule/regions.js";
 import { LEADER_FAULTS } from "../schedule/config.js";
 
 /**
@@ -80,6 +81,9 @@ const WORLD = [
   ...["action suspend", "action pause_postgres", "action clock_jump", "action disk_full", "change_of demote"],
   ...["action storage_hangs", "action refuses_connections", "note probe_failed", "note probe_recovered"],
   ...LEADER_FAULTS.map((fault) => `failover_in_time ${fault}`),
+  ...REGION_LOSSES.map((loss) => `region_returned ${loss}`),
+  ...["forced_promotion_with_loss", "forced_promotion_without_loss", "removed_region_elected"],
+  ...["note blocked_region_unconfirmed", "note region_confirmed", "confirmed_region_leads"],
   ...["action names_lost", "request_without_an_address", "led_while_slow"],
   ...["witness_recruited", "witness_grants_a_lease", "caught_up_from_a_witness", "caught_up_from_an_ineligible"],
   ...["led_after_a_catch_up", "rewound", "rewind_interrupted", "rewind_refused", "note rewound", "note rewinding"],

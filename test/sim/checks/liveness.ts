@@ -1,4 +1,5 @@
 /** The last phase of a run: repairs some machines and checks liveness. */
+import { assertRegionLoss } from "./region_loss.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { waitForSettings } from "./cluster_settings.js";
@@ -55,6 +56,8 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
   if (world.config.slowAtTheEnd > 0) assertFewTerms(world, core);
   const [fault] = world.config.leaderFaults;
   if (fault !== undefined && healAll(world, core, boundUs)) assertTimelyFailover(world, world.machines, fault);
+  const [loss] = world.config.regionLosses;
+  if (loss !== undefined && !world.settings.enabled && healAll(world, core, boundUs)) assertRegionLoss(world, loss, boundUs);
 }
 
 /**

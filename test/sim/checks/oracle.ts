@@ -35,7 +35,7 @@ export function isRevoked(ruleset: Ruleset, set: ReadonlySet<string>): boolean {
 
 /**
  * The rulesets in effect in a WAL: the last decided one, and all later ones that are not void. `counts` returns whether
- * a marker is durable. The first ruleset counts as decided.
+ * a marker is durable. The first ruleset counts as decided, and so does that of a forced removal.
  */
 export function rulesetsInEffect(
   records: readonly RulesetRecord[],
@@ -46,6 +46,7 @@ export function rulesetsInEffect(
     const { term, subterm } = record.number;
     const at = live.findIndex((l) => l.term === term && l.subterm === subterm);
     if (record.state === "proposed" && record.ruleset !== null) {
+      if (at < 0 && record.givenUp !== undefined) live = [];
       if (at < 0) live.push({ term, subterm, ruleset: record.ruleset });
     } else if (record.state === "decided") {
       if (at > 0 && counts(record)) live = live.slice(at);

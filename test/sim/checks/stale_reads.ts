@@ -13,12 +13,21 @@ const THAW_US = 31_000;
  * one that is partitioned from the other nodes.
  */
 export class StaleReads {
-  private newest = 0n;
+  /** A forced promotion waits for no lease of the removed nodes, so each side has its own newest term. */
+  private newestSurviving = 0n;
+  private newestRemoved = 0n;
 
   constructor(private readonly world: World) {}
 
-  established(term: bigint): void {
-    if (term > this.newest) this.newest = term;
+  private newestFor({ machine }: Postgres): bigint {
+    return this.world.forcedPromotions.isOnRemovedSide(machine) ? this.newestRemoved : this.newestSurviving;
+  }
+
+  established(leader: Postgres, term: bigint): void {
+    const { forcedPromotions } = this.world;
+    const isRemoved = forcedPromotions.isOnRemovedSide(leader.machine);
+    if (!isRemoved && term > this.newestSurviving) this.newestSurviving = term;
+    if ((isRemoved || forcedPromotions.removedSide === null) && term > this.newestRemoved) this.newestRemoved = term;
     for (const { postgres } of this.world.machines) this.check(postgres);
   }
 
@@ -26,7 +35,7 @@ export class StaleReads {
   check(postgres: Postgres): void {
     const { world } = this;
     const term = servingTerm(postgres);
-    if (term === null || term >= this.newest || !world.config.leases) return;
+    if (term === null || term >= this.newestFor(postgres) || !world.config.leases) return;
     // The server is still frozen in this microsecond.
     if (world.nowUs <= postgres.pausedUntilUs) return;
     const graceUs = postgres.thawedUs + THAW_US - world.nowUs;
@@ -39,7 +48,7 @@ export class StaleReads {
   /** Called when a client is served a read. */
   read(postgres: Postgres): void {
     const { primary } = postgres;
-    if (primary === null || primary >= this.newest) return;
+    if (primary === null || primary >= this.newestFor(postgres)) return;
     this.world.mark("stale_read");
     if (this.world.config.leases) this.check(postgres);
   }
@@ -49,7 +58,7 @@ export class StaleReads {
     if (world.config.clocks === "beyond") return world.mark("stale_beyond_the_clocks_bound");
     world.violate(
       "I8",
-      `${postgres.machine.id} can serve reads in term ${term} while term ${this.newest} is ` +
+      `${postgres.machine.id} can serve reads in term ${term} while term ${this.newestFor(postgres)} is ` +
         `established${postgres.orphansOf === null ? "" : " (orphaned sessions)"}`,
     );
   }

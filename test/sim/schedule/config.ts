@@ -2,7 +2,7 @@ import { subsetsOfSize } from "../../../src/core/quorum/equivalence_classes.js";
 import type { Policy } from "../../../src/core/ruleset/policy.js";
 import { perLeader } from "../../core/policy_oracle.js";
 import { Rng } from "../world/prng.js";
-import { withRegions } from "./regions.js";
+import { type RegionLoss, withRegions } from "./regions.js";
 import { withArbitraryRulesets } from "./rulesets.js";
 
 /** Increment this when a seed generates a different run. Saved runs record the version in which they failed. */
@@ -101,6 +101,8 @@ export interface SimConfig {
   readonly slowAtTheEnd: number;
   /** At most one permanent leader fault, injected after convergence to time the failover (I12). */
   readonly leaderFaults: readonly LeaderFault[];
+  /** At most one loss of a region with a forced promotion, after convergence (I16). */
+  readonly regionLosses: readonly RegionLoss[];
   /** Whether the last phase repairs a set of machines that can elect a leader, or one that is too small. */
   readonly ending: "core" | "too_few";
 }
@@ -377,6 +379,7 @@ export const FEATURE_DEFAULTS = {
   regions: [],
   hasHome: false,
   manualFailover: false,
+  regionLosses: [],
   neverLead: 0,
   preferred: 0,
   anyRules: false,

@@ -26,6 +26,13 @@ const POLICIES: Readonly<Record<Topology, Policy>> = {
   third_site: { spread: REGION_LABEL, at_least: 2 },
 };
 
+/**
+ * What a force-removed region does (`checks/region_loss.ts`). It restarts while it is cut off, and may then reach a
+ * member that voted for its removal, or be confirmed by an operator. Or it never went down.
+ */
+export const REGION_LOSSES = ["restarts", "reaches_one_voter", "confirmed", "stays_alive"] as const;
+export type RegionLoss = (typeof REGION_LOSSES)[number];
+
 /** The topology of a sixth of the seeds. */
 export function drawTopology(seed: number): Topology | null {
   const rng = new Rng(seed, "topology");
@@ -47,7 +54,7 @@ export function withRegions(config: SimConfig): SimConfig {
   const founders = members.length;
   const hasHome = new Rng(config.seed, "home").below(3) > 0;
   const manualFailover = hasHome && topology === "standby_region";
-  return {
+  return withRegionLoss({
     ...config,
     regions,
     hasHome,
@@ -66,7 +73,14 @@ export function withRegions(config: SimConfig): SimConfig {
     // Half of the seeds keep their topology to the end.
     changes: rng.below(2) === 0 ? 0 : config.changes,
     scenes: config.scenes.filter((scene) => hasWitness || scene !== "newest_on_a_witness"),
-  };
+  });
+}
+
+/** Half of the runs that end with a leader then lose its region, instead of the leader alone. */
+function withRegionLoss(config: SimConfig): SimConfig {
+  const rng = new Rng(config.seed, "region losses");
+  if (config.ending !== "core" || rng.below(2) === 0) return config;
+  return { ...config, regionLosses: [rng.pick(REGION_LOSSES)], leaderFaults: [], slowAtTheEnd: 0 };
 }
 
 /** The bit mask of the machines in a region. */

@@ -1,4 +1,4 @@
-import type { AdoptResult, RestartResult } from "../../../src/core/messages/admin_requests.js";
+import type { AdoptResult, HandoverRequest, RestartResult } from "../../../src/core/messages/admin_requests.js";
 import type { Event } from "../../../src/core/messages/events.js";
 import { type Action, LEADER } from "../schedule/action.js";
 import type { SimConfig } from "../schedule/config.js";
@@ -63,7 +63,7 @@ export class AdminRequests {
 
   constructor(private readonly world: World) {}
 
-  send(machine: Machine, adminRequest: AdminRequest): void {
+  send(machine: Machine, adminRequest: AdminRequest, options: Partial<HandoverRequest> = {}): void {
     const { world } = this;
     this.sentCount++;
     const call = `request ${this.sentCount}`;
@@ -71,7 +71,7 @@ export class AdminRequests {
     if (adminRequest.what === "pause") this.paused = true;
     world.mark(`admin_request_of ${adminRequest.what}`);
     const to = adminRequest.target === undefined ? null : world.machine(adminRequest.target).id;
-    const request = { to, deadlineMs: adminRequest.deadlineMs, cause: call };
+    const request = { to, deadlineMs: adminRequest.deadlineMs, cause: call, ...options };
     const { what } = adminRequest;
     const { deadlineMs, force = false } = adminRequest;
     const event: Event =
@@ -92,6 +92,12 @@ export class AdminRequests {
       }
       machine.deliver(event);
     });
+  }
+
+  /** Requests a failover that force-removes nodes or confirms a region. */
+  failover(machine: Machine, options: Pick<HandoverRequest, "giveUp" | "confirmRegion">): void {
+    const deadlineMs = 6 * this.world.detectMs;
+    this.send(machine, { at: 0, kind: "admin_request", what: "failover", node: machine.index, deadlineMs }, options);
   }
 
   /** Requests the adoption of this machine's PostgreSQL and its standbys. */
@@ -145,7 +151,7 @@ export class AdminRequests {
     // Check after this event. The checker would miss a leader that crashes between two of the event's effects.
     world.after(0, () => {
       if (machine.id === leader && machine.boot !== boot) return;
-      if (world.checker.established.get(term)?.machine.id !== leader)
+      if (world.checkerOf(machine).established.get(term)?.machine.id !== leader)
         world.violate("ledger", `${call}: ${leader} never led term ${term}`);
     });
   }

@@ -83,11 +83,11 @@ export class Clients {
     }
     world.mark("read_from_leader");
     this.admitted(postgres);
-    if (postgres.visible !== null) world.checker.readFromLeader(postgres, postgres.visible);
+    if (postgres.visible !== null) world.checkerOf(postgres.machine).readFromLeader(postgres, postgres.visible);
   }
 
   private admitted(postgres: Postgres): void {
-    if (postgres.primary !== null) this.world.checker.admitted(postgres, postgres.primary);
+    if (postgres.primary !== null) this.world.checkerOf(postgres.machine).admitted(postgres, postgres.primary);
   }
 
   /** A client cancels its wait, and COMMIT returns with a warning. */

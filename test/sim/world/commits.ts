@@ -60,7 +60,7 @@ export class Commits {
     for (let next = this.waiters[0]; next !== undefined && next.end <= lsn; next = this.waiters[0]) {
       this.waiters.shift();
       postgres.visible = next.tip;
-      world.checker.acknowledged(postgres, next.tip, by.name);
+      world.checkerOf(postgres.machine).acknowledged(postgres, next.tip, by.name);
       world.clients.acknowledged(next.write);
     }
   }

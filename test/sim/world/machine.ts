@@ -168,7 +168,7 @@ export class Machine {
   afterEvent(): void {
     markLeasesHeld(this);
     markSettings(this);
-    this.world.checker.check(this);
+    this.world.checkerOf(this).check(this);
     this.world.settings.afterEvent(this);
   }
 
@@ -253,7 +253,7 @@ export class Machine {
     };
     const state = initialState(config, this.disk, { ...data, ...unmanagedOn(this) }, this.nowMs());
     world.log(`${this.id} sidecar starts (promise ${this.disk.promise.term})`);
-    world.checker.started(this);
+    world.checkerOf(this).started(this);
     world.promises.started(this);
     this.loop = new Loop(state, portsOf(world, this, this.boot), world.recorderOf(state));
     world.streams.started(this);

@@ -184,7 +184,7 @@ export class Operations extends RevocationOperations {
         return this.running(CLIENT_ACCESS, () => {
           this.postgres.clientAccess = action.open ? "open" : "closed";
           if (!action.open) this.world.clients.sessionsTerminated(this.postgres);
-          this.world.checker.clientAccessChanged(this.postgres);
+          this.world.checkerOf(this.postgres.machine).clientAccessChanged(this.postgres);
           this.finish({ kind: "client_access_set", open: action.open });
         });
       case "drain":
@@ -313,7 +313,7 @@ export class Operations extends RevocationOperations {
       const tip = postgres.flushed;
       if (tip === null || postgres.primary !== null) return;
       const branch = new Branch(action.term, tip, postgres.machine.index, postgres.system ?? "");
-      world.checker.promoted(postgres, branch);
+      world.checkerOf(postgres.machine).promoted(postgres, branch);
       if (this.caughtUpTerm === action.term) world.mark("led_after_a_catch_up");
       postgres.primary = action.term;
       postgres.pending = { branch, count: 0 };
@@ -345,7 +345,7 @@ export class Operations extends RevocationOperations {
       this.world.operators.writes(action.cause, action.record);
       postgres.insert(0, action.record, (tip) => {
         written = tip;
-        this.world.checker.recordWritten(postgres, tip, action.record);
+        this.world.checkerOf(postgres.machine).recordWritten(postgres, tip, action.record);
       });
       const poll = () => {
         if (this.current !== operation) return;

@@ -1,3 +1,4 @@
+import { ForcedPromotions } from "./forced_promotions.js";
 import type { InitialRuleset } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
 import type { Recorder } from "../../../src/runtime/record.js";
@@ -42,6 +43,7 @@ export class World {
   readonly operators: Operators;
   readonly adminRequests: AdminRequests;
   readonly restores: Restores;
+  readonly forcedPromotions = new ForcedPromotions(this);
   readonly settings: ClusterSettings;
   readonly initial: InitialRuleset;
   readonly marks = new Map<string, number>();
@@ -100,6 +102,12 @@ export class World {
   get configuredRuleset(): InitialRuleset {
     const isBootstrapped = this.config.founded && this.nowUs >= this.chaosFromUs && this.rng("told").below(2) === 0;
     return isBootstrapped ? { ...this.initial, founded: true } : this.initial;
+  }
+
+  /** The checker of the history that this machine belongs to. */
+  checkerOf(machine: Machine): Checker {
+    const { forcedPromotions } = this;
+    return (forcedPromotions.isOnRemovedSide(machine) ? forcedPromotions.removedSide : null) ?? this.checker;
   }
 
   rng(concern: string): Rng {
