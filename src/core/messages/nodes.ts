@@ -11,8 +11,8 @@ import type { SettingsStatus } from "./cluster_settings.js";
 import type { Removal } from "./forks.js";
 import type { ChangeSummary, EnforcedSetting, Findings, NodeFacts } from "./informational.js";
 import type { DiskSpace, ObservedSettings, Problem } from "./postgres_facts.js";
-import type { RelayStatus } from "./relays.js";
 import type { RegionEvidence } from "./region_evidence.js";
+import type { RelayStatus } from "./relays.js";
 import type { TlsOffer } from "./replication_tls.js";
 import type { UnmanagedPostgres } from "./unmanaged.js";
 

@@ -231,7 +231,8 @@ export class Checker {
   private markDecided(records: readonly RulesetRecord[], proposal: RulesetRecord): void {
     const { number, ruleset } = proposal;
     const earlierRulesets = rulesetsInEffect(records.filter((r) => r.number.term < number.term));
-    const finishes = number.subterm === 0 && proposal.givenUp === undefined && new Set(earlierRulesets.map(rulesetKey)).size > 1;
+    const finishes =
+      number.subterm === 0 && proposal.givenUp === undefined && new Set(earlierRulesets.map(rulesetKey)).size > 1;
     this.world.operators.decided(number, finishes ? earlierRulesets.at(-1) : undefined);
     if (finishes) {
       this.world.mark("found_undecided_finished");

@@ -1,5 +1,5 @@
-import { REGION_LOSSES } from "../schedule/regions.js";
 import { LEADER_FAULTS } from "../schedule/config.js";
+import { REGION_LOSSES } from "../schedule/regions.js";
 
 /**
  * States that a long simulation must reach: log events of the core, refusal codes and simulator counters. A state that

@@ -1,10 +1,11 @@
 /** The last phase of a run: repairs some machines and checks liveness. */
-import { assertRegionLoss } from "./region_loss.js";
+
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { waitForSettings } from "./cluster_settings.js";
 import { waitForConvergence } from "./convergence.js";
 import { assertTimelyFailover } from "./failover_time.js";
+import { assertRegionLoss } from "./region_loss.js";
 import { assertFewTerms, staySlow } from "./slow_hosts.js";
 
 /**
@@ -57,7 +58,8 @@ export function assertProgress(world: World, core: readonly Machine[]): void {
   const [fault] = world.config.leaderFaults;
   if (fault !== undefined && healAll(world, core, boundUs)) assertTimelyFailover(world, world.machines, fault);
   const [loss] = world.config.regionLosses;
-  if (loss !== undefined && !world.settings.enabled && healAll(world, core, boundUs)) assertRegionLoss(world, loss, boundUs);
+  if (loss !== undefined && !world.settings.enabled && healAll(world, core, boundUs))
+    assertRegionLoss(world, loss, boundUs);
 }
 
 /**

@@ -53,7 +53,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   if (waitForConvergence(world, remaining, boundUs)) world.mark(`region_returned ${loss}`);
 }
 
-/** Null unless the cluster is intact, and the other region has a data member but cannot elect a leader. */
+/** Null unless the cluster is intact, and the other region has two members but cannot elect a leader. */
 function chooseSides(world: World): Sides | null {
   const { machines, config } = world;
   const leader = leaderOf(machines);
@@ -62,7 +62,7 @@ function chooseSides(world: World): Sides | null {
   if (leader === undefined || members.length < cohort.length || !members.every(canVote)) return null;
   const region = config.regions[leader.index] === WEST ? EAST : WEST;
   const surviving = machines.filter(({ index }) => config.regions[index] === region);
-  if (!surviving.some((m) => members.includes(m)) || mustElectLeader(world, surviving)) return null;
+  if (surviving.filter((m) => members.includes(m)).length < 2 || mustElectLeader(world, surviving)) return null;
   const lost = machines.filter((m) => !surviving.includes(m));
   return { world, rng: world.rng("region loss"), lost, surviving, members };
 }
@@ -84,7 +84,8 @@ function forceRemove({ world, rng, lost, surviving, members }: Sides, uninformed
   const remaining = surviving.filter((m) => members.includes(m));
   const coordinators = remaining.filter((m) => m !== uninformed);
   const giveUp = { nodes: lost.filter((m) => members.includes(m)).map(({ id }) => id), policy: null };
-  const hasRecord = ({ postgres }: Machine) => effectiveRulesetsOf(rulesetsOf(postgres.flushed))?.forceRemovedBy != null;
+  const hasRecord = ({ postgres }: Machine) =>
+    effectiveRulesetsOf(rulesetsOf(postgres.flushed))?.forceRemovedBy != null;
   if (rng.below(2) === 0) {
     const victim = rng.pick(remaining);
     victim.effectsLeft = rng.below(60);
@@ -107,7 +108,9 @@ function restartRegion({ world, rng, lost, members }: Sides): void {
 
 /** The operator confirms the region by mistake, which causes a split brain. */
 function confirm({ world, rng, lost, members }: Sides): void {
-  const blocked = lost.filter((m) => members.includes(m) && m.loop?.state.volatile.blocked?.code === "region_unconfirmed");
+  const blocked = lost.filter(
+    (m) => members.includes(m) && m.loop?.state.volatile.blocked?.code === "region_unconfirmed",
+  );
   const confirmRegion = world.config.regions[blocked[0]?.index ?? -1];
   if (confirmRegion === undefined) return;
   world.forcedPromotions.isUnconfirmed = false;
@@ -120,7 +123,13 @@ function confirm({ world, rng, lost, members }: Sides): void {
 }
 
 /** I9 for an operator's request, which is sent again after a refusal or crash. */
-function repeatUntil(world: World, what: string, side: readonly Machine[], isDone: () => boolean, send: () => void): void {
+function repeatUntil(
+  world: World,
+  what: string,
+  side: readonly Machine[],
+  isDone: () => boolean,
+  send: () => void,
+): void {
   for (let detects = 0; !isDone(); detects += 3) {
     if (detects > REQUEST_DETECTS) world.violate("I9", `${what} did not complete: ${describe(side)}`);
     world.network.faultsDisabled = detects >= FAULTY_DETECTS;
@@ -139,7 +148,13 @@ function writeFor(world: World, detects: number): void {
   }
 }
 
-function cut(world: World, what: "all" | "wal" | "sidecars", a: readonly Machine[], b: readonly Machine[], by: 1 | -1): void {
+function cut(
+  world: World,
+  what: "all" | "wal" | "sidecars",
+  a: readonly Machine[],
+  b: readonly Machine[],
+  by: 1 | -1,
+): void {
   world.network.cut(what, maskOf(a), maskOf(b), by);
   world.network.cut(what, maskOf(b), maskOf(a), by);
 }

@@ -47,7 +47,10 @@ export class ForcedPromotions {
     if (this.removedSide === null) return;
     if (!this.removed.includes(machine)) this.hasTakenEffect = true;
     else if (this.isUnconfirmed)
-      this.world.violate("I16", `${machine.id} was established in term ${term}, in a removed region that had restarted`);
+      this.world.violate(
+        "I16",
+        `${machine.id} was established in term ${term}, in a removed region that had restarted`,
+      );
     else this.world.mark("removed_region_elected");
   }
 }

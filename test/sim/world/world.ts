@@ -1,4 +1,3 @@
-import { ForcedPromotions } from "./forced_promotions.js";
 import type { InitialRuleset } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
 import type { Recorder } from "../../../src/runtime/record.js";
@@ -13,6 +12,7 @@ import { AdminRequests } from "./admin_requests.js";
 import { Calls } from "./calls.js";
 import { Clients } from "./clients.js";
 import { ClusterSettings } from "./cluster_settings.js";
+import { ForcedPromotions } from "./forced_promotions.js";
 import type { ScheduledEvent } from "./heap.js";
 import { EventHeap } from "./heap.js";
 import { Machine } from "./machine.js";
