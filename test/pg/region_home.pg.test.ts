@@ -6,6 +6,9 @@ import { RegionCluster } from "./cluster/regions.js";
 import { loadOn } from "./cluster/scenarios.js";
 import { waitForValue } from "./cluster/waiting.js";
 
+/** Five nodes share the host, and an unplanned election would move the leader. */
+const plan = { detect: "5s" };
+
 async function run<T = HandoverJson>(regions: RegionCluster, ...args: string[]) {
   const { code, stdout, stderr } = await regions.commandOn("b1", [...args, "-o", "json"]);
   return { code, json: JSON.parse(stdout) as T, output: `${stdout}${stderr}` };
@@ -22,14 +25,14 @@ async function switchTo(regions: RegionCluster, region: "east" | "west"): Promis
 async function healthyStatus(regions: RegionCluster) {
   await regions.cluster.untilHealthy();
   const { json } = await run<StatusJson>(regions, "status");
-  const codes = json.nodes.flatMap(({ troubles = [] }) => troubles.map(({ code }) => code));
+  const codes = json.nodes.flatMap(({ troubles }) => (troubles ?? []).map(({ code }) => code));
   const drift = codes.filter((code) => ["policy_ignored", "members_ignored", "in_maintenance"].includes(code));
   return { regions: json.ruleset?.regions, drift, warnings: json.warnings };
 }
 
 describe("the home region", () => {
   test("with manual failover, a region switch under load loses nothing, and no file reverts it", async (context) => {
-    const regions = await RegionCluster.start(context, "A");
+    const regions = await RegionCluster.start(context, "A", { plan });
     const load = await loadOn(regions.cluster);
     const refused = await run(regions, "switchover", "--to", "b1");
     expect(refused).toMatchObject({ code: 4, json: { refusal: { code: "target_not_eligible" } } });
@@ -59,7 +62,7 @@ describe("the home region", () => {
   });
 
   test("with a witness, the status reports a leader outside the home until a switch moves either", async (context) => {
-    const regions = await RegionCluster.start(context, "C");
+    const regions = await RegionCluster.start(context, "C", { plan });
     const load = await loadOn(regions.cluster);
     expect(await run(regions, "switchover", "--to", "b1")).toMatchObject({ code: 0 });
     expect((await healthyStatus(regions)).warnings).toEqual([expect.stringContaining("switchover --region east")]);
@@ -72,7 +75,7 @@ describe("the home region", () => {
   });
 
   test("a commit that only the other region has does not move the leader there", async (context) => {
-    const regions = await RegionCluster.start(context, "C", { east: 2 });
+    const regions = await RegionCluster.start(context, "C", { east: 2, plan });
     const { cluster, network } = regions;
     const before = await regions.write("a1", 3);
     await regions.untilRowsIn("east", before);

@@ -75,16 +75,23 @@ const member: fc.Arbitrary<Member> = fc.record(
     eligible: fc.boolean(),
     priority: fc.nat(1000),
     witness: fc.constant(true as const),
+    outsideHome: fc.constant(true as const),
   },
   { requiredKeys: ["id", "incarnation", "labels", "eligible"] },
 );
 
-export const ruleset: fc.Arbitrary<Ruleset> = fc.record({
-  policy,
-  cohort: fc
-    .uniqueArray(member, { minLength: 1, maxLength: 7, selector: (m) => m.id })
-    .map((members) => members.sort((a, b) => (a.id < b.id ? -1 : 1))),
-});
+export const ruleset: fc.Arbitrary<Ruleset> = fc.record(
+  {
+    policy,
+    cohort: fc
+      .uniqueArray(member, { minLength: 1, maxLength: 7, selector: (m) => m.id })
+      .map((members) => members.sort((a, b) => (a.id < b.id ? -1 : 1))),
+    home: id,
+    manualFailover: fc.constant(true as const),
+    previousHome: id,
+  },
+  { requiredKeys: ["policy", "cohort"] },
+);
 
 const number = fc.record({ term: anyTerm, subterm: fc.integer({ min: 0, max: 2 ** 31 }) });
 const forceRemoved = fc.array(fc.record({ id, incarnation: token }), { minLength: 1, maxLength: 3 });
@@ -570,6 +577,8 @@ export const rulesetRequest: fc.Arbitrary<RulesetChangeRequest> = fc.record({
     fc.record({ id, labels: orNull(labels), eligible: orNull(fc.boolean()), priority: orNull(fc.nat(1000)) }),
     { maxLength: 4, selector: (member) => member.id },
   ),
+  regions: orNull(fc.record({ home: id, failover: fc.constantFrom("automatic" as const, "manual" as const) })),
+  homeSwitch: fc.record({ to: id, from: orNull(id) }),
   dryRun: fc.boolean(),
   waitMs: fc.integer({ min: 0, max: 86_400_000 }),
   cause: text(80),
