@@ -92,6 +92,7 @@ async function untilDone(cluster: Cluster, node: string, request: LostRequest, o
 }
 
 export interface SavedLoss extends Pick<SavedReport, "node" | "directory" | "transactions"> {
+  /** False if WAL was missing, or if the rows could not be read at all. */
   readonly complete: boolean;
 }
 
@@ -112,13 +113,15 @@ export async function saveLostCommits(
     if (removal === undefined)
       throw new CommandFailed(EXIT.refused, "not_force_removed", `${node} has not been force-removed`);
     const report = await saveReport(cluster, known, removal, onProgress);
+    let complete = report.problems.length === 0;
     if (report.transactions > 0)
       await saveRows(cluster, report, onProgress).catch((error: unknown) => {
         if (!(error instanceof CommandFailed) || error.code !== "rows_unavailable") throw error;
         onProgress(`${error.message}; only its WAL and the list of transactions are saved`);
+        complete = false;
       });
-    const { directory, transactions, problems } = report;
-    return { node, directory, transactions, complete: problems.length === 0 };
+    for (const { text } of report.problems) onProgress(`${node}: ${text}`);
+    return { node, directory: report.directory, transactions: report.transactions, complete };
   };
   return Promise.all(nodes.map(save));
 }

@@ -6,7 +6,7 @@ import { regionOf } from "../../core/ruleset/regions.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type AdminContext, type Cluster, type Prompter, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { saveLostCommits } from "../lost/save.js";
+import { type SavedLoss, saveLostCommits } from "../lost/save.js";
 import { findLeader } from "../ruleset/change.js";
 import { catchUp, RESUME_HINT } from "./catch_up.js";
 import { formatRejoinPlan, type PlanOptions, planRejoin, type RejoinPlan, type ReturningNode } from "./plan.js";
@@ -51,15 +51,38 @@ export async function rejoin(
   const renewing = plan.nodes.filter(({ state }) => state.is_force_removed).map(({ node }) => node.id);
   // No node is changed until all have saved their commits.
   const saved = renewing.length === 0 ? [] : await saveLostCommits(cluster, renewing, progress);
+  const kept = plan.nodes.filter((each) => defersDiscard(each, saved));
   const prepared = await Promise.all(
     plan.nodes.map(async (each) => {
       const loss = saved.find(({ node }) => node === each.node.id);
       const lost = loss === undefined ? null : { directory: loss.directory, transactions: loss.transactions };
-      return { ...summarize(each.node, await prepare(cluster, each, progress), each.steps), lost };
+      const steps = each.steps.filter((step) => step !== "discard" || !kept.includes(each));
+      return { ...summarize(each.node, await prepare(cluster, { ...each, steps }, progress), steps), lost };
     }),
   );
+  // The clone may not fit beside the old data, so the command does not wait for it.
+  if (kept.length > 0) throw oldDataKept(kept.map(({ node }) => node.id));
   const leader = await catchUp(context, cluster, plan, options.waitMs);
   return { ...planned, leader: leader.id, nodes: prepared, next_step: nextStep(cluster, plan, leader) };
+}
+
+/** The operator confirmed the deletion before it was known that the old data has commits that are saved nowhere else. */
+export function defersDiscard(
+  { node, steps }: Pick<ReturningNode, "steps"> & { readonly node: Pick<NodeConfig, "id" | "witness"> },
+  saved: readonly Pick<SavedLoss, "node" | "complete">[],
+): boolean {
+  // A witness has only WAL, which it has copied.
+  if (node.witness || !steps.includes("renew") || !steps.includes("discard")) return false;
+  return !saved.some((loss) => loss.node === node.id && loss.complete);
+}
+
+function oldDataKept(ids: readonly string[]): CommandFailed {
+  return new CommandFailed(
+    EXIT.failed,
+    "loss_not_saved",
+    `did not delete the old data of ${ids.join(" and ")}, which may hold the only copy of commits that were not ` +
+      "saved. Hint: run quorate lost and copy what is needed. Repeating this command then deletes the old data.",
+  );
 }
 
 function summarize({ id }: NodeConfig, { old_data }: RejoinStateJson, steps: readonly string[]) {
