@@ -7,6 +7,7 @@ import type { Rng } from "../world/prng.js";
 import { rulesetsOf } from "../world/wal.js";
 import type { World } from "../world/world.js";
 import { describeMachine, leaderOf, waitForConvergence } from "./convergence.js";
+import { assertForksReported } from "./forks.js";
 import { canVote, incarnationOf, mustElectLeader } from "./sufficient_sets.js";
 
 /** Longer than any run. */
@@ -50,7 +51,9 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   const isOut = ({ disk, postgres }: Machine) => disk?.givenUp === true && postgres.primary === null;
   world.run(world.nowUs + boundUs, () => removed.every(isOut));
   if (!removed.every(isOut)) world.violate("I9", `removed nodes still participate: ${describe(removed)}`);
-  if (waitForConvergence(world, remaining, boundUs)) world.mark(`region_returned ${loss}`);
+  if (!waitForConvergence(world, remaining, boundUs)) return;
+  assertForksReported(world, removed, boundUs);
+  world.mark(`region_returned ${loss}`);
 }
 
 /** Null unless the cluster is intact, and the other region has two members but cannot elect a leader. */
