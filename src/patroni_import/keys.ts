@@ -149,7 +149,7 @@ const RULES = byName<Rule>([
     (_, { config }) => (config.tag("noloadbalance") ? carried("labels.noloadbalance", "true") : notNeeded("it is off")),
   ],
   ["tags.clonefrom", ifOn(CUSTOM_CLONE)],
-  ["tags.replicatefrom", unsupported("cascading replication is not supported")],
+  ["tags.replicatefrom", unsupported("cascading replication is automatic, and follows the label region")],
   ["tags.nostream", ifOn(unsupported("every node streams from the leader"))],
   ["tags.*", label],
 ]);
