@@ -98,8 +98,8 @@ export async function forceRemove(
 
 /** Only members count, because the election proceeds without an observer whose WAL no candidate can fetch. */
 async function withMissingAfter(cluster: Cluster, plan: ForceRemovalPlan): Promise<ForceRemovalPlan> {
-  const { lost_with, remaining } = plan.json;
-  const missing_after = lost_with.length === 0 ? null : await findMissingAfter(cluster, remaining);
+  const missing_after =
+    plan.json.lost_with.length === 0 ? null : await findMissingAfter(cluster, plan.onNewestTimeline);
   return { ...plan, json: { ...plan.json, missing_after } };
 }
 

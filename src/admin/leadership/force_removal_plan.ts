@@ -23,6 +23,8 @@ export interface ForceRemovalPlan {
   readonly gone: readonly NodeId[];
   /** The remaining member with the most recent WAL. */
   readonly asked: NodeId;
+  /** The remaining members on the newest timeline. Others may have commits that an earlier failover discarded. */
+  readonly onNewestTimeline: readonly NodeId[];
   readonly ruleset: Ruleset;
   readonly json: PlanJson;
 }
@@ -103,7 +105,10 @@ export function planForceRemoval(
     newest: { node: newest.id, timeline: newest.node.timeline, flush_lsn: newest.node.flush_lsn },
     last_heard: gone.map((id) => lastKnownPosition(statuses, id, newest.node)),
   };
-  return { ok: true, plan: { gone, asked, ruleset: reduced.ruleset, json } };
+  const onNewestTimeline = remaining.filter(
+    (id) => nodeWithNewestWal(left, (node) => node.id === id)?.node.timeline === newest.node.timeline,
+  );
+  return { ok: true, plan: { gone, asked, onNewestTimeline, ruleset: reduced.ruleset, json } };
 }
 
 const ONLY_LOST_HINT = "specify only members that are permanently lost";

@@ -70,6 +70,17 @@ describe("the plan of a forced removal", () => {
     });
   });
 
+  test("takes the time of the loss only from members on the newest timeline", () => {
+    const timelines: Record<string, number> = { n2: 2, n3: 3 };
+    const nodes = SURVIVOR_STATUS.nodes.map((node) =>
+      node.id === "n1" ? node : { ...node, reachable: true, flush_lsn: "0/3000090", timeline: timelines[node.id] ?? 0 },
+    );
+    const answers = answersOf({ ...SURVIVOR_STATUS, nodes }, ["n2", "n3"]);
+    expect(planForceRemoval(answers, { ...REQUEST, nodes: ["n1"] })).toMatchObject({
+      plan: { onNewestTimeline: ["n3"], json: { remaining: ["n2", "n3"] } },
+    });
+  });
+
   test("reports no possible data loss if the removed nodes cannot form a quorum", () => {
     const ruleset = { number: [3, 0] as [number, number], decided: true, policy: "all", cohort: ["n1", "n2", "n3"] };
     const planned = planForceRemoval(answersOf({ ...SURVIVOR_STATUS, ruleset }, ["n3"]), REQUEST);
