@@ -1,11 +1,11 @@
 /** Has force-removed nodes save their discarded WAL, transactions and rows. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { LostRequest, SavedReport } from "../../api/lost_schemas.js";
+import { type LostRequest, lostRowShape, type SavedReport } from "../../api/lost_schemas.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import type { Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { fetchAllStatuses, mostCurrentStatus } from "../sidecars/status_query.js";
-import { askSidecar, type Response } from "./requests.js";
+import { askSidecar, type Response, readLines } from "./requests.js";
 
 /** A node that has just returned is notified with the next status of a member. */
 const NOTIFY_MS = 10_000;
@@ -92,7 +92,7 @@ async function untilDone(cluster: Cluster, node: string, request: LostRequest, o
 }
 
 export interface SavedLoss extends Pick<SavedReport, "node" | "directory" | "transactions"> {
-  /** False if WAL was missing, or if the rows could not be read at all. */
+  /** False if WAL was missing, or if a row could not be read. */
   readonly complete: boolean;
 }
 
@@ -114,14 +114,32 @@ export async function saveLostCommits(
       throw new CommandFailed(EXIT.refused, "not_force_removed", `${node} has not been force-removed`);
     const report = await saveReport(cluster, known, removal, onProgress);
     let complete = report.problems.length === 0;
-    if (report.transactions > 0)
-      await saveRows(cluster, report, onProgress).catch((error: unknown) => {
-        if (!(error instanceof CommandFailed) || error.code !== "rows_unavailable") throw error;
-        onProgress(`${error.message}; only its WAL and the list of transactions are saved`);
-        complete = false;
-      });
+    if (report.transactions > 0 && !(await saveAllRows(cluster, report, onProgress))) complete = false;
     for (const { text } of report.problems) onProgress(`${node}: ${text}`);
     return { node, directory: report.directory, transactions: report.transactions, complete };
   };
   return Promise.all(nodes.map(save));
+}
+
+/** Returns whether every row is known to be saved. */
+async function saveAllRows(cluster: Cluster, report: SavedReport, onProgress: OnProgress): Promise<boolean> {
+  try {
+    await saveRows(cluster, report, onProgress);
+  } catch (error) {
+    if (!(error instanceof CommandFailed) || error.code !== "rows_unavailable") throw error;
+    onProgress(`${error.message}; only its WAL and the list of transactions are saved`);
+    return false;
+  }
+  try {
+    for await (const { table, unread } of readLines(cluster, report, "rows", lostRowShape)) {
+      if (unread === undefined) continue;
+      onProgress(`${report.node}: a row of ${table} is not saved: ${unread.text}`);
+      return false;
+    }
+    return true;
+  } catch (error) {
+    if (!(error instanceof CommandFailed)) throw error;
+    onProgress(`${report.node}: could not verify the saved rows: ${error.message}`);
+    return false;
+  }
 }
