@@ -17,6 +17,9 @@ const REQUEST_DETECTS = 300;
 /** Until then, messages are lost and operations fail. */
 const FAULTY_DETECTS = 12;
 
+/** No scheduled cut lasts longer than this many failure detection timeouts. */
+const SCHEDULED_CUT_DETECTS = 12;
+
 interface Sides {
   readonly world: World;
   readonly rng: Rng;
@@ -27,6 +30,9 @@ interface Sides {
 }
 
 export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number): void {
+  // The end of a scheduled cut would restore a link between the regions.
+  const { chaosUs, detectMs } = world.config;
+  world.run(Math.max(world.nowUs, world.chaosFromUs + chaosUs + SCHEDULED_CUT_DETECTS * detectMs * 1000));
   const sides = chooseSides(world);
   if (sides === null) return world.mark("region_loss_left_out");
   const { rng, lost, surviving, members } = sides;
@@ -34,7 +40,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   world.forcedPromotions.removed = lost;
   loseRegion(sides, loss);
   // One member votes for the removal without receiving its record.
-  const uninformed = loss === "reaches_one_voter" ? remaining.slice(1).at(-1) : undefined;
+  const uninformed = loss === "reaches_one_voter" && isOneRegionLost(sides) ? remaining.at(-1) : undefined;
   if (uninformed !== undefined) cut(world, "wal", [uninformed], surviving, 1);
   forceRemove(sides, uninformed);
   if (uninformed === undefined && !waitForConvergence(world, remaining, boundUs)) return;
@@ -101,11 +107,15 @@ function forceRemove({ world, rng, lost, surviving, members }: Sides, uninformed
   for (const machine of remaining) machine.effectsLeft = -1;
 }
 
-function restartRegion({ world, rng, lost, members }: Sides): void {
+/** Nodes of two lost sites confirm each other, which the protocol cannot prevent. */
+function isOneRegionLost({ world, lost, members }: Sides): boolean {
+  return new Set(lost.filter((m) => members.includes(m)).map(({ index }) => world.config.regions[index])).size === 1;
+}
+
+function restartRegion(sides: Sides): void {
+  const { world, rng, lost } = sides;
   world.log("--- the lost machines restart");
-  const regions = new Set(lost.filter((m) => members.includes(m)).map(({ index }) => world.config.regions[index]));
-  // Nodes of two lost sites confirm each other, which the protocol cannot prevent.
-  world.forcedPromotions.isUnconfirmed = regions.size === 1;
+  world.forcedPromotions.isUnconfirmed = isOneRegionLost(sides);
   for (const machine of lost) world.after(rng.below(1_000 * world.detectMs), () => machine.powerOn());
 }
 
