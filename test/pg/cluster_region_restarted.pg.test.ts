@@ -17,8 +17,10 @@ test("a restarted region elects no leader without another region or a confirmati
   };
   expect(errorCode(await confirm("east", "--yes"))).toBe("not_needed");
 
-  // A power failure, after which the west is unreachable but was not promoted.
-  const { kept, missing } = await regions.loseEast();
+  // Both regions lose power, and only the east returns. To the east, that is the same as a network partition.
+  const kept = await regions.write(await regions.untilLeaderIn("east"), 2);
+  await regions.untilRowsIn("west", kept);
+  await regions.cluster.killNodes(regions.cluster.ids);
   await restartEast();
   const plain = await regions.commandOn("a1", ["failover", "-o", "json"]);
   expect(JSON.parse(plain.stdout)).toMatchObject({ ok: false, refusal: { code: "not_possible" } });
@@ -28,14 +30,16 @@ test("a restarted region elects no leader without another region or a confirmati
   expect(confirmed.code, confirmed.stderr).toBe(0);
   const leader = await regions.untilLeaderIn("east");
   const later = await regions.write(leader, 2);
-  expect(await regions.rowsOn(leader)).toEqual([...kept, ...missing, ...later]);
+  expect(await regions.rowsOn(leader)).toEqual([...kept, ...later]);
 
   // The second time, the west is promoted. A leader in the east would be a split brain.
   await regions.killRegion("east");
+  regions.startRegion("west");
   const west = await regions.giveUpEast();
-  await restartEast();
   const promoted = await regions.write(west.leader, 2);
+  expect(await regions.rowsOn(west.leader)).toEqual([...kept, ...promoted]);
+  await regions.killRegion("west");
+  await restartEast();
   for (const id of regions.ids("east")) await expect(regions.write(id, 1), id).rejects.toThrow();
   expect(await regions.statusIn("east")).toMatchObject({ established: false });
-  expect(await regions.rowsOn(west.leader)).toEqual([...kept, ...promoted]);
 });
