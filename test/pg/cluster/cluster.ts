@@ -55,6 +55,9 @@ export class TestCluster {
   /** Set by a test that destroys a quorum and forces an election, after which acknowledged commits may be missing. */
   losesCommits = false;
 
+  /** Set by a test in which both sides of a forced removal elect a leader of one term. */
+  forks = false;
+
   /** Callbacks that `destroy` runs before it removes the directory, for example to unmount a disk. */
   readonly beforeRemoval: (() => Promise<void>)[] = [];
 

@@ -12,7 +12,8 @@ import type { TestCluster } from "./cluster.js";
 export async function expectReplayed(cluster: TestCluster): Promise<void> {
   const files = cluster.ids.map((id) => cluster.recording(id)).filter(existsSync);
   const { problems, steps } = await replayFiles(files);
-  const unexpected = problems.filter((problem) => !(cluster.losesCommits && problem.startsWith("I1:")));
+  const isLoss = (problem: string) => cluster.losesCommits && problem.startsWith("I1:");
+  const unexpected = problems.filter((problem) => !isLoss(problem) && !(cluster.forks && problem.startsWith("I3:")));
   const failures = [...unexpected, ...(await passwordsIn(cluster, files))];
   if (steps === 0) failures.push("the recordings contain no steps");
   if (failures.length === 0) return;
