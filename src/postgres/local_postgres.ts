@@ -289,7 +289,7 @@ export class LocalPostgres implements PostgresPort {
         );
       case "set_client_access": {
         const { open } = action;
-        const set = () => (open ? leading.openClientAccess() : clientAccess.close("end"));
+        const set = () => (open ? leading.openClientAccess() : following.closeClientAccess());
         return enqueueOperation(() => set().then(() => ({ kind: "client_access_set", op, open })));
       }
       case "drain":

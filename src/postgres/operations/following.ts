@@ -52,7 +52,7 @@ export class Following {
   followed: Upstream | null = null;
   /** The leader address last written to `primary_conninfo`. Null if an earlier sidecar wrote it. */
   private configuredAddress: ServerAddress | null = null;
-  /** The last server on which stopping replication failed. */
+  /** The last server on which stopping replication or closing client access failed. */
   private failedInstance: Instance | null = null;
 
   constructor(
@@ -118,6 +118,17 @@ export class Following {
     const names = nodes.map((id) => relaySlotName(id, term));
     await restrictRelaySlots(this.lifecycle.requireInstance().session, names);
     return { kind: "relayed_set", op, nodes };
+  }
+
+  /**
+   * After a failure, stopping replication restarts the server. Otherwise a session that ignores SIGTERM would keep this
+   * node from following or catching up.
+   */
+  async closeClientAccess(): Promise<void> {
+    await this.clientAccess.close("end").catch((error: unknown) => {
+      this.failedInstance = this.lifecycle.instance;
+      throw error;
+    });
   }
 
   /** A failure only makes the first commits wait slightly longer. */
