@@ -6,6 +6,7 @@
 import { lookUp } from "../lookup.js";
 import { candidateRule } from "../operations/failover.js";
 import { isReplayed } from "../proposal/decide.js";
+import { suffices } from "../quorum/sufficiency.js";
 import { isAwayFromHome } from "../ruleset/home.js";
 import { memberOf, type NodeId } from "../ruleset/ruleset.js";
 import { hasPassed, lastContactMsOf } from "../state/clock.js";
@@ -35,7 +36,8 @@ export function catchesUpForHome(ctx: StepContext, { replies }: Recruiting, prop
   if (source === null || isAwayFromHome(ruleset, candidate) || !isAwayFromHome(ruleset, source)) return false;
   const reply = lookUp(replies, source);
   const mayLead = memberOf(ruleset, source)?.eligible === true && candidateRule(ctx).mayBeCandidate(source);
-  return mayLead && reply !== undefined && isReplayed(reply);
+  const hasQuorum = suffices(proposal.rulesInForce, new Set(proposal.recruited), source);
+  return mayLead && hasQuorum && reply !== undefined && isReplayed(reply);
 }
 
 /** Whether a candidate in the home region has replayed for so long that its region no longer counts. */

@@ -51,6 +51,14 @@ export const HOME_MUTANTS: readonly Mutant[] = [
     script: "home_replies_late.txt",
   },
   {
+    name: "home-catch-up-without-alternative",
+    file: "src/core/coordinator/home_preference.ts",
+    find: "new Set(proposal.recruited)",
+    replace: "new Set(ruleset.cohort.map(({ id }) => id))",
+    why: "A catch-up is cut short only if its source has a quorum to lead instead",
+    script: "home_source_without_quorum.txt",
+  },
+  {
     name: "home-prefers-unhealthy",
     file: "src/core/ruleset/home.ts",
     find: "rank(id, rival) < 0",
