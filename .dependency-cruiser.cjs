@@ -7,7 +7,7 @@ const MAY_IMPORT = {
   core: [],
   runtime: ["core"],
   // The drivers of the backup tools.
-  backup: ["core/(wal|lookup)", "platform"],
+  backup: ["core/(wal|lookup|messages/(forks|postgres_facts)|ruleset/ruleset)", "platform"],
   postgres: ["backup", "core", "runtime/ports", "platform", "no_debugger"],
   // The operating system: processes, users, files, systemd.
   platform: [],

@@ -6,7 +6,7 @@ import { authority, callUnary, type Failure, openChannel } from "./channel.js";
 import { checkCompatibility, PROTOCOL } from "./envelope.js";
 import { type SidecarLocation, trustedServerUsers } from "./listening.js";
 
-export { ADMIN_CALLS, SIDECAR_CALLS };
+export { ADMIN_CALLS, type Call, SIDECAR_CALLS };
 
 /** The sidecar that receives an administrative request. */
 export interface AdminRequestTarget extends SidecarLocation {

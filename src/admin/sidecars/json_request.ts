@@ -2,8 +2,7 @@
 
 import type * as z from "zod";
 import type { NodeConfig } from "../../config/cluster_config.js";
-import { sendAdminRequest } from "../../transport/admin_request_client.js";
-import type { Call } from "../../transport/calls.js";
+import { type Call, sendAdminRequest } from "../../transport/admin_request_client.js";
 import type { Cluster } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
 import { requestTarget } from "./requests.js";
