@@ -18,6 +18,7 @@ function stateOf(change: Partial<Volatile>, postgres: Partial<Volatile["postgres
 function leading(stage: Leading["stage"], term = 3n): Leading {
   const parts: Partial<Leading> = {
     term,
+    request: {} as Leading["request"],
     stage,
     history: null,
     startedMs: 0,

@@ -119,6 +119,7 @@ describe("the JSON Schema of quorate.yaml", () => {
 /** BASE with the keys that the section of this key requires. */
 function baseFor(path: string): string {
   const [section = "", key] = path.split(".");
+  if (section === "regions") return withKey(section, "{ home: a }", BASE.replaceAll("zone:", "region:"));
   if (section !== "backup" && section !== "restore_from") return BASE;
   const writing = section === "backup" ? ", archive: a %p, backup: b" : "";
   return key === "commands"

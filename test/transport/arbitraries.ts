@@ -302,7 +302,7 @@ export const pause: fc.Arbitrary<Pause> = fc.record({
 });
 
 export const handover: fc.Arbitrary<HandoverRequest> = fc.record(
-  { to: orNull(id), deadlineMs: fc.nat(1e6), cause: text(80), force: fc.constant(true) },
+  { to: orNull(id), deadlineMs: fc.nat(1e6), cause: text(80), force: fc.constant(true), confirmRegion: token },
   { requiredKeys: ["to", "deadlineMs", "cause"] },
 );
 export const pooler = { id: token, name: text(50) };
