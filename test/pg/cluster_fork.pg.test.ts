@@ -38,6 +38,12 @@ async function startWithBackup(context: TestContext) {
 const reports = (id: string, code: string) => (status: LocalStatus) =>
   status.nodes.some((node) => node.id === id && node.troubles?.some((problem) => problem.code === code));
 
+function untilWestIsBlocked(sites: RegionCluster) {
+  const isBlocked = ({ blocked, nodes }: LocalStatus) =>
+    blocked !== null && nodes.every(({ id, postgres }) => id.startsWith("a") || postgres === "running");
+  return sites.untilStatusIn("west", "the loss of the east", isBlocked);
+}
+
 async function historyOn({ cluster }: RegionCluster, id: string) {
   const sql = "select ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int::text";
   const file = await readHistory(
@@ -67,9 +73,7 @@ test("both sides report a fork with one timeline number, and its observer keeps 
   await sites.killRegion("east");
   sites.cut("east");
   sites.startRegion("west");
-  const isBlocked = ({ blocked, nodes }: LocalStatus) =>
-    blocked !== null && nodes.every(({ id, postgres }) => id.startsWith("a") || postgres === "running");
-  await sites.untilStatusIn("west", "the loss of the east", isBlocked);
+  await untilWestIsBlocked(sites);
   expect(await sites.commandOn("b1", ["give-up", "a1", "a2", "--yes"])).toMatchObject({ code: 0 });
   const west = await sites.untilLeaderIn("west");
   const surviving = await historyOn(sites, west);
@@ -119,24 +123,31 @@ describe("forks with pgBackRest", await needsRepository("directory"), () => {
     expect(isRemovedInRepository((await reader.list(signal))?.backups ?? [], { id: "a1", incarnation: "new" })).toBe(
       false,
     );
+    const { timeline } = await historyOn(sites, west);
+    await sites.killRegion("west");
     sites.startRegion("east");
     const east = await sites.untilLeaderIn("east");
     await sites.write(east, 3);
-    expect((await historyOn(sites, east)).timeline).toBe((await historyOn(sites, west)).timeline);
+    expect((await historyOn(sites, east)).timeline).toBe(timeline);
     await sites.untilStatusIn("east", "stopped archiving", reports(east, "archive_forked"));
     expect(await sites.cluster.queryValue(east, "select current_setting('archive_command') = ''")).toMatch(/^t/);
     expect(await sites.cluster.queryValue(east, "select archived_count::text from pg_stat_archiver")).toBe("0");
-    await repository.archiveAll(west);
+    await sites.killRegion("east");
+    sites.startRegion("west");
+    await repository.archiveAll(await sites.untilLeaderIn("west"));
   });
 
   test("a forced promotion skips an archived timeline of the other side, and reports it", async (context) => {
     const { sites, repository } = await startWithBackup(context);
     await sites.loseEast();
+    await sites.killRegion("west");
     sites.startRegion("east");
     const east = await sites.untilLeaderIn("east");
     await repository.archiveAll(east);
     const { timeline } = await historyOn(sites, east);
     await sites.killRegion("east");
+    sites.startRegion("west");
+    await untilWestIsBlocked(sites);
     const { leader: west } = await sites.giveUpEast();
     expect((await historyOn(sites, west)).timeline).toBeGreaterThan(timeline);
     await sites.untilStatusIn("west", "the foreign timeline", reports(west, "archive_forked"));

@@ -86,7 +86,10 @@ export class RegionCluster {
     return this.#nodes(region).map(({ id }) => id);
   }
 
-  /** Cuts the links between two regions or, by default, between one region and all others. */
+  /**
+   * Cuts the links between two regions or, by default, between one region and all others. After eight failed attempts,
+   * a sidecar tries the address that its peer advertised, which bypasses the cut. Kill one side for a long separation.
+   */
   cut(region: Region = "east", other?: Region): void {
     const inside = this.ids(region);
     const outside = other === undefined ? this.cluster.ids.filter((id) => !inside.includes(id)) : this.ids(other);
