@@ -105,7 +105,11 @@ const PF_EXITING = 0x4;
  * exited.
  */
 export function isDying(id: ProcessId): boolean {
-  return !isRunning(id) || ((readStat(id.pid)?.flags ?? 0) & PF_EXITING) !== 0;
+  return !isRunning(id) || isExiting(id.pid);
+}
+
+function isExiting(pid: number): boolean {
+  return ((readStat(pid)?.flags ?? 0) & PF_EXITING) !== 0;
 }
 
 /**
@@ -220,14 +224,15 @@ function isDenied(error: unknown): boolean {
 }
 
 /**
- * Returns the owner of a process that may be this user's PostgreSQL, otherwise null. /proc shows a non-dumpable process
- * as owned by root.
+ * Returns the owner of a process that may be this user's PostgreSQL, otherwise null. The owner of /proc/PID is of no use:
+ * it is root for every non-dumpable process.
  */
 function maybeOwnerOf(pid: number, uid: number): Owner | null {
   const stat = readStat(pid);
   if (stat === null || !isLive(stat) || !POSTGRES_EXECUTABLES.has(stat.name)) return null;
-  const owner = statSync(join(PROC, String(pid)), { throwIfNoEntry: false });
-  return owner !== undefined && (owner.uid === uid || owner.uid === 0) ? { uid, gid: owner.gid } : null;
+  const status = readProcFile(pid, "status") ?? "";
+  const effective = (field: string) => Number(new RegExp(`^${field}:\\s+\\d+\\s+(\\d+)`, "m").exec(status)?.[1]);
+  return effective("Uid") === uid ? { uid, gid: effective("Gid") } : null;
 }
 
 /** How long to wait for a process that may be exiting, and therefore no longer has a command line. */
@@ -235,7 +240,7 @@ const EXIT_WAIT_MS = 50;
 
 /**
  * Whether the process may still be this user's PostgreSQL after `ms`. Blocks, because the caller needs the result to
- * continue.
+ * continue. On a busy host an exit can take longer, but an exiting process runs no more code of its own.
  */
 function isStillRunningAfter(pid: number, uid: number, ms: number): boolean {
   const step = new Int32Array(new SharedArrayBuffer(4));
@@ -243,10 +248,10 @@ function isStillRunningAfter(pid: number, uid: number, ms: number): boolean {
     if (maybeOwnerOf(pid, uid) === null) return false;
     Atomics.wait(step, 0, 0, 5);
   }
-  return maybeOwnerOf(pid, uid) !== null;
+  return !isExiting(pid) && maybeOwnerOf(pid, uid) !== null;
 }
 
-/** Options with which `postgres` only prints a text and exits. Root can run `postgres --version` at any time. */
+/** Options with which `postgres` only prints a text and exits. */
 const INFO_OPTIONS: ReadonlySet<string | undefined> = new Set(["--version", "-V", "--help", "-?"]);
 
 /**
@@ -327,8 +332,13 @@ export function title(pid: number): string | null {
 }
 
 function readArguments(pid: number): string[] | null {
+  return readProcFile(pid, "cmdline")?.split("\0") ?? null;
+}
+
+/** Returns null if the process has exited or there is no /proc. */
+function readProcFile(pid: number, name: string): string | null {
   try {
-    return readFileSync(join(PROC, String(pid), "cmdline"), "latin1").split("\0");
+    return readFileSync(join(PROC, String(pid), name), "latin1");
   } catch {
     return null;
   }

@@ -3,7 +3,7 @@ import { constants, openSync, writeSync } from "node:fs";
 import { chmod, chown, copyFile, mkdir, rm, stat, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { listByDataDir, title } from "../../src/platform/proc_table.js";
 import { NEEDS_ROOT } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
@@ -29,6 +29,12 @@ async function listWithoutPtrace(dataDir: string, env: Readonly<Record<string, s
     ...assignments,
     ...node,
   ]);
+  return JSON.parse(stdout) as ListResult;
+}
+
+async function listAsUser(dataDir: string): Promise<ListResult> {
+  const node = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, dataDir];
+  const { stdout } = await run("/usr/bin/setpriv", [`--reuid=${UID}`, `--regid=${UID}`, "--clear-groups", ...node]);
   return JSON.parse(stdout) as ListResult;
 }
 
@@ -112,12 +118,15 @@ describe("listing processes as root without CAP_SYS_PTRACE", NEEDS_ROOT, () => {
     const otherDir = join(dataDir, "..", "own");
     await mkdir(otherDir);
     await chown(otherDir, UID, UID);
-    const listAsUser = (directory: string) => {
-      const command = [process.execPath, "--import", "tsx", "--input-type=module", "-e", SCRIPT, directory];
-      return run("/usr/bin/setpriv", [`--reuid=${UID}`, `--regid=${UID}`, "--clear-groups", ...command]);
-    };
-    expect(JSON.parse((await listAsUser(dataDir)).stdout)).toMatchObject({ listed: [{ pid }] });
-    expect(JSON.parse((await listAsUser(otherDir)).stdout)).toEqual({ listed: [] });
+    expect(await listAsUser(dataDir)).toMatchObject({ listed: [{ pid }] });
+    expect(await listAsUser(otherDir)).toEqual({ listed: [] });
+  });
+
+  it("ignores a process of root that is named postgres, such as an init script", async () => {
+    const { dataDir } = await fakePostgres();
+    const script = spawn(join(dataDir, "..", "postgres"), ["-c", "read"], { stdio: ["pipe", "ignore", "ignore"] });
+    onTestFinished(() => void script.kill("SIGKILL"));
+    expect(await listAsUser(dataDir)).toMatchObject({ listed: [{ pid: child?.pid }] });
   });
 
   it("ignores a server of a user other than the owner of the data directory", async () => {
