@@ -9,6 +9,7 @@ import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import { regionOf } from "../ruleset/regions.js";
 import type { NodeId } from "../ruleset/ruleset.js";
 import { priorityOf } from "../ruleset/ruleset.js";
+import { isUnresponsiveFor } from "../state/clock.js";
 import type { NodeReply } from "../state/election.js";
 import { memoizeByState } from "../state/memoize.js";
 import type { State, Suspicion } from "../state/state.js";
@@ -20,6 +21,7 @@ import { isFresh, isNonVoter } from "../view/peers.js";
 import { postgresState } from "../view/postgres.js";
 import { regionEvidence } from "../view/region_evidence.js";
 import { bootstrapText, hasVote } from "../view/self.js";
+import { electionDelayFactor } from "../view/timeout_scaling.js";
 import { TERM_NONE } from "../wal/position.js";
 
 /**
@@ -154,13 +156,16 @@ export function isUp(status: NodeStatus): boolean {
 
 /**
  * The number of reachable nodes that rank before this one. It waits that many rank delays, so that coordinators do not
- * compete.
+ * compete. A node that has missed two statuses does not count. It may have failed together with the leader, and if it
+ * left the ranking during the delay, two coordinators could start at the same time.
  */
 export function rankOf(state: State): number {
   const ids = [state.config.self];
   const rules = newestTrustedRulesets(state);
-  for (const [id, peer] of Object.entries(state.volatile.peers))
-    if (isFresh(state, peer) && peer.status.voter && mayCoordinate(state, id, peer.status.incarnation, rules))
-      ids.push(id);
+  const silentMs = 2 * state.config.timings.heartbeatMs * electionDelayFactor(state);
+  for (const [id, peer] of Object.entries(state.volatile.peers)) {
+    if (!isFresh(state, peer) || isUnresponsiveFor(state, peer, silentMs)) continue;
+    if (peer.status.voter && mayCoordinate(state, id, peer.status.incarnation, rules)) ids.push(id);
+  }
   return ids.sort(byRank(state)).indexOf(state.config.self);
 }

@@ -201,4 +201,12 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     why: "If the ruleset members are not sufficient, the coordinator also recruits the other nodes that the pre-vote counted (docs/development/protocol.md#recruitment)",
     script: "recruits_node_known_only_from_status.txt",
   },
+  {
+    name: "silent-node-keeps-its-rank",
+    file: "src/core/proposal/pre_vote.ts",
+    find: "isUnresponsiveFor(state, peer, silentMs)",
+    replace: "isUnresponsiveFor(state, peer, 100 * silentMs)",
+    why: "A node that failed with the leader must not delay the election, or make two coordinators start together",
+    script: "coordinator_fails_with_leader.txt",
+  },
 ];
