@@ -3,6 +3,7 @@ import { awaitsQuorum } from "./state/change.js";
 import type { StepContext } from "./state/step_context.js";
 import { isSwitchingOver } from "./view/leadership.js";
 import { LSN_ZERO } from "./wal/lsn.js";
+import { TERM_NONE } from "./wal/position.js";
 
 /** Sets the role in which PostgreSQL is polled, and the polling interval. */
 export function updatePolling(ctx: StepContext): void {
@@ -11,9 +12,10 @@ export function updatePolling(ctx: StepContext): void {
     leading !== null && leading.stage !== "promoting" ? "leader" : postgres.process === "running" ? "follower" : "idle";
   const closely = mayWaitForSingleStandby(ctx);
   const everyMs = pollIntervalMs(ctx, closely);
-  const key = `${as}/${everyMs}/${closely}/${leading?.term ?? following?.term ?? 0}`;
-  if (key === postgres.observing) return;
-  ctx.setPostgres({ observing: key });
+  const term = leading?.term ?? following?.term ?? TERM_NONE;
+  const was = postgres.observing;
+  if (was?.as === as && was.everyMs === everyMs && was.closely === closely && was.term === term) return;
+  ctx.setPostgres({ observing: { as, everyMs, closely, term } });
   ctx.background({ kind: "observe", everyMs, as, closely });
 }
 

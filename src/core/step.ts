@@ -91,55 +91,55 @@ export interface Output {
 }
 
 /** The order matters: each function sees the changes that the earlier ones made in this step. */
-const PHASES: readonly ((ctx: StepContext) => void)[] = [
+function runPhases(ctx: StepContext): void {
   // Update this node's vote and membership after the event.
-  regainVote,
-  completeRelocation,
-  trackMembership,
-  checkOwnWal,
+  regainVote(ctx);
+  completeRelocation(ctx);
+  trackMembership(ctx);
+  checkOwnWal(ctx);
   // Check whether this leader may continue, and whether an election is needed. A ruleset change is rolled back before
   // the lease is checked, because the lease may still hold under the old ruleset alone.
-  rollBackChangeToKeepLease,
-  stepDownIfLeaseExpired,
-  watchDetach,
-  watchProbes,
-  stepDownIfUnhealthy,
-  watchProgress,
-  establish,
-  stepDownIfRemoved,
-  trackLeader,
-  trackRestart,
-  detectFailure,
+  rollBackChangeToKeepLease(ctx);
+  stepDownIfLeaseExpired(ctx);
+  watchDetach(ctx);
+  watchProbes(ctx);
+  stepDownIfUnhealthy(ctx);
+  watchProgress(ctx);
+  establish(ctx);
+  stepDownIfRemoved(ctx);
+  trackLeader(ctx);
+  trackRestart(ctx);
+  detectFailure(ctx);
   // Recall relayed nodes before a switchover or ruleset change checks whether they are connected.
-  assignRelays,
+  assignRelays(ctx);
   // Run elections. A leader that steps down for a switchover starts its successor's election in the same step.
-  switchOverIfDiskFull,
-  advanceSwitchover,
-  advanceRestore,
-  swapPromotedCopy,
-  coordinate,
-  watchMembers,
+  switchOverIfDiskFull(ctx);
+  advanceSwitchover(ctx);
+  advanceRestore(ctx);
+  swapPromotedCopy(ctx);
+  coordinate(ctx);
+  watchMembers(ctx);
   // Start operations. PostgreSQL runs one at a time, so the first function that needs one gets it.
-  repeatFollowCalls,
-  advanceLeader,
-  abandonStaleCatchUp,
-  advanceRestart,
-  advanceCatchUp,
-  trackRelay,
-  manageStandby,
-  serveRelayed,
+  repeatFollowCalls(ctx);
+  advanceLeader(ctx);
+  abandonStaleCatchUp(ctx);
+  advanceRestart(ctx);
+  advanceCatchUp(ctx);
+  trackRelay(ctx);
+  manageStandby(ctx);
+  serveRelayed(ctx);
   // Reply to pending calls. A position is final only if no operation was started above.
-  replyToCatchUp,
-  replyToPendingRecruits,
-  concludeLeaderTransfer,
-  concludeRestore,
+  replyToCatchUp(ctx);
+  replyToPendingRecruits(ctx);
+  concludeLeaderTransfer(ctx);
+  concludeRestore(ctx);
   // Publish the status last, so that it reflects the whole step.
-  trackDurableReads,
-  updatePolling,
-  logConfigDrift,
-  trackForkedPeers,
-  publishIfChanged,
-];
+  trackDurableReads(ctx);
+  updatePolling(ctx);
+  logConfigDrift(ctx);
+  trackForkedPeers(ctx);
+  publishIfChanged(ctx);
+}
 
 export function step(before: State, event: Event, stamp: Stamp): { readonly state: State; readonly output: Output } {
   const ctx = new StepContext(before);
@@ -148,7 +148,7 @@ export function step(before: State, event: Event, stamp: Stamp): { readonly stat
   const lastContactMs = event.kind === "peer_status" ? withEntry(last, event.peer, nowMs) : last;
   ctx.set({ nowMs, jitter: stamp.jitter, lastContactMs });
   dispatch(ctx, event);
-  for (const phase of PHASES) phase(ctx);
+  runPhases(ctx);
   const { durable, after } = ctx;
   const state = ctx.state();
   checkInvariants(before, state);

@@ -99,7 +99,13 @@ export interface LocalPostgres {
   /** Witness only: the start of its WAL. */
   readonly walFrom: Lsn | null;
   readonly postmasterPid: number | null;
-  readonly observing: string;
+  /** The last `observe` operation, and the term in which it was started. */
+  readonly observing: {
+    readonly as: "leader" | "follower" | "idle";
+    readonly everyMs: number;
+    readonly closely: boolean;
+    readonly term: Term;
+  } | null;
   /** Settings pending a restart, from the running process or an earlier one. */
   readonly settings: ObservedSettings | null;
   /** Null on a witness. */
@@ -201,7 +207,7 @@ export function initialPostgresState(data: StartupData): LocalPostgres {
     replayLsn: null,
     walFrom: null,
     postmasterPid: null,
-    observing: "idle",
+    observing: null,
     settings: null,
     clusterSettings: data.clusterSettings ?? null,
     troubles: [],

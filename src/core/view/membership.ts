@@ -42,6 +42,14 @@ const trustedMembership = memoizeByState((state: State): TrustedMembership => {
   const { peers } = volatile;
   const startupElapsed = hasPassed(state, volatile.startedMs, config.timings.detectMs);
   const inputs: unknown[] = [volatile.postgres.rulesets, durable.incarnation, startupElapsed];
+  const last = membershipCache.get(config);
+  // Most steps only advance the time.
+  if (
+    last?.peers === peers &&
+    inputs.every((input, i) => input === last.evaluation.inputs[i]) &&
+    last.reporting.every(([, peer], i) => isFresh(state, peer) === last.fresh[i])
+  )
+    return last.membership;
   const reporting: [NodeId, PeerWithStatus][] = [];
   // A single pass without intermediate arrays, because this runs after most statuses.
   for (const id in peers) {
@@ -51,13 +59,13 @@ const trustedMembership = memoizeByState((state: State): TrustedMembership => {
     reporting.push([id, peer]);
     inputs.push(id, incarnation, rulesets, voter, startupElapsed && isFresh(state, peer));
   }
-  let last = evaluationCache.get(config);
-  if (last === undefined || !sameItems(last.inputs, inputs)) {
-    last = evaluateMembership(state, reporting, inputs);
-    evaluationCache.set(config, last);
-  }
-  const { proven, rules, newest, memberFlags } = last;
-  return { proven, rules, newest, members: reporting.filter((_, i) => memberFlags[i]) };
+  const isSame = last !== undefined && sameItems(last.evaluation.inputs, inputs);
+  const evaluation = isSame ? last.evaluation : evaluateMembership(state, reporting, inputs);
+  const { proven, rules, newest, memberFlags } = evaluation;
+  const membership = { proven, rules, newest, members: reporting.filter((_, i) => memberFlags[i]) };
+  const fresh = reporting.map(([, peer]) => isFresh(state, peer));
+  membershipCache.set(config, { peers, reporting, fresh, evaluation, membership });
+  return membership;
 });
 
 interface MembershipEvaluation extends Omit<TrustedMembership, "members"> {
@@ -69,8 +77,16 @@ interface MembershipEvaluation extends Omit<TrustedMembership, "members"> {
   readonly memberFlags: readonly boolean[];
 }
 
-/** The last evaluation of each sidecar. */
-const evaluationCache = new WeakMap<State["config"], MembershipEvaluation>();
+interface CachedMembership {
+  readonly peers: State["volatile"]["peers"];
+  readonly reporting: readonly [NodeId, PeerWithStatus][];
+  readonly fresh: readonly boolean[];
+  readonly evaluation: MembershipEvaluation;
+  readonly membership: TrustedMembership;
+}
+
+/** The last result of each sidecar. */
+const membershipCache = new WeakMap<State["config"], CachedMembership>();
 
 function evaluateMembership(
   state: State,
