@@ -1,4 +1,5 @@
 import type { Event } from "../../src/core/messages/events.js";
+import type { NodeStatus } from "../../src/core/messages/nodes.js";
 import type { PostgresAction } from "../../src/core/messages/postgres.js";
 import type { InitialRuleset, NodeId } from "../../src/core/ruleset/ruleset.js";
 import type { Durable } from "../../src/core/state/durable.js";
@@ -24,6 +25,7 @@ import { streamFromRelay } from "./relay.js";
 import { executeAction } from "./restore.js";
 import { configOf, DETECT_MS } from "./sidecar_config.js";
 import { portsOf } from "./sidecar_ports.js";
+import { asEarlierVersion, isEqual } from "./statuses.js";
 import { unmanagedReport } from "./unmanaged.js";
 
 const STEPS_MAX = 20_000;
@@ -55,7 +57,8 @@ export class World {
    */
   admitObservers: "spares" | "asked" | null = null;
   private readonly calls = new Map<string, Call>();
-  private readonly statusKeys = new Map<string, string>();
+  /** The last status sent over each link, and the start of the sidecar that received it. */
+  private readonly sentStatuses = new Map<string, { readonly sidecarStart: string; readonly status: NodeStatus }>();
   private readonly violations = new Set<string>();
   private next = 1;
 
@@ -258,21 +261,7 @@ export class World {
     let spread = false;
     for (const { id, loop, frozen, earlier } of this.machines.values()) {
       if (loop === null || frozen) continue;
-      const { restoreTerm: _restoreTerm, ...withoutRestores } = statusOf(loop.state);
-      const status = earlier
-        ? {
-            ...withoutRestores,
-            takesAnyName: false,
-            takesAnyRules: false,
-            knowsGivenUp: false,
-            knowsWitnesses: false,
-            lowersParameters: false,
-            knowsRegions: false,
-            canRelay: false,
-            acceptsRelay: false,
-          }
-        : statusOf(loop.state);
-      const text = JSON.stringify(status, (_, v: unknown) => (typeof v === "bigint" ? `${v}` : v));
+      const status = earlier ? asEarlierVersion(statusOf(loop.state)) : statusOf(loop.state);
       for (const { id: to, loop: receiver, frozen: receiverFrozen } of this.machines.values()) {
         const link = `${id}->${to}`;
         if (
@@ -283,9 +272,12 @@ export class World {
           this.holds.has(`status ${link}`)
         )
           continue;
-        const key = `${receiver.state.config.sidecarStart} ${text}`;
-        if (!heartbeat && this.statusKeys.get(link) === key) continue;
-        this.statusKeys.set(link, key);
+        const { sidecarStart } = receiver.state.config;
+        const last = this.sentStatuses.get(link);
+        // An equal status replaces the stored one too, so that the next comparison finds the identical object.
+        if (last?.status !== status || last.sidecarStart !== sidecarStart)
+          this.sentStatuses.set(link, { sidecarStart, status });
+        if (!heartbeat && last?.sidecarStart === sidecarStart && isEqual(last.status, status)) continue;
         receiver.deliver({ kind: "peer_status", peer: id, status });
         spread = true;
       }
