@@ -22,6 +22,7 @@
  * **Informational fields** are removed: phases, faults, percentages, published statuses and position estimates.
  */
 import type { Election } from "../../../src/core/state/election.js";
+import { copyPostgres, copyVolatile } from "../../../src/core/state/fast_copy.js";
 import type { LocalPostgres } from "../../../src/core/state/postgres.js";
 import type { State, Volatile } from "../../../src/core/state/state.js";
 import { initialState } from "../../../src/core/state/state.js";
@@ -34,14 +35,22 @@ export const CLONE_OP = 2;
 /** The first ID for new operations, above those in progress. */
 const NEXT_OP = 10;
 
-export function canonical(state: State, opInFlight: boolean): State {
-  const { volatile } = state;
-  const fresh = initialState(state.config, state.durable, { present: false, previousDataKept: false }, 0).volatile;
-  const kept: Volatile = {
-    ...fresh,
-    nowMs: NOW,
-    nextOp: NEXT_OP,
-    postgres: postgresOf(volatile.postgres, fresh.postgres, opInFlight),
+/** The parts of a state that the search retains. Two states of a sidecar are equivalent if these are equal. */
+export interface Retained {
+  readonly durable: State["durable"];
+  readonly volatile: Partial<Volatile>;
+  readonly postgres: Partial<LocalPostgres>;
+}
+
+/** Completes the retained parts with the state of a sidecar that has just started. */
+export function canonical(config: State["config"], { durable, volatile, postgres }: Retained): State {
+  const fresh = initialState(config, durable, { present: false, previousDataKept: false }, 0).volatile;
+  const change = { ...volatile, nowMs: NOW, nextOp: NEXT_OP, postgres: copyPostgres(fresh.postgres, postgres) };
+  return { config, durable, volatile: copyVolatile(fresh, change) };
+}
+
+export function retainedOf({ durable, volatile }: State, opInFlight: boolean): Retained {
+  const kept: Partial<Volatile> = {
     pending: volatile.pending && { ...volatile.pending, calls: [...new Set(volatile.pending.calls)].sort() },
     following: volatile.following && { ...volatile.following, sinceMs: 0, calledMs: NOW },
     leading: volatile.leading && {
@@ -57,15 +66,13 @@ export function canonical(state: State, opInFlight: boolean): State {
       replaceAtMs: 0,
     },
     election: electionOf(volatile.election),
-    leaderSeenMs: 0,
   };
-  return { config: state.config, durable: { ...state.durable, promises: [] }, volatile: kept };
+  return { durable: { ...durable, promises: [] }, volatile: kept, postgres: postgresOf(volatile.postgres, opInFlight) };
 }
 
-function postgresOf(now: LocalPostgres, fresh: LocalPostgres, opInFlight: boolean): LocalPostgres {
+function postgresOf(now: LocalPostgres, opInFlight: boolean): Partial<LocalPostgres> {
   const { data, process, finalPosition, receiver, op, clone, position, rulesets, clientAccess } = now;
   return {
-    ...fresh,
     data,
     process,
     finalPosition,
@@ -76,7 +83,6 @@ function postgresOf(now: LocalPostgres, fresh: LocalPostgres, opInFlight: boolea
     position: finalPosition?.position ?? { timeline: position.timeline, lsn: 0n },
     rulesets,
     clientAccess,
-    observing: "",
   };
 }
 

@@ -6,23 +6,12 @@ import { followerName } from "../../../src/core/quorum/sync_standby_names.js";
 import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import type { State } from "../../../src/core/state/state.js";
 import { step } from "../../../src/core/step.js";
-import { CLONE_OP, canonical, OP, STAMP } from "./canonical.js";
+import { CLONE_OP, OP, STAMP } from "./canonical.js";
 import type { Message } from "./message.js";
 import type { NodeState, PostgresModel } from "./node_state.js";
 import { crashed } from "./node_state.js";
 import type { Wal, WalTree } from "./wal_tree.js";
 import { entriesOf, historyOf, positionOf, recordsOf } from "./wal_tree.js";
-
-/** The changes that one step of the search makes to one node. */
-export interface Change {
-  readonly state: State;
-  readonly table: PostgresModel;
-  readonly op: PostgresAction | null;
-  readonly clone: NodeState["clone"];
-  readonly sent: readonly Message[];
-  /** The node crashed after this step, before it handled its messages to itself. */
-  readonly undelivered: boolean;
-}
 
 /**
  * Operations performed in the step that requests them, because delaying them reaches no new state:
@@ -48,6 +37,7 @@ export class NodeStep {
   readonly sent: Message[] = [];
   private readonly tree: WalTree;
   private readonly selfMessages: Event[] = [];
+  private handled = 0;
   private opId = OP;
   private cloneId = CLONE_OP;
   private swapIn: { readonly log: Wal | null; readonly system: string } | null = null;
@@ -67,7 +57,8 @@ export class NodeStep {
   /** @param handleSelfMessages false if the node crashes before it handles its messages to itself. */
   deliver(event: Event, handleSelfMessages = true): void {
     this.handle(event);
-    while (handleSelfMessages && this.selfMessages.length > 0) this.handle(this.selfMessages.shift() as Event);
+    while (handleSelfMessages && this.handled < this.selfMessages.length)
+      this.handle(this.selfMessages[this.handled++] as Event);
   }
 
   private handle(event: Event): void {
@@ -77,12 +68,8 @@ export class NodeStep {
     while (this.op !== null && IMMEDIATE_OPERATIONS.includes(this.op.kind)) this.operate();
   }
 
-  change(undelivered = false): Change {
-    const state = canonical(this.state, this.op !== null);
-    return { state, table: this.table, op: this.op, clone: this.clone, sent: this.sent, undelivered };
-  }
-
-  hasPendingSelfMessages(): boolean {
+  /** Whether the node has sent a message to itself, handled or not. */
+  get hasSentToItself(): boolean {
     return this.selfMessages.length > 0;
   }
 

@@ -3,10 +3,10 @@ import type { NodeId } from "../../../src/core/ruleset/ruleset.js";
 import { initialState } from "../../../src/core/state/state.js";
 import { statusOf } from "../../../src/core/status/status.js";
 import { step } from "../../../src/core/step.js";
-import { NEVER, NOW, STAMP, serialize } from "./canonical.js";
+import { canonical, NEVER, NOW, retainedOf, STAMP, serialize } from "./canonical.js";
 import { type Message, MessageTable } from "./message.js";
 import { crashed, type NodeState } from "./node_state.js";
-import { type Change, callOf, NodeStep } from "./node_step.js";
+import { callOf, NodeStep } from "./node_step.js";
 import { type Wal, WalTree } from "./wal_tree.js";
 
 /** A node after an action, or the invariant violation that the core reported. */
@@ -58,13 +58,19 @@ export class Nodes {
   /** Indexed by state ID, then by action. */
   private readonly results: Map<number, readonly Result[]>[] = [];
 
-  intern({ state, table, op, clone }: Omit<Change, "sent" | "undelivered">): NodeState {
-    const { sidecarStart } = state.config;
+  intern({ state, table, op, clone }: NodeStep): NodeState {
+    const retained = retainedOf(state, op !== null);
     const { log, ...rest } = table;
-    const text = serialize([sidecarStart, state.durable, state.volatile, log?.id ?? null, rest, op, clone]);
+    const text = serialize([state.config.sidecarStart, retained, log?.id ?? null, rest, op, clone]);
     const cached = this.known.get(text);
     if (cached !== undefined) return cached;
-    const local: NodeState = { id: this.all.length, state, postgres: table, op, clone };
+    const local: NodeState = {
+      id: this.all.length,
+      state: canonical(state.config, retained),
+      postgres: table,
+      op,
+      clone,
+    };
     this.all.push(local);
     this.results.push(new Map());
     this.known.set(text, local);
@@ -83,28 +89,24 @@ export class Nodes {
     const cached = known.get(memo);
     if (cached !== undefined) return cached;
     this.steps++;
-    const results = [this.tryAction(local, act, true)];
-    if (mayCrash) {
-      const ctx = new NodeStep(local, this.tree);
-      act(ctx, false);
-      if (ctx.hasPendingSelfMessages()) {
-        const crash = this.restarted(this.intern(ctx.change()), 1);
-        results.push("broken" in crash ? crash : { local: crash.local, sent: this.numbers(ctx.sent) });
-      }
+    const ctx = new NodeStep(local, this.tree);
+    const results = [this.tryAction(ctx, act)];
+    if (mayCrash && ctx.hasSentToItself) {
+      const interrupted = new NodeStep(local, this.tree);
+      act(interrupted, false);
+      const crash = this.restarted(this.intern(interrupted), 1);
+      results.push("broken" in crash ? crash : { local: crash.local, sent: this.numbers(interrupted.sent) });
     }
+    // Without such messages, `mayCrash` makes no difference.
+    if (!ctx.hasSentToItself) known.set(memo ^ 1, results);
     known.set(memo, results);
     return results;
   }
 
-  private tryAction(
-    local: NodeState,
-    act: (ctx: NodeStep, handleSelfMessages: boolean) => void,
-    handleSelfMessages: boolean,
-  ): Result {
+  private tryAction(ctx: NodeStep, act: (ctx: NodeStep, handleSelfMessages: boolean) => void): Result {
     try {
-      const ctx = new NodeStep(local, this.tree);
-      act(ctx, handleSelfMessages);
-      return { local: this.intern(ctx.change()), sent: this.numbers(ctx.sent) };
+      act(ctx, true);
+      return { local: this.intern(ctx), sent: this.numbers(ctx.sent) };
     } catch (error) {
       return { broken: error instanceof Error ? `${error.name}: ${error.message}` : String(error) };
     }
@@ -211,11 +213,8 @@ export class Nodes {
     const [name = "", before = "1"] = config.sidecarStart.split(".");
     const data = { present: local.postgres.system !== null, previousDataKept: false };
     const state = initialState({ ...config, sidecarStart: `${name}.${Number(before) + boots}` }, durable, data, 0);
-    return this.tryAction(
-      { id: -1, state, postgres: crashed(local.postgres), op: null, clone: null },
-      (ctx) => ctx.deliver({ kind: "tick" }),
-      true,
-    );
+    const ctx = new NodeStep({ state, postgres: crashed(local.postgres), op: null, clone: null }, this.tree);
+    return this.tryAction(ctx, () => ctx.deliver({ kind: "tick" }));
   }
 
   /**

@@ -69,7 +69,7 @@ export function start(nodes: Nodes, scenario: Scenario): World {
     const table = records === null ? NO_DATA : { ...NO_DATA, log, system: "s" };
     const ctx = new NodeStep({ state, postgres: table, op: null, clone: null }, nodes.tree);
     ctx.deliver({ kind: "tick" });
-    return nodes.intern(ctx.change()).id;
+    return nodes.intern(ctx).id;
   });
   return {
     locals,

@@ -39,7 +39,7 @@ export function keyOf(world: World): Key {
   for (const list of [locals, messages, facts, [writes * 256 + crashes * 16 + attempts]]) {
     // Index -1 hashes a separator, so that moving a value to the next list changes the hash.
     for (let i = -1; i < list.length; i++) {
-      const value = list[i] ?? -1;
+      const value = i < 0 ? -1 : (list[i] as number);
       high = Math.imul(high ^ value, 0x01000193);
       high ^= high >>> 15;
       low = Math.imul(low ^ (value + 0x9e3779b9), 0x85ebca6b);
