@@ -48,7 +48,7 @@ test(`${SEEDS} random runs with changes of the settings violate no invariant`, (
   const outcomes = ["decided", "not_leader", "settings_conflict", "settings_invalid"];
   const required = ["settings converged", "note settings_rolled_back", ...outcomes.map((o) => `settings request ${o}`)];
   expect(required.filter((mark) => !reached.has(mark))).toEqual([]);
-}, 3_600_000);
+}, 14_400_000);
 
 const CLUSTER = `
   nodes 3

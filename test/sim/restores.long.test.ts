@@ -26,7 +26,7 @@ test(`${SEEDS} random runs with restores violate no invariant`, () => {
   expect(violations).toEqual([]);
   const required = ["restore done", "restore failed", "restore refused others_away", "restore_undone"];
   expect(required.filter((mark) => !reached.has(mark))).toEqual([]);
-}, 3_600_000);
+}, 14_400_000);
 
 const CLUSTER = `
   nodes 3

@@ -26,7 +26,9 @@ function substitution(mutant: Mutant): Plugin {
   return {
     name: "mutant",
     setup({ onLoad }) {
-      onLoad({ filter: /\.ts$/ }, (args) => (args.path === path ? { contents: mutated(mutant), loader: "ts" } : null));
+      // Each matching file costs a round trip to esbuild's process.
+      const filter = new RegExp(`${mutant.file}$`);
+      onLoad({ filter }, (args) => (args.path === path ? { contents: mutated(mutant), loader: "ts" } : null));
     },
   };
 }
