@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { loadConfig } from "../config/load.js";
 import { formatProblem } from "../config/problems.js";
 import type { ClusterPaths } from "./cluster_dir.js";
-import { describeProblem, fetchClusterStatus, isHealthy, type LocalStatus } from "./cluster_status.js";
+import { describeProblem, isHealthy, type LocalStatus, pollClusterStatus } from "./cluster_status.js";
 import { type ClusterPlan, configText, PASSWORD_FILE } from "./plan.js";
 import { logTail, type Sidecar, startSidecar } from "./sidecars.js";
 import { LocalClusterError, until } from "./waiting.js";
@@ -71,13 +71,15 @@ export class LocalCluster {
     predicate: (status: LocalStatus) => boolean,
   ): Promise<LocalStatus> {
     this.#last = null;
-    return until(
-      async () => {
-        this.#requireSidecars();
-        this.#last = await fetchClusterStatus(this.plan);
-        return this.#last !== null && predicate(this.#last) ? this.#last : null;
-      },
-      { what: () => `${what}: ${this.problem}`, deadlineMs, everyMs: STATUS_EVERY_MS, signal: this.#signal },
+    return pollClusterStatus(this.plan, null, (fetch) =>
+      until(
+        async () => {
+          this.#requireSidecars();
+          this.#last = await fetch();
+          return this.#last !== null && predicate(this.#last) ? this.#last : null;
+        },
+        { what: () => `${what}: ${this.problem}`, deadlineMs, everyMs: STATUS_EVERY_MS, signal: this.#signal },
+      ),
     );
   }
 

@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { statusShape } from "../api/schemas.js";
 import { follows } from "../core/status/cluster_state.js";
-import { fetchStatus } from "../transport/admin_client.js";
+import { type AdminQuery, fetchStatus } from "../transport/admin_client.js";
 import { HOST } from "./plan.js";
 
 const phases = z.looseObject({
@@ -36,7 +36,8 @@ export type NodePhases = z.output<typeof phases>;
 
 const DEADLINE_MS = 1000;
 
-type ClientTls = Parameters<typeof fetchStatus>[0]["tls"];
+type ClientTls = AdminQuery["tls"];
+type Channels = NonNullable<AdminQuery["channels"]>;
 
 interface SidecarAddress {
   readonly id: string;
@@ -51,8 +52,26 @@ interface ClusterAddresses {
 }
 
 /** Returns the most up-to-date status among all sidecars, or null if none responds. */
-export async function fetchClusterStatus(plan: ClusterAddresses, tls: ClientTls = null): Promise<LocalStatus | null> {
-  const responses = await Promise.all(plan.nodes.map((node) => fetchNodeStatus(plan.cluster, node, tls)));
+export function fetchClusterStatus(plan: ClusterAddresses, tls: ClientTls = null): Promise<LocalStatus | null> {
+  return pollClusterStatus(plan, tls, (fetch) => fetch());
+}
+
+/** Runs `poll` with a function like `fetchClusterStatus` that keeps its connections: opening one costs more than a query. */
+export async function pollClusterStatus<T>(
+  plan: ClusterAddresses,
+  tls: ClientTls,
+  poll: (fetch: () => Promise<LocalStatus | null>) => Promise<T>,
+): Promise<T> {
+  const channels: Channels = new Map();
+  try {
+    return await poll(() => fetchBest(plan, tls, channels));
+  } finally {
+    for (const channel of channels.values()) channel.close();
+  }
+}
+
+async function fetchBest(plan: ClusterAddresses, tls: ClientTls, channels: Channels): Promise<LocalStatus | null> {
+  const responses = await Promise.all(plan.nodes.map((node) => fetchNodeStatus(plan.cluster, node, tls, channels)));
   const received = responses.flatMap((response) => response ?? []);
   // Prefer the highest term, then the leader, whose status is the most complete.
   received.sort((a, b) => rank(b) - rank(a));
@@ -68,7 +87,12 @@ function rank({ id, status }: NodeResponse): number {
   return (status.term ?? 0) * 4 + (status.leader === id ? 2 : 0) + (status.established ? 1 : 0);
 }
 
-async function fetchNodeStatus(cluster: string, node: SidecarAddress, tls: ClientTls): Promise<NodeResponse | null> {
+async function fetchNodeStatus(
+  cluster: string,
+  node: SidecarAddress,
+  tls: ClientTls,
+  channels: Channels,
+): Promise<NodeResponse | null> {
   const reply = await fetchStatus({
     node: node.id,
     host: node.host ?? HOST,
@@ -76,6 +100,7 @@ async function fetchNodeStatus(cluster: string, node: SidecarAddress, tls: Clien
     cluster,
     deadlineMs: DEADLINE_MS,
     tls,
+    channels,
   });
   if (!reply.ok) return null;
   const parsed = localStatusShape.safeParse(JSON.parse(reply.json));

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { cp, readdir, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect } from "vitest";
+import { registerStatus } from "../../../src/cli/commands/status.js";
 import { destroyLocalCluster } from "../../../src/local_cluster/cleanup.js";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local_cluster/client.js";
 import { type ClusterPaths, createClusterDir } from "../../../src/local_cluster/cluster_dir.js";
@@ -10,6 +11,7 @@ import {
   fetchClusterStatus,
   isHealthy,
   type LocalStatus,
+  pollClusterStatus,
 } from "../../../src/local_cluster/cluster_status.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import {
@@ -25,6 +27,7 @@ import { type ProcEntry, readEntry, sendSignal } from "../../../src/local_cluste
 import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../src/local_cluster/sidecars.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
 import type { TlsMaterial } from "../../../src/tls/material.js";
+import { cli } from "../../cli/cli_run.js";
 import { clusterBinaries } from "./binaries.js";
 import { type CommandResult, quorate } from "./command.js";
 import { formatLogTail, type LogEntry, readLog, readPlainLines } from "./log_reader.js";
@@ -36,6 +39,7 @@ export type CustomizeNodes = (planned: readonly NodePlan[]) => readonly NodePlan
 
 /** Far longer than any step takes. The deadline only detects a hang. */
 export const HEAL_MS = 180_000;
+const STATUS_INTERVAL_MS = 200;
 const LOG_TAIL_LINES = 80;
 const PLAIN_TAIL_LINES = 10;
 
@@ -271,9 +275,12 @@ export class TestCluster {
   async untilStatus(what: string, predicate: (status: LocalStatus) => boolean): Promise<LocalStatus> {
     let last: LocalStatus | null = null;
     const describe = () => `${what}: ${describeProblem(last)}`;
-    return waitForValue(describe, HEAL_MS, async () => {
-      last = await this.status();
-      return last !== null && predicate(last) ? last : null;
+    return pollClusterStatus(this.plan, this.adminTls, (fetch) => {
+      const probe = async () => {
+        last = await fetch();
+        return last !== null && predicate(last) ? last : null;
+      };
+      return waitForValue(describe, HEAL_MS, probe, STATUS_INTERVAL_MS);
     });
   }
 
@@ -328,10 +335,12 @@ export class TestCluster {
       () => `\`quorate status\` to exit with 0: ${last}`,
       HEAL_MS,
       async () => {
-        const { code, stdout, stderr } = await quorate(["status", "-c", this.home.config, "-o", "json"]);
+        // In this process, because starting one costs far more than the command.
+        const { code, stdout, stderr } = await cli(["status", "-c", this.home.config, "-o", "json"], [registerStatus]);
         last = problemsIn(stdout) || stderr || stdout;
         return code === 0 ? (JSON.parse(stdout) as LocalStatus) : null;
       },
+      2 * STATUS_INTERVAL_MS,
     );
     const { leader, term } = status;
     if (leader === null) throw new Error("`quorate status` exited with 0 but reported no leader");
