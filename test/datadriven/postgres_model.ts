@@ -210,6 +210,10 @@ export class PostgresModel {
     return this.walFrom === null ? {} : { walFrom: this.walFrom };
   }
 
+  get usesInterimReceiver(): boolean {
+    return this.isInterim && this.replayLsn !== null;
+  }
+
   observation(): Observation {
     const senders: WalSenderInfo[] = [...this.senders].map(([id, flushLsn], i) => ({
       name: followerName(id, this.primary ?? 0n),
@@ -228,7 +232,7 @@ export class PostgresModel {
       streaming,
       receiverBusy,
       rulesets,
-      isInterim: this.isInterim && this.replayLsn !== null,
+      isInterim: this.usesInterimReceiver,
       syncStandbyNames: this.foreignNames,
       senders: [...senders, ...this.extraSenders],
       fetchesWal: this.archive === "advancing" && this.receiver !== null,

@@ -367,6 +367,9 @@ export class World {
       postgres.streaming,
       postgres.receiverBusy,
       postgres.receiver?.isRelayed === true,
+      postgres.usesInterimReceiver,
+      // After a failed operation, replication restarts between two polls.
+      loop.state.volatile.postgres.failures,
     ];
     const key = [
       machine.boots,
