@@ -27,10 +27,24 @@ export function observeRelay(ctx: StepContext, { isInterim, synchronizesSlots }:
   updateRelayState(ctx, { isInterim: isInterim === true, synchronizesSlots: synchronizesSlots === true });
 }
 
-/** Tracks whether the relay delivers WAL, and ends the pause after a failure. */
+function endOfPause(ctx: StepContext, earlierFailures: number): number {
+  return ctx.nowMs + 10 * ctx.config.timings.detectMs * 2 ** Math.min(earlierFailures, PAUSE_DOUBLINGS_MAX);
+}
+
+/**
+ * A failed operation stops replication, which disconnects all relayed nodes. A success does not reset the count, because
+ * the slots may suffice for only some of the nodes.
+ */
+export function pauseRelaying(ctx: StepContext): void {
+  const { slotFailures } = ctx.postgres.relay;
+  updateRelayState(ctx, { slotFailures: slotFailures + 1, serveAtMs: endOfPause(ctx, slotFailures) });
+}
+
+/** Tracks whether the relay delivers WAL, and ends the pauses after failures. */
 export function trackRelay(ctx: StepContext): void {
   const { receiver, relay, flushLsn } = ctx.postgres;
   if (relay.retryAtMs !== null && hasPassed(ctx, relay.retryAtMs)) updateRelayState(ctx, { retryAtMs: null });
+  if (relay.serveAtMs !== null && hasPassed(ctx, relay.serveAtMs)) updateRelayState(ctx, { serveAtMs: null });
   if (receiver?.relay === undefined || flushLsn === null) return;
   const isBehind = (lookUp(ctx.volatile.peers, receiver.relay)?.status?.flushLsn ?? 0n) > flushLsn;
   const waiting = relay.waiting?.flushLsn === flushLsn ? relay.waiting : { flushLsn, sinceMs: ctx.nowMs };
@@ -52,8 +66,7 @@ export function changesUpstream(ctx: StepContext): boolean {
   if (code === null) return false;
   if (code !== "unavailable") {
     const { failures } = ctx.postgres.relay;
-    const pauseMs = 10 * ctx.config.timings.detectMs * 2 ** Math.min(failures, PAUSE_DOUBLINGS_MAX);
-    updateRelayState(ctx, { failures: failures + 1, retryAtMs: ctx.nowMs + pauseMs });
+    updateRelayState(ctx, { failures: failures + 1, retryAtMs: endOfPause(ctx, failures) });
   }
   ctx.logEvent("info", "relay_left", `stopped streaming from relay ${receiver.relay}: ${REASONS[code]}`, {
     relay: receiver.relay,

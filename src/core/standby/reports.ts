@@ -10,7 +10,7 @@ import { previousDataToKeep } from "../view/restore.js";
 import { POSITION_EMPTY, TERM_NONE } from "../wal/position.js";
 import { describeCloneRetry, withFailure } from "./clone_retry.js";
 import { clearWalDamage, recordWalDamage } from "./damaged_wal.js";
-import { updateRelayState } from "./relay.js";
+import { pauseRelaying, updateRelayState } from "./relay.js";
 import { dataAfterFailure, onRewound } from "./rewind.js";
 
 /** Stopping replication drops all relay slots. */
@@ -281,6 +281,7 @@ function onFailed(ctx: StepContext, report: Extract<ServerReport, { kind: "faile
     ...(cloneFailed ? { clone: null, slotLostInTerm: TERM_NONE } : NOT_STREAMING),
   });
   recordWalDamage(ctx, what, report.walDamage);
+  if (what === "set_relayed") pauseRelaying(ctx);
   // The next position report shows whether the clone replaced the data. If not, the node clones again.
   if (what === "swap") {
     ctx.background({ kind: "cancel_clone" });

@@ -7,7 +7,7 @@ export interface RelayState {
   readonly served: readonly NodeId[] | null;
   /** False from the time that replication was stopped until a relay slot is next requested. */
   readonly mayHaveSlots: boolean;
-  /** As of the last poll: the interim receiver is running, whose WAL PostgreSQL does not forward. */
+  /** The interim receiver is starting, or was running at the last poll. PostgreSQL does not forward its WAL. */
   readonly isInterim: boolean;
   /** As of the last poll: PostgreSQL synchronizes logical slots, which it does only from a primary. */
   readonly synchronizesSlots: boolean;
@@ -17,6 +17,10 @@ export interface RelayState {
   readonly failures: number;
   /** After such a failure, this node accepts no relay before this time. Null once it has passed. */
   readonly retryAtMs: number | null;
+  /** How often this sidecar could not change its relay slots. */
+  readonly slotFailures: number;
+  /** After such a failure, this node is no relay before this time. Null once it has passed. */
+  readonly serveAtMs: number | null;
 }
 
 export const NO_RELAYING: RelayState = Object.freeze({
@@ -27,4 +31,6 @@ export const NO_RELAYING: RelayState = Object.freeze({
   waiting: null,
   failures: 0,
   retryAtMs: null,
+  slotFailures: 0,
+  serveAtMs: null,
 });

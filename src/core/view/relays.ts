@@ -34,7 +34,7 @@ export function canRelay(state: State): boolean {
   const { following, postgres } = state.volatile;
   const { receiver, streaming } = postgres;
   const isDirect = streaming && receiver?.term === following?.term && receiver?.relay === undefined;
-  return isDirect && isOnLeadersTimeline(state) && hasRegion(state);
+  return isDirect && postgres.relay.serveAtMs === null && isOnLeadersTimeline(state) && hasRegion(state);
 }
 
 /** A non-voter streams directly, so that no other instance of it can use its slot on the leader. */

@@ -45,4 +45,12 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     why: "The target of a switchover streams from the leader (docs/development/protocol.md#relays)",
     script: "relay_recalled_for_a_switchover.txt",
   },
+  {
+    name: "relay-without-slots-is-chosen-again",
+    file: "src/core/view/relays.ts",
+    find: "postgres.relay.serveAtMs === null && ",
+    replace: "",
+    why: "A node that could not create its relay slots is no relay for a while (docs/development/protocol.md#relays)",
+    script: "relay_cannot_create_slots.txt",
+  },
 ];
