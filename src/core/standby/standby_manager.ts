@@ -33,7 +33,7 @@ import { beginClone } from "./begin_clone.js";
 import { isCloneDue, withFailure } from "./clone_retry.js";
 import { mayAppend, mayReclone, swapDamaged } from "./damaged_wal.js";
 import { discardDivergedWal, hasWrongDelay, keepDelayedData } from "./delayed.js";
-import { changesUpstream, connectToRelay } from "./relay.js";
+import { changesUpstream, connectToRelay, updateRelayState } from "./relay.js";
 import { tryRewind } from "./rewind.js";
 
 /** Starts the next operation on the local PostgreSQL, unless this node is the leader. */
@@ -267,11 +267,13 @@ function connectToLeader(ctx: StepContext, following: Following, timelineStart: 
   const local = ctx.postgres.finalPosition;
   const endsAtTimelineStart =
     local?.partialRecord === false && local.position.timeline < term && local.position.lsn === timelineStart;
-  if (local !== null && ctx.postgres.archiveTerm === term)
-    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position, withArchive: true }, term);
-  else if (local !== null && needsInterimReceiver(local, following))
-    ctx.operate({ kind: "follow", leader, term, begins: null, interimFrom: local.position }, term);
-  else if (local?.position.timeline === term && connectToRelay(ctx)) return;
+  const withArchive = ctx.postgres.archiveTerm === term;
+  if (local !== null && (withArchive || needsInterimReceiver(local, following))) {
+    const follow = { kind: "follow", leader, term, begins: null, interimFrom: local.position } as const;
+    ctx.operate(withArchive ? { ...follow, withArchive } : follow, term);
+    // The report of durable reads must end before the receiver writes, which is before the next poll.
+    updateRelayState(ctx, { isInterim: true });
+  } else if (local?.position.timeline === term && connectToRelay(ctx)) return;
   else ctx.operate({ kind: "follow", leader, term, begins: endsAtTimelineStart ? timelineStart : null }, term);
   ctx.setPostgres({
     finalPosition: null,

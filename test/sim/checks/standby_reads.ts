@@ -39,6 +39,9 @@ export class StandbyReads {
     if (action.kind === "revoke") standby.stoppedAt = postgres.replayed;
     if (action.kind === "follow") standby.upstream = this.world.machineById(action.leader);
     if (action.kind === "catch_up") standby.upstream = this.world.machineById(action.source);
+    const { id, loop } = postgres.machine;
+    if (action.kind === "follow" && action.interimFrom !== undefined && loop?.state.volatile.postgres.durableReads)
+      this.world.violate("I15", `standby ${id} reports durable reads while its interim receiver starts`);
   }
 
   /** Called when a standby receives WAL. */

@@ -53,4 +53,12 @@ export const DURABLE_READS_MUTANTS: readonly Mutant[] = [
     why: `PostgreSQL can replay a write of the interim receiver before it is on disk ${DOCS}`,
     script: "standby_reads_interim_receiver.txt",
   },
+  {
+    name: "reads-durable-until-the-next-poll",
+    file: "src/core/standby/standby_manager.ts",
+    find: "{ isInterim: true }",
+    replace: "{}",
+    why: `The report of durable reads ends before the interim receiver starts ${DOCS}`,
+    script: "standby_reads_interim_receiver.txt",
+  },
 ];
