@@ -11,7 +11,7 @@ export const rejoinRequestShape = z.discriminatedUnion("action", [
   /** The leader also reports `cluster`. */
   z.object({ action: z.literal("inspect_cluster") }),
   /** Names the old incarnation, so that a repeated request has no effect. */
-  z.object({ action: z.literal("renew"), incarnation: z.string() }),
+  z.object({ action: z.literal("renew"), incarnation: z.string(), allow_unsaved: z.boolean().optional() }),
   z.object({ action: z.literal("discard") }),
 ]);
 

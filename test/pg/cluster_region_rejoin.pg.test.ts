@@ -1,10 +1,13 @@
 import { existsSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { rejoinShape } from "../../src/api/rejoin_schemas.js";
 import { errorCode } from "../cli/cli_run.js";
-import { HEAL_MS } from "./cluster/cluster.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { quorate } from "./cluster/command.js";
 import { RegionCluster } from "./cluster/regions.js";
+import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 async function rejoin(regions: RegionCluster, ...args: readonly string[]) {
@@ -87,4 +90,48 @@ test("the command resumes after the returning nodes were killed", async (context
     [["discard"], 1],
     [["discard"], 1],
   ]);
+});
+
+test("a node without readable WAL, and one that only its own file lists, rejoin and keep their data", async (context) => {
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "3s" }));
+  cluster.losesCommits = true;
+  cluster.startAll();
+  const leader = await cluster.leader();
+  const [survivor = "", damaged = ""] = cluster.others(leader);
+  const commandOn = (id: string, ...args: string[]) => quorate([...args, "-c", cluster.configOf(id)], HEAL_MS);
+  const succeed = async (id: string, ...args: string[]) => {
+    const { code, stdout, stderr } = await commandOn(id, ...args, "-o", "json");
+    expect(code, `${stdout}${stderr}`).toBe(0);
+    return JSON.parse(stdout) as unknown;
+  };
+  await cluster.killNode(survivor);
+  const spare = await cluster.addNode();
+  cluster.start(spare);
+  await succeed(spare, "join", spare);
+  await cluster.queryValue(leader, "create table lost as select 1");
+  await cluster.killNodes([leader, damaged, spare]);
+  const walDir = join(cluster.node(damaged).dataDir, "pgdata", "pg_wal");
+  for (const name of await readdir(walDir)) if (/^[0-9A-F]{24}$/.test(name)) await rm(join(walDir, name));
+
+  cluster.start(survivor);
+  await cluster.untilStatus("the missing quorum", ({ blocked }) => blocked?.code === "not_enough");
+  await succeed(survivor, "give-up", leader, damaged, "--yes");
+  for (const id of [damaged, spare]) cluster.start(id);
+  for (const id of [damaged, spare])
+    await waitFor(`${id} to be notified`, HEAL_MS, () => cluster.logEvents(id, "given_up").length > 0);
+
+  expect(errorCode(await commandOn(survivor, "rejoin", damaged, "--yes"))).toBe("wal_unreadable");
+  expect(cluster.logEvents(damaged, "rejoin_requested")).toEqual([]);
+  const discarding = await commandOn(survivor, "rejoin", damaged, "--allow-unsaved", "--discard-old-data", "--yes");
+  expect(errorCode(discarding), discarding.stderr).toBe("loss_not_saved");
+  const results = [await succeed(survivor, "rejoin", damaged, "--yes"), await succeed(spare, "rejoin", spare, "--yes")];
+  const nodes = results.flatMap((json) => rejoinShape.parse(json).nodes);
+  expect(nodes).toMatchObject([
+    { id: damaged, steps: ["join"], lost: null },
+    { id: spare, steps: ["renew", "join"], lost: { transactions: 1 } },
+  ]);
+  const oldData = nodes.flatMap(({ old_data }) => old_data);
+  expect(oldData.map((dir) => existsSync(join(dir, "global", "pg_control")))).toEqual([true, true]);
+  const members = [survivor, damaged, spare].sort().join();
+  await cluster.untilStatus("three members", ({ ruleset }) => [...(ruleset?.cohort ?? [])].sort().join() === members);
 });

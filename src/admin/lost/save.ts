@@ -10,6 +10,8 @@ import { askSidecar, type Response, readLines } from "./requests.js";
 /** A node that has just returned is notified with the next status of a member. */
 const NOTIFY_MS = 10_000;
 const NOTIFY_POLL_MS = 200;
+const UNSAVED_HINT =
+  "Hint: if the error cannot be fixed, add --allow-unsaved. The lost commits then remain only in the old data directory.";
 
 export type OnProgress = (line: string) => void;
 export type Removals = Response<"removals"> & { readonly leader: string };
@@ -97,13 +99,15 @@ export interface SavedLoss extends Pick<SavedReport, "node" | "directory" | "tra
 }
 
 /**
- * Must succeed before the data of these nodes is replaced. The rows can be read only until then, so they are saved too
- * if the node has a running PostgreSQL server.
+ * Runs before the data of these nodes is set aside. The rows can be read only until then, so they are saved too if the
+ * node has a running PostgreSQL server.
+ * @param allowsUnsaved omits a node that reports an error, such as `wal_unreadable`, instead of failing.
  * @throws CommandFailed
  */
 export async function saveLostCommits(
   cluster: Cluster,
   nodes: readonly string[],
+  allowsUnsaved: boolean,
   onProgress: OnProgress,
 ): Promise<readonly SavedLoss[]> {
   const known = await fetchRemovals(cluster);
@@ -118,7 +122,13 @@ export async function saveLostCommits(
     for (const { text } of report.problems) onProgress(`${node}: ${text}`);
     return { node, directory: report.directory, transactions: report.transactions, complete };
   };
-  return Promise.all(nodes.map(save));
+  const omit = (error: unknown): readonly SavedLoss[] => {
+    if (!(error instanceof CommandFailed) || error.exitCode !== EXIT.refused) throw error;
+    if (!allowsUnsaved) throw new CommandFailed(error.exitCode, error.code, `${error.message}\n${UNSAVED_HINT}`);
+    onProgress(`continuing without all lost commits saved: ${error.message}`);
+    return [];
+  };
+  return (await Promise.all(nodes.map((node) => save(node).catch(omit)))).flat();
 }
 
 /** Returns whether every row is known to be saved. */

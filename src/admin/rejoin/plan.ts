@@ -6,6 +6,7 @@ import type { NodeConfig } from "../../config/cluster_config.js";
 import { readPolicy } from "../../core/ruleset/read_policy.js";
 import { formatBytes } from "../../platform/format.js";
 import type { Cluster } from "../context.js";
+import { isMember } from "../ruleset/membership.js";
 import { type PlannedChange, planChange } from "./policy.js";
 import { askNode, type RejoinReply } from "./requests.js";
 
@@ -66,7 +67,8 @@ export async function planRejoin(
   if (older.length > 0) return refuseOlder(older);
   const nodes: ReturningNode[] = [];
   for (const { node, reply } of replies) {
-    const steps = reply.state === null ? [] : stepsOf(node, reply.state, removed, options);
+    const standing = { isRemoved: removed.includes(node.id), isMember: isMember(status, node.id) };
+    const steps = reply.state === null ? [] : stepsOf(node, reply.state, standing, options);
     const refusal = checkNode(node, reply, steps, { status, isNamed: isNamed(node) });
     if (refusal !== null) return refusal;
     if (reply.state !== null && steps.length > 0) nodes.push({ node, state: reply.state, steps });
@@ -86,11 +88,20 @@ export async function planRejoin(
   return "code" in change ? change : { ...plan, change };
 }
 
-function stepsOf(node: NodeConfig, state: RejoinStateJson, removed: readonly string[], options: PlanOptions) {
+export function stepsOf(
+  { id, observer }: Pick<NodeConfig, "id" | "observer">,
+  state: Pick<RejoinStateJson, "reason" | "old_data">,
+  { isRemoved, isMember }: { readonly isRemoved: boolean; readonly isMember: boolean },
+  { nodes, discardOldData = false }: Omit<PlanOptions, "cause">,
+) {
+  // A spare node has never been a member of the surviving side, so it becomes one only if it is named.
+  const isNamed = nodes.includes(id);
+  const renews = state.reason === "force_removed" || (state.reason !== null && (isRemoved || observer || isNamed));
+  const isRenewedSpare = isNamed && !isMember && !discardOldData && state.old_data.length > 0;
   const steps: ReturningNode["steps"][number][] = [];
-  if (state.reason !== null) steps.push("renew");
-  if (options.discardOldData === true && (state.reason !== null || state.old_data.length > 0)) steps.push("discard");
-  if (!node.observer && (state.reason !== null || removed.includes(node.id))) steps.push("join");
+  if (renews) steps.push("renew");
+  if (discardOldData && (renews || state.old_data.length > 0)) steps.push("discard");
+  if (!observer && (renews || isRemoved || isRenewedSpare)) steps.push("join");
   return steps;
 }
 

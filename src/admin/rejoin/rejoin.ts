@@ -6,7 +6,7 @@ import { regionOf } from "../../core/ruleset/regions.js";
 import { deadlineAfter } from "../../platform/polling.js";
 import { type AdminContext, type Cluster, type Prompter, writeLines } from "../context.js";
 import { CommandFailed, EXIT } from "../errors.js";
-import { type SavedLoss, saveLostCommits } from "../lost/save.js";
+import { type OnProgress, type SavedLoss, saveLostCommits } from "../lost/save.js";
 import { findLeader } from "../ruleset/change.js";
 import { catchUp, RESUME_HINT } from "./catch_up.js";
 import { formatRejoinPlan, type PlanOptions, planRejoin, type RejoinPlan, type ReturningNode } from "./plan.js";
@@ -18,6 +18,7 @@ const POLL_INTERVAL_MS = 200;
 export interface RejoinOptions extends PlanOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
+  readonly allowUnsaved?: boolean;
   readonly waitMs: number;
   /** Called before the confirmation prompt. */
   readonly showPlan: (text: string) => void;
@@ -49,15 +50,17 @@ export async function rejoin(
   if (options.yes !== true) await requireConfirmation(prompter);
   const progress = (line: string) => writeLines(context.stderr, line);
   const renewing = plan.nodes.filter(({ state }) => state.is_force_removed).map(({ node }) => node.id);
-  // No node is changed until all have saved their commits.
-  const saved = renewing.length === 0 ? [] : await saveLostCommits(cluster, renewing, progress);
+  const allowsUnsaved = options.allowUnsaved === true;
+  // No node is changed until all have tried to save their commits.
+  const saved = renewing.length === 0 ? [] : await saveLostCommits(cluster, renewing, allowsUnsaved, progress);
   const kept = plan.nodes.filter((each) => defersDiscard(each, saved));
   const prepared = await Promise.all(
     plan.nodes.map(async (each) => {
       const loss = saved.find(({ node }) => node === each.node.id);
       const lost = loss === undefined ? null : { directory: loss.directory, transactions: loss.transactions };
       const steps = each.steps.filter((step) => step !== "discard" || !kept.includes(each));
-      return { ...summarize(each.node, await prepare(cluster, { ...each, steps }, progress), steps), lost };
+      const state = await prepare(cluster, { ...each, steps }, allowsUnsaved, progress);
+      return { ...summarize(each.node, state, steps), lost };
     }),
   );
   // The clone may not fit beside the old data, so the command does not wait for it.
@@ -71,9 +74,9 @@ export function defersDiscard(
   { node, steps }: Pick<ReturningNode, "steps"> & { readonly node: Pick<NodeConfig, "id" | "witness"> },
   saved: readonly Pick<SavedLoss, "node" | "complete">[],
 ): boolean {
-  // A witness has only WAL, which it has copied.
-  if (node.witness || !steps.includes("renew") || !steps.includes("discard")) return false;
-  return !saved.some((loss) => loss.node === node.id && loss.complete);
+  if (!steps.includes("renew") || !steps.includes("discard")) return false;
+  // A witness has only WAL, which it has copied with its report.
+  return !saved.some((loss) => loss.node === node.id && (loss.complete || node.witness));
 }
 
 function oldDataKept(ids: readonly string[]): CommandFailed {
@@ -105,10 +108,10 @@ function failure(what: string, reason: string): CommandFailed {
 }
 
 /** Gives the node a new incarnation and discards its old data, as far as the plan requires. */
-async function prepare(cluster: Cluster, returning: ReturningNode, progress: (line: string) => void) {
+async function prepare(cluster: Cluster, returning: ReturningNode, allowsUnsaved: boolean, progress: OnProgress) {
   const { node, steps } = returning;
   if (steps.includes("renew")) progress(`${node.id}: restarting the sidecar as a new incarnation`);
-  const state = steps.includes("renew") ? await renew(cluster, returning) : returning.state;
+  const state = steps.includes("renew") ? await renew(cluster, returning, allowsUnsaved) : returning.state;
   if (!steps.includes("discard")) return state;
   progress(`${node.id}: deleting ${state.old_data.join(" and ")}`);
   const reply = await askNode(cluster, node, { action: "discard" });
@@ -117,14 +120,15 @@ async function prepare(cluster: Cluster, returning: ReturningNode, progress: (li
 }
 
 /** The request is idempotent, and is repeated until the new incarnation responds. */
-async function renew(cluster: Cluster, { node, state: { incarnation } }: ReturningNode): Promise<RejoinStateJson> {
+async function renew(cluster: Cluster, { node, state: { incarnation } }: ReturningNode, allow_unsaved: boolean) {
+  const request = { action: "renew", incarnation, allow_unsaved } as const;
   const what = `give ${node.id} a new incarnation`;
-  const first = await askNode(cluster, node, { action: "renew", incarnation });
+  const first = await askNode(cluster, node, request);
   if (first.state === null) throw failure(what, first.reason);
   let reason = "its sidecar has not restarted";
   for (const deadline = deadlineAfter(RESTART_TIMEOUT_MS); !deadline.hasPassed(); ) {
     await sleep(POLL_INTERVAL_MS);
-    const reply = await askNode(cluster, node, { action: "renew", incarnation });
+    const reply = await askNode(cluster, node, request);
     if (reply.state === null) reason = reply.reason;
     else if (reply.state.incarnation !== incarnation) return reply.state;
   }

@@ -23,12 +23,16 @@ Run this on any host after quorate give-up, once the removed nodes are running a
 its lost commits, keeps its old data directory, and is cloned. The nodes then become members, and the policy that the
 forced removal replaced is restored. The leader does not change. If the command is interrupted, run it again.
 
+A fork also stops a node that was joining the removed nodes. Name that node, and run the command on its host, whose
+configuration file lists it.
+
 Exit codes: 0 success, 1 incomplete (see the message), 3 no sidecar responded, 4 refused with no changes.`;
 
 interface Options extends CommonOptions {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly discardOldData?: boolean;
+  readonly allowUnsaved?: boolean;
   readonly wait?: number;
   readonly reason: string;
 }
@@ -41,6 +45,7 @@ export function registerRejoin(program: Command, context: CliContext, prompter: 
     .option("--dry-run", "show the plan without making changes")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--discard-old-data", "delete the old data directories; the saved report and WAL are kept")
+    .option("--allow-unsaved", "continue if a node cannot save its lost commits, and keep its old data directory")
     .option("--wait <duration>", "time to wait for the clones (default: 24 hours)", parseDurationOption)
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
     .option("-c, --config <file>", CONFIG_OPTION_HELP)

@@ -163,7 +163,7 @@ function isConclusive(
   return revokes(newest.decided, informed);
 }
 
-function listsMember(rules: readonly EffectiveRulesets[], id: NodeId, incarnation: Incarnation): boolean {
+export function listsMember(rules: readonly EffectiveRulesets[], id: NodeId, incarnation: Incarnation): boolean {
   return rules.some(({ effectiveRulesets }) =>
     effectiveRulesets.some((ruleset) => memberOf(ruleset, id)?.incarnation === incarnation),
   );

@@ -3,7 +3,7 @@
 import type { NodeStatus } from "../messages/nodes.js";
 import { effectiveRulesetsOf } from "../ruleset/effective_rulesets.js";
 import type { State } from "../state/state.js";
-import { isForceRemovedIn, membersWithStatus } from "./membership.js";
+import { isForceRemovedIn, listsMember, membersWithStatus } from "./membership.js";
 import { isFresh } from "./peers.js";
 
 /** Null unless a reachable, established leader has continued without this incarnation, which can never follow it. */
@@ -17,12 +17,13 @@ export function reasonToRenew(state: State): "force_removed" | "followed_removed
   return leaders.some((leader) => followedRemovedNode(state, leader)) ? "followed_removed_node" : null;
 }
 
-/** Whether this observer rejects the leader because it followed a force-removed node. */
-function followedRemovedNode({ config, durable, volatile }: State, leader: NodeStatus): boolean {
-  const { following, notMember } = volatile;
-  if (!notMember || !config.observers.includes(config.self)) return false;
-  const removed = effectiveRulesetsOf(leader.rulesets)?.forceRemovedBy?.givenUp ?? [];
-  // An observer stops by itself if it has WAL that the forced removal discarded.
+/** Whether this observer or spare node rejects the leader because it followed a force-removed node. */
+function followedRemovedNode({ config, durable, volatile: { following } }: State, leader: NodeStatus): boolean {
+  const rules = effectiveRulesetsOf(leader.rulesets);
+  // Its own WAL may list it as a member, if it joined on the removed side.
+  if (rules === undefined || listsMember([rules], config.self, durable.incarnation)) return false;
+  const removed = rules.forceRemovedBy?.givenUp ?? [];
+  // Such a node stops by itself if it has WAL that the forced removal discarded.
   if (durable.givenUp === true) return removed.length > 0;
   if (durable.promise.term < leader.term || (following?.leader === leader.node && following.term === leader.term))
     return false;

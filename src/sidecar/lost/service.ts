@@ -60,7 +60,7 @@ export class LostService {
     return JSON.stringify(await this.execute(lostRequestShape.parse(JSON.parse(json))).catch(refusal));
   };
 
-  /** Null until the report and the WAL of this incarnation are durable. Its data must not be replaced before. */
+  /** Null until the report and the WAL of this incarnation are durable. */
   saved(): Promise<SavedReport | null> {
     return readReport(join(this.root, this.state.durable.incarnation));
   }

@@ -57,7 +57,8 @@ export class RejoinService {
       space_shortage: bytes === null ? null : describeSpaceShortage(dirname(this.liveDir), bytes, KEEP_FREE_BYTES),
       cluster: request.action === "inspect_cluster" ? await this.inspectCluster() : null,
     };
-    if (request.action === "renew" && request.incarnation === response.incarnation) await this.renew();
+    if (request.action === "renew" && request.incarnation === response.incarnation)
+      await this.renew(request.allow_unsaved === true);
     return JSON.stringify(response);
   };
 
@@ -80,11 +81,12 @@ export class RejoinService {
   }
 
   /** Whatever the command has checked, this node decides whether its data may be replaced. */
-  private async renew(): Promise<void> {
+  private async renew(allowsUnsaved: boolean): Promise<void> {
     const { node, environment, link, log } = this.parts;
     // An observer that has not been stopped has no WAL that the forced removal discarded.
     const mayHaveLoss = this.state().durable.givenUp === true;
-    if (mayHaveLoss && (await link.lost?.saved()) == null) throw new Error(`${node.id} has not saved its lost commits`);
+    if (mayHaveLoss && !allowsUnsaved && (await link.lost?.saved()) == null)
+      throw new Error(`${node.id} has not saved its lost commits`);
     if (await isMountPoint(this.liveDir)) throw new Error(`${this.liveDir} is a mount point and cannot be renamed`);
     await access(dirname(this.liveDir), constants.W_OK);
     const state = this.state();

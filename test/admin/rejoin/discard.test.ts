@@ -12,6 +12,7 @@ it("keeps the old data of a node that has not saved all its lost commits", () =>
   expect(defersDiscard({ node, steps }, incomplete)).toBe(true);
   expect(defersDiscard({ node, steps }, [])).toBe(true);
   expect(defersDiscard({ node, steps }, [{ node: "a1", complete: true }])).toBe(false);
+  expect(defersDiscard({ node: { id: "w1", witness: true }, steps }, incomplete)).toBe(true);
 });
 
 it("deletes that data when the command is repeated, and the WAL of a witness at once", () => {

@@ -52,4 +52,12 @@ export const REGION_CLONE_MUTANTS: readonly Mutant[] = [
     why: "A force-removed node keeps its data in place until a leader is known to have continued without it",
     script: "rejoin_needs_removal.txt",
   },
+  {
+    name: "rejoin-refuses-a-spare-node",
+    file: "src/core/view/rejoin.ts",
+    find: "rules === undefined || ",
+    replace: "rules === undefined || !config.observers.includes(config.self) || ",
+    why: "A fork also stops nodes that are no observers, and only a new incarnation lets them follow again",
+    script: "rejoin_needs_removal.txt",
+  },
 ];
