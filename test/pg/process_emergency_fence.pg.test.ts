@@ -1,8 +1,8 @@
-/** @module-tag gate */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { PostgresReport } from "../../src/core/messages/postgres.js";
+import type { PostgresAction, PostgresReport } from "../../src/core/messages/postgres.js";
 import type { RulesetRecord } from "../../src/core/ruleset/ruleset.js";
 import { POSITION_EMPTY } from "../../src/core/wal/position.js";
 import { listByDataDir } from "../../src/platform/proc_table.js";
@@ -13,9 +13,11 @@ import { until } from "./replication_node.js";
 
 const PASSWORDS = { superuserPassword: "super-secret", replicationPassword: "repl-secret" };
 
-describe("an emergency fence does not wait for other operations", () => {
+describe("fencing by the adapter", () => {
   let cluster: Cluster;
   let postgres: LocalPostgres;
+  let port: number;
+  const term = 2n;
   const reports: PostgresReport[] = [];
   const reported = (what: string, predicate: (report: PostgresReport) => boolean) =>
     until(what, async () => reports.some(predicate));
@@ -52,16 +54,8 @@ describe("an emergency fence does not wait for other operations", () => {
       slots: () => null,
       evidence: () => null,
     });
-  });
-  afterAll(async () => {
-    await postgres?.close();
-    await cluster?.destroy();
-  });
-
-  it("kills all processes while an operation waits for a frozen postmaster, before the next one runs", async () => {
-    const dataDir = join(cluster.dir, "fenced", "pgdata");
+    port = template.port;
     const names = 'ANY 1 ("n2@2")';
-    const term = 2n;
     const members = [{ id: "n1", incarnation: "n1-a", labels: {}, eligible: true }];
     const record: RulesetRecord = {
       number: { term, subterm: 0 },
@@ -86,6 +80,17 @@ describe("an emergency fence does not wait for other operations", () => {
       bootstrapping: true,
       cause: "a test",
     });
+    await reported("the first record", ended(2));
+  });
+  afterAll(async () => {
+    await postgres?.close();
+    await cluster?.destroy();
+  });
+
+  it("does not wait for an operation on a frozen postmaster, and precedes the next one", {
+    tags: ["gate"],
+  }, async () => {
+    const dataDir = join(cluster.dir, "fenced", "pgdata");
     postgres.perform(3, { kind: "set_client_access", open: true });
     await reported("client access to open", (r) => r.kind === "client_access_set");
 
@@ -116,5 +121,28 @@ describe("an emergency fence does not wait for other operations", () => {
       position: { timeline: term },
       clientAccess: "closed",
     });
+  });
+
+  it("restarts a standby whose session outlasts the closing of client access, and no other standby", async () => {
+    let op = 100;
+    const perform = async (action: PostgresAction) => {
+      postgres.perform(++op, action);
+      await reported(action.kind, ended(op));
+      return reports.find(ended(op));
+    };
+    const revoke = () => perform({ kind: "revoke", syncStandbyNames: null, followers: [] });
+    await revoke();
+    await perform({ kind: "set_client_access", open: true });
+    const client = new Client({ host: "127.0.0.1", port, user: "postgres", password: PASSWORDS.superuserPassword });
+    const disconnected = new Promise((resolve) => client.on("error", resolve));
+    await client.connect();
+    const [backend] = (await client.query<{ pid: number }>("select pg_backend_pid() as pid")).rows;
+    if (backend === undefined) throw new Error("could not find the backend");
+    expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "open" });
+
+    process.kill(backend.pid, "SIGSTOP");
+    expect(await perform({ kind: "set_client_access", open: false })).toMatchObject({ kind: "failed" });
+    expect(await revoke()).toMatchObject({ kind: "revoked", clientAccess: "closed" });
+    await disconnected;
   });
 });
