@@ -10,6 +10,9 @@ import { RegionCluster } from "./cluster/regions.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
+/** A stalled host must neither move the leader nor end a node's wait for the first clone in its region. */
+const plan = { detect: "5s" };
+
 async function rejoin(regions: RegionCluster, ...args: readonly string[]) {
   const { code, stdout, stderr } = await regions.commandOn("b1", ["rejoin", ...args, "-o", "json"]);
   const parsed = rejoinShape.safeParse(JSON.parse(stdout || "null"));
@@ -30,7 +33,7 @@ function cloneSources({ cluster }: RegionCluster, ids: readonly string[]): unkno
 }
 
 test("one command brings the old region back, with one clone from the other region", async (context) => {
-  const regions = await RegionCluster.start(context, "A", { olderSpelling: true });
+  const regions = await RegionCluster.start(context, "A", { olderSpelling: true, plan });
   const { cluster } = regions;
   const east = regions.ids("east");
   expect(cloneSources(regions, regions.ids("west"))).toEqual([await cluster.leader(), "b1"]);
@@ -69,7 +72,7 @@ test("one command brings the old region back, with one clone from the other regi
 });
 
 test("the command resumes after the returning nodes were killed", async (context) => {
-  const regions = await RegionCluster.start(context, "A");
+  const regions = await RegionCluster.start(context, "A", { plan });
   const { cluster } = regions;
   const { kept, leader } = await regions.forcePromotion();
   await bringEastBack(regions);
