@@ -26,14 +26,18 @@ async function writeBeyondKeepWal({ cluster }: RegionCluster, leader: string): P
 
 test("a remote region receives one WAL stream through failures and a switchover, and no node is cloned", async (context) => {
   const nodeKeys = { a1: { priority: 9 }, a2: { priority: 8 }, a3: { priority: 7 } };
-  // The links between the nodes run in this process, and the writes keep them busy.
   const plan = {
     detect: "5s",
     sections: { rejoin: { keep_wal: `${KEEP_WAL_MB}MB` } },
     settings: { hot_standby_feedback: "on", min_wal_size: "32MB", max_wal_size: "96MB" },
   };
-  const regions = await RegionCluster.start(context, "B", { east: 3, west: 3, plan, olderSpelling: true, nodeKeys });
+  const regions = await RegionCluster.create(context, "B", { east: 3, west: 3, plan, olderSpelling: true, nodeKeys });
   const { cluster } = regions;
+  // No link is cut, so the nodes connect directly. In the proxies of this process, the WAL would delay all heartbeats.
+  cluster.configs.clear();
+  cluster.wrappers.clear();
+  cluster.startAll();
+  await cluster.queryValue(await cluster.leader(), "create table public.demo_ledger (n bigint primary key)");
   const [east, west] = [regions.ids("east"), regions.ids("west")];
   const clones = () => cluster.logs().filter(({ mark }) => mark === "cloning").length;
   const initialClones = clones();
