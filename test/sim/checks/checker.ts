@@ -3,7 +3,6 @@
  * Acknowledged commits, rows visible to clients and the first records of established leaders must all lie on one WAL
  * history. The checker stores the end of that history and compares each new position with it.
  */
-import type { PromoteRequest } from "../../../src/core/messages/nodes.js";
 import type { RulesetNumber, RulesetRecord } from "../../../src/core/ruleset/ruleset.js";
 import { compareNumbers } from "../../../src/core/ruleset/ruleset.js";
 import type { Machine } from "../world/machine.js";
@@ -73,7 +72,11 @@ export class Checker {
 
   // ---- elections (I3, I4) ----
 
-  private choose(machine: Machine, request: PromoteRequest): void {
+  /** Records and checks the position that a coordinator has chosen. */
+  checkCandidate(machine: Machine): void {
+    const election = machine.loop?.state.volatile.election;
+    if (election?.stage !== "promoting") return;
+    const { request } = election;
     // This runs after every event, so ignore a Promote that is already recorded.
     if (this.chosen.some((c) => c.term === request.term)) return;
     if (request.voids !== null) this.durability.provedVoid.set(request.term, request.voids);
@@ -279,7 +282,7 @@ export class Checker {
     if (loop === null) return;
     this.world.restores.check(machine);
     const { leading, election } = loop.state.volatile;
-    if (election.stage === "promoting") this.choose(machine, election.request);
+    this.checkCandidate(machine);
     if (election.stage !== this.electing[machine.index]) {
       this.electing[machine.index] = election.stage;
       if (election.stage === "recruiting" && this.electing.filter((s) => s === "recruiting").length > 1)
