@@ -7,6 +7,7 @@ import { runSeed } from "./running/run_seed.js";
 import type { Action } from "./schedule/action.js";
 import type { SimConfig } from "./schedule/config.js";
 import { drawConfig } from "./schedule/config.js";
+import { REGION_LOSSES } from "./schedule/regions.js";
 import type { SavedRun } from "./schedule/saved_runs.js";
 import { readSavedRun, SCRIPTS, savedRuns, scriptText } from "./schedule/saved_runs.js";
 import { parseScenario, scenarioLines } from "./schedule/scenario_text.js";
@@ -117,6 +118,36 @@ describe("the model reproduces duplicate standby names (docs/development/postgre
 
   test("with slots, a follower counts once", () => {
     expect(runSeed(1, { config, schedule }).violation).toBeNull();
+  });
+});
+
+describe("a standby region of one node", () => {
+  const cluster = `
+    nodes 4
+    founders 4
+    zones a b c a
+    regions east east east west
+    policy {"at_least":2,"of":{"region":"east"}}
+    neverLead 8
+    detectMs 1000
+    leases yes
+    progress yes
+    founded yes
+    chaosUs 1000000
+    latencyUs 200..5000
+    duplicateWithinUs 1000
+    persistUs 100..3000
+    flushUs 100..5000
+    replayUs 50..500
+    ending core`;
+
+  test.each(REGION_LOSSES)("commits alone after a forced promotion, and reports the fork: %s", (loss) => {
+    const { config, schedule } = parseScenario([...cluster.trim().split("\n"), "seed 1", `regionLosses ${loss}`]);
+    const { violation, marks } = runSeed(config.seed, { config, schedule });
+    expect(violation).toBeNull();
+    expect([...marks.keys()]).toEqual(
+      expect.arrayContaining(["self_ack", expect.stringMatching(/^fork_reported /), `region_returned ${loss}`]),
+    );
   });
 });
 

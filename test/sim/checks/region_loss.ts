@@ -39,8 +39,8 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   const remaining = surviving.filter((m) => members.includes(m));
   world.forcedPromotions.removed = lost;
   loseRegion(sides, loss);
-  // One member votes for the removal without receiving its record.
-  const uninformed = loss === "reaches_one_voter" && isOneRegionLost(sides) ? remaining.at(-1) : undefined;
+  // One member votes for the removal without receiving its record, which another member must write.
+  const uninformed = loss === "reaches_one_voter" && isOneRegionLost(sides) ? remaining.slice(1).at(-1) : undefined;
   if (uninformed !== undefined) cut(world, "wal", [uninformed], surviving, 1);
   forceRemove(sides, uninformed);
   if (uninformed === undefined && !waitForConvergence(world, remaining, boundUs)) return;
@@ -62,7 +62,7 @@ export function assertRegionLoss(world: World, loss: RegionLoss, boundUs: number
   world.mark(`region_returned ${loss}`);
 }
 
-/** Null unless the cluster is intact, and the other region has two members but cannot elect a leader. */
+/** Null unless the cluster is intact, and the other region has a member but cannot elect a leader. */
 function chooseSides(world: World): Sides | null {
   const { machines, config } = world;
   const leader = leaderOf(machines);
@@ -71,7 +71,7 @@ function chooseSides(world: World): Sides | null {
   if (leader === undefined || members.length < cohort.length || !members.every(canVote)) return null;
   const region = config.regions[leader.index] === WEST ? EAST : WEST;
   const surviving = machines.filter(({ index }) => config.regions[index] === region);
-  if (surviving.filter((m) => members.includes(m)).length < 2 || mustElectLeader(world, surviving)) return null;
+  if (!surviving.some((m) => members.includes(m)) || mustElectLeader(world, surviving)) return null;
   const lost = machines.filter((m) => !surviving.includes(m));
   return { world, rng: world.rng("region loss"), lost, surviving, members };
 }

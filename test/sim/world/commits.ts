@@ -1,4 +1,3 @@
-import type { Connection } from "./connection.js";
 import type { Postgres } from "./postgres.js";
 import type { Tip } from "./wal.js";
 import { lsnOf } from "./wal.js";
@@ -54,13 +53,13 @@ export class Commits {
   }
 
   /** Releases all waiting commits up to this LSN. */
-  release(lsn: number, by: Connection): void {
+  release(lsn: number, by: string): void {
     const { postgres } = this;
     const { world } = postgres.machine;
     for (let next = this.waiters[0]; next !== undefined && next.end <= lsn; next = this.waiters[0]) {
       this.waiters.shift();
       postgres.visible = next.tip;
-      world.checkerOf(postgres.machine).acknowledged(postgres, next.tip, by.name);
+      world.checkerOf(postgres.machine).acknowledged(postgres, next.tip, by);
       world.clients.acknowledged(next.write);
     }
   }

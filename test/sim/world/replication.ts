@@ -5,6 +5,7 @@ import type { Connection } from "./connection.js";
 import type { Machine } from "./machine.js";
 import type { Postgres } from "./postgres.js";
 import { checkRelayedWal, isRelayed } from "./relay_slots.js";
+import { SelfAck } from "./self_ack.js";
 import { Slots } from "./slots.js";
 import type { Tip } from "./wal.js";
 import { holds, lsnOf, sameTip } from "./wal.js";
@@ -23,6 +24,7 @@ export class Replication {
   private up: Connection | null = null;
   private senders: Connection[] = [];
   readonly slots: Slots;
+  private readonly selfAck: SelfAck;
   /** The application names that have a relay slot. Slots survive a restart. */
   private relaySlots: readonly string[] = [];
   private pids = 0;
@@ -35,6 +37,7 @@ export class Replication {
 
   constructor(private readonly self: Postgres) {
     this.slots = new Slots(self);
+    this.selfAck = new SelfAck(self);
   }
 
   private get machine(): Machine {
@@ -245,6 +248,7 @@ export class Replication {
   flushed(): void {
     for (const connection of this.senders) this.send(connection);
     if (this.up !== null) this.sendStatusUpdate(this.up);
+    this.selfAck.sendStatusUpdate();
   }
 
   private send(connection: Connection): void {
@@ -326,12 +330,13 @@ export class Replication {
     const reported = this.senders.filter((c) => c.syncStandbyNames.listed.has(c.name)).map((c) => c.reported);
     if (reported.length < syncStandbyNames.need || syncStandbyNames.need < 1) return;
     const lsn = reported.sort((a, b) => b - a)[syncStandbyNames.need - 1] ?? 0;
-    self.commits.release(lsn, connection);
+    self.commits.release(lsn, connection.name);
   }
 
   /** Makes every follower send a status update, as when the status interval elapses. */
   requestStatusUpdates(): void {
     for (const connection of this.senders) connection.down.replication.sendStatusUpdate(connection);
+    this.selfAck.sendStatusUpdate();
   }
 
   /** Each walsender reloads synchronous_standby_names at a different time. Calls `loaded` after the last one. */
@@ -401,11 +406,12 @@ export class Replication {
   }
 
   observedSenders(): WalSenderInfo[] {
-    return this.senders.map((c) => ({
-      name: c.name,
+    const followers = this.senders.map(({ name, reported, pid }) => ({
+      name,
       streaming: true,
-      flushLsn: BigInt(c.reported),
-      pid: c.pid,
+      flushLsn: BigInt(reported),
+      pid,
     }));
+    return [...followers, ...this.selfAck.observedSenders()];
   }
 }
