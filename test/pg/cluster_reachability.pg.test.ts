@@ -1,7 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
-import { TestCluster } from "./cluster/cluster.js";
+import { fetchClusterStatus } from "../../src/local_cluster/cluster_status.js";
+import { TRY_ALTERNATE_AFTER } from "../../src/transport/peer_link.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { TestNetwork } from "./cluster/network.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
+import { waitFor } from "./cluster/waiting.js";
 
 test("detects a follower that others cannot reach before a failover, and elects the other follower", async (context) => {
   const created = await TestCluster.create();
@@ -25,4 +28,25 @@ test("detects a follower that others cannot reach before a failover, and elects 
   network.heal();
   cluster.start(leader);
   await cluster.untilHealthy();
+});
+
+test("a partition of the test network outlasts the fallback to a peer's advertised address", async (context) => {
+  const created = await TestCluster.create();
+  const network = await TestNetwork.create(created);
+  onTestFinished(() => network.close());
+  const cluster = await dedicatedCluster(context, created);
+  // Without the bootstrap node, no PostgreSQL server is started.
+  for (const id of ["n2", "n3"]) cluster.start(id);
+  const isReachable = async () => {
+    const status = await fetchClusterStatus({ ...cluster.plan, nodes: [cluster.node("n2")] }, null);
+    return status?.nodes.find(({ id }) => id === "n3")?.reachable;
+  };
+  await waitFor("n2 to reach n3", HEAL_MS, async () => (await isReachable()) === true);
+  const attempts = () => network.connections("n2", cluster.node("n3").port);
+  network.isolate("n3");
+  const before = attempts();
+  await waitFor("n2 to keep trying the cut link", HEAL_MS, () => attempts() > before + TRY_ALTERNATE_AFTER);
+  expect(await isReachable()).toBe(false);
+  network.heal();
+  await waitFor("n2 to reach n3 again", HEAL_MS, async () => (await isReachable()) === true);
 });

@@ -1,8 +1,12 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
-import { configText, HOST } from "../../../src/local_cluster/plan.js";
-import type { TestCluster } from "./cluster.js";
+import { text } from "node:stream/consumers";
+import { configText, HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
+import { HEAL_MS, type TestCluster } from "./cluster.js";
+import type { CommandResult } from "./command.js";
 
 interface SocketPair {
   readonly inbound: Socket;
@@ -17,6 +21,7 @@ export class NetworkLink {
   readonly #server: Server;
   readonly #pairs = new Set<SocketPair>();
   #cut = false;
+  accepted = 0;
 
   private constructor(
     readonly ends: readonly [string, string],
@@ -47,6 +52,7 @@ export class NetworkLink {
   }
 
   #accept(inbound: Socket, to: number): void {
+    this.accepted++;
     const outbound = connect({ host: HOST, port: to, allowHalfOpen: true });
     const pair: SocketPair = { inbound, outbound };
     this.#pairs.add(pair);
@@ -72,37 +78,92 @@ export class NetworkLink {
   }
 }
 
-/** Proxies all traffic between the nodes of a cluster. Clients and commands connect directly. */
-export class TestNetwork {
-  readonly #links: readonly NetworkLink[];
+/**
+ * Runs `quorate` with its connections to some ports redirected, as by NAT. The sidecars' proxy ports cannot be in the
+ * configuration: a sidecar falls back to the address that its peer advertises, for PostgreSQL too, and would bypass a cut.
+ */
+const redirectingScript = (ports: Readonly<Record<number, number>>, entryPoint: string) => `
+import { Socket } from "node:net";
+const ports = ${JSON.stringify(ports)};
+const { connect } = Socket.prototype;
+Socket.prototype.connect = function (...args) {
+  // net.connect passes its arguments as one array.
+  const list = Array.isArray(args[0]) ? args[0] : args;
+  const port = ports[list[0]?.port];
+  if (port !== undefined) list[0] = { ...list[0], port };
+  return connect.apply(this, args);
+};
+await import(${JSON.stringify(entryPoint)});
+`;
 
-  private constructor(links: readonly NetworkLink[]) {
-    this.#links = links;
+/** Proxies all traffic between the nodes of a cluster. Clients, and commands other than `commandOn`, connect directly. */
+export class TestNetwork {
+  readonly #links: NetworkLink[] = [];
+  /** Each node's view of the nodes, with proxy ports for the PostgreSQL servers of the others. */
+  readonly #views = new Map<string, readonly NodePlan[]>();
+
+  private constructor(private readonly cluster: TestCluster) {}
+
+  /** Call this before the first start. Each node gets its own configuration and wrapper. */
+  static async create(cluster: TestCluster): Promise<TestNetwork> {
+    const network = new TestNetwork(cluster);
+    for (const id of cluster.ids) await network.#addLinksFrom(id);
+    await network.writeConfigs();
+    return network;
   }
 
-  /**
-   * Call this before the first start. Each node gets its own configuration, which has proxy ports for the other nodes.
-   */
-  static async create(cluster: TestCluster): Promise<TestNetwork> {
-    const { plan, home } = cluster;
-    const links: NetworkLink[] = [];
-    for (const self of plan.nodes) {
-      const nodes = [];
-      for (const node of plan.nodes) {
-        if (node.id === self.id) {
-          nodes.push(node);
-          continue;
-        }
-        const port = await NetworkLink.create([self.id, node.id], node.port);
-        const pgPort = await NetworkLink.create([self.id, node.id], node.pgPort);
-        links.push(port, pgPort);
-        nodes.push({ ...node, port: port.port, pgPort: pgPort.port });
+  async #addLinksFrom(self: string): Promise<void> {
+    const { cluster } = this;
+    const ports: Record<number, number> = {};
+    const nodes: NodePlan[] = [];
+    for (const node of cluster.plan.nodes) {
+      if (node.id === self) {
+        nodes.push(node);
+        continue;
       }
-      const file = join(home.dir, `as-${self.id}-sees-it.yaml`);
-      await writeFile(file, configText({ ...plan, nodes }));
-      cluster.configs.set(self.id, file);
+      const sidecar = await NetworkLink.create([self, node.id], node.port);
+      const postgres = await NetworkLink.create([self, node.id], node.pgPort);
+      this.#links.push(sidecar, postgres);
+      ports[node.port] = sidecar.port;
+      nodes.push({ ...node, pgPort: postgres.port });
     }
-    return new TestNetwork(links);
+    this.#views.set(self, nodes);
+    const wrapper = join(cluster.home.dir, `${self}-network.mjs`);
+    await writeFile(wrapper, redirectingScript(ports, cluster.entryPointOf(self)));
+    cluster.wrappers.set(self, wrapper);
+  }
+
+  /** Derives each node's configuration file from `cluster.plan`. */
+  async writeConfigs(): Promise<void> {
+    const { plan, home, configs } = this.cluster;
+    for (const [id, nodes] of this.#views) {
+      const file = join(home.dir, `as-${id}-sees-it.yaml`);
+      await writeFile(file, configText({ ...plan, nodes }));
+      configs.set(id, file);
+    }
+  }
+
+  /** Runs `quorate` with this node's configuration, over this node's links. */
+  async commandOn(id: string, args: readonly string[]): Promise<CommandResult> {
+    const { cluster } = this;
+    const entryPoint = cluster.wrappers.get(id) ?? cluster.entryPointOf(id);
+    const child = spawn(
+      process.execPath,
+      [entryPoint, ...args, "-c", cluster.configs.get(id) ?? cluster.configOf(id)],
+      {
+        stdio: ["ignore", "pipe", "pipe"],
+        detached: true,
+        timeout: HEAL_MS,
+        killSignal: "SIGKILL",
+      },
+    );
+    const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
+    return { code: child.exitCode, stdout, stderr };
+  }
+
+  /** The number of connections that `from` has opened to this port of another node, including those that were cut. */
+  connections(from: string, port: number): number {
+    return this.#links.find((link) => link.ends[0] === from && link.to === port)?.accepted ?? 0;
   }
 
   /** Partitions this node from all others, in both directions. */

@@ -4,7 +4,7 @@ import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../../src/local
 import { fetchClusterStatus, type LocalStatus } from "../../../src/local_cluster/cluster_status.js";
 import { type ClusterPlan, dataNodes, HOST, type NodePlan } from "../../../src/local_cluster/plan.js";
 import { HEAL_MS, TestCluster } from "./cluster.js";
-import { type CommandResult, quorate } from "./command.js";
+import type { CommandResult } from "./command.js";
 import { TestNetwork } from "./network.js";
 import { type NodeLayout, readExample, type Topology, withLayout } from "./region_examples.js";
 import { dedicatedCluster } from "./scenarios.js";
@@ -86,10 +86,7 @@ export class RegionCluster {
     return this.#nodes(region).map(({ id }) => id);
   }
 
-  /**
-   * Cuts the links between two regions or, by default, between one region and all others. After eight failed attempts,
-   * a sidecar tries the address that its peer advertised, which bypasses the cut. Kill one side for a long separation.
-   */
+  /** Cuts the links between two regions or, by default, between one region and all others. */
   cut(region: Region = "east", other?: Region): void {
     const inside = this.ids(region);
     const outside = other === undefined ? this.cluster.ids.filter((id) => !inside.includes(id)) : this.ids(other);
@@ -110,7 +107,7 @@ export class RegionCluster {
 
   /** Runs a command as on the host of this node, so that it cannot cross a link that is cut. */
   commandOn(id: string, args: readonly string[]): Promise<CommandResult> {
-    return quorate([...args, "-c", this.cluster.configs.get(id) ?? this.cluster.configOf(id)], HEAL_MS);
+    return this.network.commandOn(id, args);
   }
 
   /** The most recent status among the sidecars of one region. */
