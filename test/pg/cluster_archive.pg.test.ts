@@ -79,15 +79,11 @@ describe("archiving with pgBackRest", NEEDS_BACKREST, () => {
       // No node archives WAL of a later term than its own.
       expect(Number.parseInt(file.slice(0, 8), 16)).toBeLessThanOrEqual(Math.max(...termsOf(cluster, node)));
     }
-    // No leader was established in this term, so the archive has no complete segment of its timeline. If the next
-    // leader had received its first record, PostgreSQL archived that as a partial segment. The history file is always
-    // archived.
+    // No leader was established in this term, so the archive has only the history file of its timeline.
     const failedTermFiles = (await backrest.stored()).filter((file) =>
       file.startsWith(timelineName(failedPromotion.term)),
     );
-    expect(failedTermFiles.filter((file) => !file.includes(".partial"))).toEqual([
-      `${timelineName(failedPromotion.term)}.history`,
-    ]);
+    expect(failedTermFiles).toEqual([`${timelineName(failedPromotion.term)}.history`]);
 
     const dir = join(cluster.home.dir, "restored");
     const timeline = Number((await cluster.untilHealthy()).timeline?.id);

@@ -74,9 +74,11 @@ export function isInHistory(file: string, history: History, segmentBytes: bigint
 
 /**
  * Whether an ancestor timeline ends within the segment. The rest of such a segment differs between nodes. The next
- * timeline's segment starts with the same records, so the archive needs only that one.
+ * timeline's segment starts with the same records, so the archive needs only that one. A promotion renames the segment
+ * to `.partial`, which no recovery reads, and which both sides of a fork can have with different contents.
  */
 export function containsSwitchPoint(file: string, history: History, segmentBytes: bigint): boolean {
+  if (file.endsWith(".partial")) return true;
   const segment = parseSegmentName(file, segmentBytes);
   const end = segment === null ? null : timelineEnd(history, segment.timeline);
   return segment !== null && end !== null && end / segmentBytes === segment.number && end % segmentBytes !== 0n;

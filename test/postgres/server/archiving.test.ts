@@ -29,7 +29,7 @@ describe("re-archiving on a new leader", () => {
     expect(ends("000000020000000000000002")).toBe(false);
     expect(ends("000000050000000100000000")).toBe(false);
     expect(ends("000000090000000000000003")).toBe(false);
-    expect(ends("000000020000000000000003.partial")).toBe(false);
+    expect(ends("000000020000000000000003.partial")).toBe(true);
   });
 
   it("includes history files but not placeholders", () => {
