@@ -23,7 +23,8 @@ import { Monitor, type MonitorOptions } from "./monitor.js";
 import { nodesOfClusters } from "./node_addresses.js";
 import type { HostPort } from "./node_view.js";
 import { PgBouncerController, type PgBouncerOptions, type PoolerLog } from "./pgbouncer_controller.js";
-import { needsPlaceholder, Placeholder } from "./placeholder.js";
+import { needsPlaceholder, Placeholder, placeholderAddress } from "./placeholder.js";
+import { isReplaced } from "./replaced_side.js";
 import {
   handleRoutingEvent,
   initialRoutingState,
@@ -31,6 +32,8 @@ import {
   pendingPauseRequest,
   type RoutingEvent,
   type RoutingState,
+  replacedLeaders,
+  routesToReplacedSide,
   withNodes,
 } from "./routing.js";
 import { loadStandaloneSource } from "./standalone_source.js";
@@ -184,7 +187,7 @@ export class Agent {
   /** A one-line status. */
   get statusText(): string {
     const { leader, pausedSinceMs } = this.routing;
-    if (leader === null) return "waiting for a leader";
+    if (leader === null || routesToReplacedSide(this.routing)) return "waiting for a leader";
     return pausedSinceMs === null
       ? `routing clients to ${leader.node}`
       : "clients are paused until a new leader is available";
@@ -209,6 +212,13 @@ export class Agent {
           "quorate explain.",
         "hold_expired",
       );
+    for (const node of replacedLeaders(this.routing.nodes))
+      if (!replacedLeaders(before.nodes).includes(node))
+        this.options.log.warn(
+          `not routing clients to ${node}: another node has reported a forced promotion that replaced this leader. Hint: ` +
+            "stop the force-removed nodes. To keep them instead, stop the other side and restart quorate pooler.",
+          "replaced_leader_ignored",
+        );
     const { standalone } = this.routing;
     const moved = standalone?.isCutOver === true ? { migratedFrom: standalone } : {};
     // Each incomplete list of readers would be another RELOAD. One that closes a connection during its login makes
@@ -216,8 +226,12 @@ export class Agent {
     if (event.kind !== "time") this.unreported.delete(event.node);
     const isChangingLeader = leader !== null && pausedSinceMs !== null;
     if (isChangingLeader || performance.now() - this.startedMs > FIRST_REPORTS_MS) this.unreported.clear();
+    // A replaced leader may still accept writes when the pause ends, so clients get an address without a server.
+    const address = routesToReplacedSide(this.routing) ? placeholderAddress(this.options.console) : leader;
     const targets: Targets | null =
-      leader === null || this.unreported.size > 0 ? null : { leader, readers: readersOf(this.routing), ...moved };
+      address === null || this.unreported.size > 0
+        ? null
+        : { leader: address, readers: readersOf(this.routing), ...moved };
     // Without targets, resumed clients would go to the placeholder.
     const hold = pausedSinceMs !== null || (this.startedWithoutRoute && this.unreported.size > 0);
     this.bouncer.setDesiredState({ hold, targets });
@@ -283,7 +297,7 @@ interface SidecarEndpoint {
 function readersOf({ nodes, leader }: RoutingState): Targets["readers"] {
   const serving = leader === null ? undefined : lookUp(nodes, leader.node)?.clusterIndex;
   return Object.entries(nodes).flatMap(([id, { host, clusterIndex, route, connected }]) =>
-    clusterIndex === serving && connected && route?.state === "reads" && id !== leader?.node
+    clusterIndex === serving && connected && route?.state === "reads" && id !== leader?.node && !isReplaced(nodes, id)
       ? [{ host, port: route.port }]
       : [],
   );

@@ -5,6 +5,8 @@ export interface HostPort {
   readonly port: number;
 }
 
+export type TermReport = Pick<Route, "term" | "forceRemoved">;
+
 /** The agent's view of one node. */
 export interface NodeView {
   readonly host: string;
@@ -12,6 +14,8 @@ export interface NodeView {
   readonly clusterIndex: number;
   /** The last route received from the node, or null if there is none yet. */
   readonly route: Route | null;
+  /** From the last route in which the node led or followed. */
+  readonly lastTerm?: TermReport | null;
   /** Whether the agent is currently connected to the node's sidecar. */
   readonly connected: boolean;
   /**

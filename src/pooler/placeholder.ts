@@ -21,6 +21,11 @@ export interface PlaceholderOptions {
 export const needsPlaceholder = (file: string): boolean =>
   !existsSync(file) || hostsFileText(file).startsWith(NO_LEADER_LINE);
 
+/** For a Unix socket the number is only part of the file name. No TCP server can have this one. */
+export function placeholderAddress({ directory, port }: ConsoleAddress): HostPort {
+  return { host: quoteValue(directory), port: 100_000 + port };
+}
+
 /**
  * The databases point at a Unix socket that accepts connections and never responds. If a connection attempt failed
  * between PgBouncer's start and the agent's PAUSE, PgBouncer would reject the clients that follow.
@@ -37,9 +42,7 @@ export class Placeholder {
   private writing: Promise<void> = Promise.resolve();
 
   constructor(private readonly options: PlaceholderOptions) {
-    const { directory, port } = options.console;
-    // For a Unix socket the number is only part of the file name. No TCP server can have this one.
-    this.address = { host: quoteValue(directory), port: 100_000 + port };
+    this.address = placeholderAddress(options.console);
   }
 
   /** @param lines of `--databases`. */

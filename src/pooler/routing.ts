@@ -8,6 +8,7 @@
 import { lookUp } from "../core/lookup.js";
 import type { MigrationRouting, Route } from "../core/view/route.js";
 import { type HostPort, migrationRoleOf, type NodeView } from "./node_view.js";
+import { isOfAnotherHistory, isReplaced, succeeds, termReportOf, withTermReport } from "./replaced_side.js";
 import {
   STANDALONE_NODE,
   type StandaloneSource,
@@ -89,7 +90,8 @@ function recordEvent(state: RoutingState, event: RoutingEvent): RoutingState {
       : event.kind === "lost"
         ? { connected: false }
         : { postgresReachable: known.connected ? null : event.answers };
-  return { ...state, nodes: { ...state.nodes, [event.node]: { ...known, ...change } } };
+  const nodes = { ...state.nodes, [event.node]: { ...known, ...change } };
+  return { ...state, nodes: event.kind === "route" ? withTermReport(nodes, event.node) : nodes };
 }
 
 function decide(state: RoutingState, nowMs: number, holdMs: number): RoutingState {
@@ -105,7 +107,7 @@ function decide(state: RoutingState, nowMs: number, holdMs: number): RoutingStat
     return { ...state, leader: next, awaitsFirstLeader: false, pausedSinceMs: null, pauseExpired: false };
   // Until a leader is known, PgBouncer keeps its existing configuration, if it has one.
   const isRouted = leader === null ? state.awaitsFirstLeader !== true : isStillServing(state, leader);
-  if (isRouted) return { ...state, pausedSinceMs: null, pauseExpired: false };
+  if (isRouted && !routesToReplacedSide(state)) return { ...state, pausedSinceMs: null, pauseExpired: false };
   if (pauseExpired) return state;
   if (pausedSinceMs === null) return { ...state, pausedSinceMs: nowMs };
   return nowMs - pausedSinceMs < holdMs ? state : { ...state, pausedSinceMs: null, pauseExpired: true };
@@ -120,28 +122,23 @@ function newestLeader(state: RoutingState): Leader | null {
       clusterIndex === serving &&
       connected &&
       route?.state === "serves" &&
-      !isReplaced(state, node) &&
+      !isReplaced(state.nodes, node) &&
       (newest === null || route.term > newest.term)
     )
       newest = { node, host, port: route.port, term: route.term, forceRemoved: route.forceRemoved };
   return newest;
 }
 
-/** The side that a forced promotion has replaced may have the higher term. An older version reports no removals. */
-function succeeds(next: Leader, leader: Leader): boolean {
-  const removed = (next.forceRemoved ?? leader.forceRemoved ?? 0) - (leader.forceRemoved ?? next.forceRemoved ?? 0);
-  return removed === 0 ? next.term > leader.term : removed > 0;
+/** Whether PgBouncer's address is that of a replaced leader, or may be because no leader is known. */
+export function routesToReplacedSide({ nodes, leader, awaitsFirstLeader }: RoutingState): boolean {
+  if (leader !== null) return isReplaced(nodes, leader.node);
+  return awaitsFirstLeader !== true && replacedLeaders(nodes).length > 0;
 }
 
-/** Whether another node of its cluster reports a forced removal that this one lacks. */
-function isReplaced({ nodes }: RoutingState, node: string): boolean {
-  const { route, clusterIndex } = lookUp(nodes, node) ?? {};
-  const own = route?.forceRemoved;
-  return (
-    own !== undefined &&
-    Object.values(nodes).some(
-      (other) => other.connected && other.clusterIndex === clusterIndex && (other.route?.forceRemoved ?? 0) > own,
-    )
+/** The nodes that accept writes on the replaced side of a forced removal. */
+export function replacedLeaders(nodes: RoutingState["nodes"]): readonly string[] {
+  return Object.entries(nodes).flatMap(([id, { route, connected }]) =>
+    connected && route?.state === "serves" && isReplaced(nodes, id) ? [id] : [],
   );
 }
 
@@ -169,11 +166,13 @@ const clusterIndexOf = ({ nodes }: RoutingState, { node }: Leader): number => lo
 
 /**
  * Terms decrease only when a cluster is bootstrapped again, which shows as a lower term on the previous leader's node.
- * If that node is down, the pause has expired by now, so no node of the old cluster can still consider itself leader.
+ * If that node is down, the pause has expired by now, so no node of the old cluster can still consider itself leader,
+ * except on the replaced side of a forced removal, which `newestLeader` excludes.
  */
-function isOfEarlierCluster({ nodes, pauseExpired }: RoutingState, { node, term }: Leader): boolean {
-  const { route, connected } = lookUp(nodes, node) ?? { route: null, connected: false };
-  return pauseExpired || (connected && route !== null && route.state !== "closed" && route.term < term);
+function isOfEarlierCluster({ nodes, pauseExpired }: RoutingState, leader: Leader): boolean {
+  const { route, connected } = lookUp(nodes, leader.node) ?? { route: null, connected: false };
+  const report = connected ? termReportOf(route) : null;
+  return pauseExpired || (report !== null && isOfAnotherHistory(report, leader));
 }
 
 /** A restarting sidecar is briefly unreachable while its PostgreSQL keeps running. */

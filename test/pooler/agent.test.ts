@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { ClusterConfig } from "../../src/config/cluster_config.js";
 import { Agent } from "../../src/pooler/agent.js";
 import type { ReadName } from "../../src/pooler/hosts_file.js";
+import { placeholderAddress } from "../../src/pooler/placeholder.js";
 import { FakeConsole } from "./fake_console.js";
 import { fakeSidecar, HOST } from "./fake_sidecar.js";
 
@@ -121,6 +122,24 @@ test("loads the first route only once all followers have reported", async () => 
   await expect.poll(text).toContain(`host=${HOST},${HOST} `);
   await agent.close();
   expect(pgbouncer.queries.filter((query) => query === "RELOAD")).toHaveLength(1);
+});
+
+test("sends neither writers nor readers to the replaced side of a forced promotion, even after the pause", async () => {
+  const sidecars = [await fakeSidecar(), await fakeSidecar(), await fakeSidecar()] as const;
+  const nodes = sidecars.map(({ port }, index) => ({ id: `n${index + 1}`, port }));
+  const { pgbouncer } = await startTestAgent(nodes, 100, [{ name: "shop_ro", database: "shop" }]);
+  const ports = async () => {
+    const text = await readFile(join(pgbouncer.address.directory, "quorate.ini"), "utf8").catch(String);
+    return [...new Set(text.match(/(?<= port=)\d+/g))].map(Number).sort();
+  };
+  sidecars[0].desk.publish({ state: "serves", term: 4n, askedMs: null, port: 5001, forceRemoved: 0 });
+  sidecars[1].desk.publish({ state: "reads", term: 4n, askedMs: null, port: 5002, forceRemoved: 0 });
+  sidecars[2].desk.publish({ state: "closed", term: 0n, askedMs: null, port: 5003 });
+  await expect.poll(ports).toEqual([5001, 5002]);
+  sidecars[2].desk.publish({ state: "reads", term: 5n, askedMs: null, port: 5003, forceRemoved: 2 });
+  await expect.poll(ports).toEqual([placeholderAddress(pgbouncer.address).port, 5003]);
+  sidecars[2].desk.publish({ state: "serves", term: 6n, askedMs: null, port: 5003, forceRemoved: 2 });
+  await expect.poll(ports).toEqual([5003]);
 });
 
 test("resends the pause response after the connection to the leader is lost", async () => {

@@ -9,6 +9,7 @@ import {
   pendingPauseRequest,
   type RoutingEvent,
   type RoutingState,
+  routesToReplacedSide,
   withNodes,
 } from "../../src/pooler/routing.js";
 
@@ -146,6 +147,65 @@ describe("client routing", () => {
       leader: { node: "n2" },
       pauseExpired: false,
     });
+  });
+});
+
+describe("after a forced promotion", () => {
+  const report = (node: string, state: Route["state"], term: bigint, forceRemoved?: number): RoutingEvent => ({
+    kind: "route",
+    node,
+    route: { state, term, askedMs: null, port: 5432, forceRemoved },
+  });
+  const lose = (node: string): RoutingEvent[] => [
+    { kind: "lost", node },
+    { kind: "probed", node, answers: false },
+  ];
+  /** Applies each event after the longest pause. */
+  const settled = (...events: readonly RoutingEvent[]) =>
+    events
+      .flatMap((event): RoutingEvent[] => [event, { kind: "time" }, { kind: "time" }])
+      .reduce<RoutingState>(
+        (routing, event, i) => handleRoutingEvent(routing, event, HOLD_MS * i, HOLD_MS),
+        initialRoutingState({ ...NODES, n3: { host: "10.0.0.3" } }),
+      );
+  const promoted = report("n2", "serves", 5n, 1);
+
+  it.each([
+    ["a lower term", report("n1", "serves", 4n, 0)],
+    ["a higher term", report("n1", "serves", 9n, 0)],
+    ["an older version", report("n1", "serves", 4n)],
+    ["a lower term and a removal of its own", report("n1", "serves", 4n, 1)],
+  ])("never falls back to a replaced leader with %s", (_, replaced) => {
+    const waiting = { leader: { node: "n2" }, pauseExpired: true };
+    expect(settled(promoted, replaced, ...lose("n2"))).toMatchObject(waiting);
+    expect(settled(promoted, ...lose("n2"), replaced)).toMatchObject(waiting);
+    expect(settled(promoted, replaced, report("n2", "closed", 0n))).toMatchObject(waiting);
+    expect(settled(promoted, replaced, ...lose("n2"), promoted)).toMatchObject({ ...waiting, pauseExpired: false });
+  });
+
+  it("leaves the replaced leader if only a follower has reported the removal", () => {
+    const [replaced, follower] = [report("n1", "serves", 4n, 0), report("n2", "reads", 5n, 1)];
+    expect(stateAfter(replaced, follower).pausedSinceMs).toBe(1_000);
+    for (const events of [
+      [replaced, follower, ...lose("n2")],
+      [follower, ...lose("n2"), replaced],
+    ]) {
+      expect(routesToReplacedSide(settled(...events))).toBe(true);
+      const next = settled(...events, report("n3", "serves", 5n, 1));
+      expect([next.leader?.node, next.pauseExpired, routesToReplacedSide(next)]).toEqual(["n3", false, false]);
+    }
+  });
+
+  it("routes to a removed node that has rejoined and leads", () => {
+    const state = settled(report("n1", "serves", 9n, 0), promoted, ...lose("n2"), report("n1", "serves", 6n, 1));
+    expect(state).toMatchObject({ leader: { node: "n1", term: 6n }, pauseExpired: false });
+  });
+
+  it("routes to a cluster that was bootstrapped again, although a node that reported the removal is gone", () => {
+    const before = [promoted, report("n3", "reads", 5n, 1), ...lose("n2"), report("n1", "serves", 2n, 0)];
+    expect(settled(...before, report("n3", "reads", 2n, 0))).toMatchObject({ leader: { node: "n1", term: 2n } });
+    // A clone that has not replayed the removal yet is not a new cluster.
+    expect(settled(...before, report("n3", "reads", 5n, 0))).toMatchObject({ leader: { node: "n2" } });
   });
 });
 

@@ -262,5 +262,6 @@ export const LOG_EVENT_MEANINGS: Meanings = {
     clients_paused: "The pooler paused PgBouncer's clients.",
     clients_resumed: "The pooler resumed PgBouncer's clients.",
     hold_expired: "There was no leader for the duration of `--hold`. Clients now receive errors.",
+    replaced_leader_ignored: "A leader that a forced promotion has replaced still accepts writes. It gets no clients.",
   },
 };
