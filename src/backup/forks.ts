@@ -4,7 +4,7 @@ import type { Problem } from "../core/messages/postgres_facts.js";
 import type { NodeIdentity } from "../core/ruleset/ruleset.js";
 import { conflictingTimeline, type History, historyOfTimeline } from "../core/wal/history.js";
 import type { Term } from "../core/wal/position.js";
-import type { ArchivedTimelines, BaseBackup } from "./repository.js";
+import { type ArchivedTimelines, type BaseBackup, RepositoryError } from "./repository.js";
 
 /** Stored in the repository, followed by the term, so that the replaced side never overwrites it. */
 const ANNOTATION_PREFIX = "quorate-force-removed-";
@@ -40,11 +40,25 @@ export interface ArchiveEvidence {
   readonly backups: readonly Pick<BaseBackup, "start">[];
 }
 
+const REPLACED = "the backup repository records that this leader was force-removed (split brain)";
+
+/** The repository belongs to the other side's history for good, so this side can continue only in another one. */
 export const REPLACED_LEADER: Problem = {
   code: "archive_forked",
-  text: "WAL archiving is stopped: the backup repository records that this leader was force-removed (split brain)",
-  next: "stop the clients and the nodes of this side, then run quorate lost and quorate rejoin",
+  text: `WAL archiving is stopped: ${REPLACED}`,
+  next:
+    "stop the clients and the nodes of this side, then run quorate lost and quorate rejoin. To keep this side instead, " +
+    "stop the other side, set backup to an unused stanza or repository, and run quorate reload --all --force",
 };
+
+/**
+ * A replaced leader must not change the repository. Its backups would expire those of the surviving side, and the
+ * record of a removal of its own would stop that side's archiving too.
+ */
+export function refuseIfReplaced(backups: readonly Pick<BaseBackup, "annotations">[], leader: NodeIdentity): void {
+  if (isRemovedInRepository(backups, leader))
+    throw new RepositoryError("archive_forked", `backups are stopped: ${REPLACED}. Hint: ${REPLACED_LEADER.next}.`);
+}
 
 export function archiveForkProblems(evidence: ArchiveEvidence): readonly Problem[] {
   const { history, archived, archivedHistory, removal, restoreTerm, backups } = evidence;

@@ -138,6 +138,8 @@ export type RepositoryErrorCode =
   | "backup_tool_busy"
   /** The stanza has the backups of another cluster, which may have the same system identifier. */
   | "repository_not_owned"
+  /** The repository records that this leader was force-removed. */
+  | "archive_forked"
   | "backup_not_found"
   | "backup_path_unusable"
   | "restore_has_tablespaces"

@@ -1,11 +1,12 @@
 import { describe, expect, type TestContext, test } from "vitest";
+import type { ReloadAllJson } from "../../src/api/operation_schemas.js";
 import { statusShape } from "../../src/api/schemas.js";
 import { isRemovedInRepository } from "../../src/backup/forks.js";
 import { clusterState } from "../../src/core/status/cluster_state.js";
 import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { checkRewindable } from "../../src/postgres/clone/rewind_check.js";
 import { readHistory } from "../../src/postgres/data_directory/history_file.js";
-import { addRepository, needsRepository, type TestRepository } from "./cluster/backup_repository.js";
+import { addRepository, needsRepository, setSection, type TestRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { RegionCluster } from "./cluster/regions.js";
@@ -110,7 +111,7 @@ test("both sides report a fork with one timeline number, and its observer keeps 
 });
 
 describe("forks with pgBackRest", await needsRepository("directory"), () => {
-  test("the replaced side archives nothing under the timeline number of the forced promotion", async (context) => {
+  test("the replaced side archives nothing, until it is given an unused stanza", async (context) => {
     const { sites, repository } = await startWithBackup(context);
     const { leader: west } = await sites.forcePromotion();
     const reader = await repository.open(west);
@@ -123,16 +124,34 @@ describe("forks with pgBackRest", await needsRepository("directory"), () => {
     expect(isRemovedInRepository((await reader.list(signal))?.backups ?? [], { id: "a1", incarnation: "new" })).toBe(
       false,
     );
-    const { timeline } = await historyOn(sites, west);
     await sites.killRegion("west");
     sites.startRegion("east");
     const east = await sites.untilLeaderIn("east");
     await sites.write(east, 3);
-    expect((await historyOn(sites, east)).timeline).toBe(timeline);
     await sites.untilStatusIn("east", "stopped archiving", reports(east, "archive_forked"));
     expect(await sites.cluster.queryValue(east, "select current_setting('archive_command') = ''")).toMatch(/^t/);
     expect(await sites.cluster.queryValue(east, "select archived_count::text from pg_stat_archiver")).toBe("0");
+    const refused = await sites.commandOn(east, ["backup", "now", "-o", "json"]);
+    expect(JSON.parse(refused.stdout)).toMatchObject({ error: { code: "archive_forked" } });
+
+    // The procedure in the hint. The west does not respond, so only the nodes of the east succeed.
+    const original = { ...repository.section, schedule: "off" };
+    await setSection(sites.cluster, "backup", { ...original, stanza: "kept" });
+    await sites.network.writeConfigs();
+    const reloaded = await sites.commandOn(east, ["reload", "--all", "--force", "-o", "json"]);
+    const { nodes } = JSON.parse(reloaded.stdout) as ReloadAllJson;
+    expect(nodes.flatMap(({ node, ok }) => (ok ? [node] : [])).sort(), reloaded.stdout).toEqual(sites.ids("east"));
+    const resumed = await sites.untilStatusIn(
+      "east",
+      "a backup in the new stanza",
+      ({ backup }) => backup?.last != null,
+    );
+    expect(sites.ids("east").filter((id) => reports(id, "archive_forked")(resumed))).toEqual([]);
+    await repository.archiveAll(await sites.untilLeaderIn("east"));
     await sites.killRegion("east");
+
+    await setSection(sites.cluster, "backup", original);
+    await sites.network.writeConfigs();
     sites.startRegion("west");
     await repository.archiveAll(await sites.untilLeaderIn("west"));
   });
@@ -151,6 +170,7 @@ describe("forks with pgBackRest", await needsRepository("directory"), () => {
     const { leader: west } = await sites.giveUpEast();
     expect((await historyOn(sites, west)).timeline).toBeGreaterThan(timeline);
     await sites.untilStatusIn("west", "the foreign timeline", reports(west, "archive_forked"));
+    // Both sides were promoted within one segment, and have different `.partial` files of it.
     await repository.archiveAll(west);
   });
 });

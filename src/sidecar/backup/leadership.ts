@@ -1,6 +1,7 @@
 /** The backups of one leadership: creates the stanza, takes the due and the requested backups, and expires old ones. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { refuseIfReplaced } from "../../backup/forks.js";
 import { type BackupType, type BaseBackup, type Repository, RepositoryError } from "../../backup/repository.js";
 import { describeRepository } from "../../backup/settings.js";
 import type { Term } from "../../core/wal/position.js";
@@ -31,6 +32,7 @@ export type Archiving = "on" | "starting" | "off";
 
 export interface LeadershipOptions {
   readonly self: string;
+  readonly incarnation: string;
   readonly repository: Pick<Repository, "config" | "initialize" | "backup" | "annotate" | "expire">;
   readonly recovery: Pick<RecoveryAnnotations, "current" | "isOutdated">;
   readonly catalog: Catalog;
@@ -185,7 +187,13 @@ export class BackupLeadership {
         `could not use ${name}: it belongs to the system identifier ${contents.systemIdentifier}, and this cluster ` +
           `has ${view.systemIdentifier}.`,
       );
+    this.requireNotReplaced();
     this.isPrepared = true;
+  }
+
+  private requireNotReplaced(): void {
+    const { self: id, incarnation } = this.options;
+    refuseIfReplaced(this.situation().backups, { id, incarnation });
   }
 
   private async isArchiving(): Promise<boolean> {
@@ -226,6 +234,7 @@ export class BackupLeadership {
       `completed backup ${backup.label}`,
     );
     await catalog.refresh(signal);
+    this.requireNotReplaced();
     // A full backup follows every restore and undo, so a few attempts would expire all backups from before the mistake.
     if (startsHistory || this.view().keepsPreviousData === true) return;
     if (mayExpire(this.situation())) await this.expire(job, backup);

@@ -26,6 +26,7 @@ export function failureProblem({ code, message }: Failure): Problem {
   switch (code) {
     case "backup_repository_mismatch":
     case "repository_not_owned":
+    case "archive_forked":
       return problem(code, message, "set backup.stanza to an unused name; the existing backups are left unchanged");
     case "backup_expire_failed":
       return problem(code, message, "check that the repository permits deletion; the next backup tries again");

@@ -1,6 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { backupStatusShape, type BackupRequest as Request } from "../../../src/api/backup_schemas.js";
+import { isRemovedInRepository, removalAnnotations } from "../../../src/backup/forks.js";
 import type { BackupRequest, BaseBackup } from "../../../src/backup/repository.js";
 import type { BackupConfig } from "../../../src/backup/settings.js";
 import type { Problem } from "../../../src/core/messages/postgres_facts.js";
@@ -76,6 +77,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
         world.configuration !== null && annotations.configuration !== world.configuration,
     },
     self: "n1",
+    incarnation: "first",
     dataDir: "/nonexistent",
     repository,
     view: () => ({
@@ -144,6 +146,39 @@ describe("the leader", () => {
     await pass(30);
     expect([world.calls, codes(), node.status().last]).toEqual([[], ["backup_repository_mismatch"], null]);
     expect(await poll("a")).toMatchObject({ job: { error: { code: "backup_repository_mismatch" } } });
+  });
+
+  const removalOf = (id: string, term: bigint) =>
+    removalAnnotations({ term, removed: [{ id, incarnation: "first" }], remaining: [], branchPoint: null });
+
+  test("writes nothing once the other side has recorded its removal, even if it removed that side in turn", async () => {
+    const own = removalOf("n2", 4n);
+    const { world, node, codes, poll } = start([{ ...FULL, annotations: removalOf("n1", 3n) }], {
+      recovery: { current: async () => own, isOutdated: () => true },
+    });
+    await pass(30);
+    await node.handle(NOW);
+    await pass(1);
+    expect([world.calls, codes()]).toEqual([[], ["archive_forked"]]);
+    expect(isRemovedInRepository(world.backups ?? [], { id: "n2", incarnation: "first" })).toBe(false);
+    expect(await poll("a")).toMatchObject({ job: { error: { code: "archive_forked" } } });
+  });
+
+  test("expires nothing if its removal is recorded during a backup", async () => {
+    const { world, node, codes } = start([FULL]);
+    world.before = async (name) => {
+      if (name === "full") world.backups = [{ ...FULL, annotations: removalOf("n1", 3n) }];
+    };
+    await node.handle({ ...NOW, type: "full" });
+    await pass(30);
+    expect([world.calls, codes()]).toEqual([["full"], ["archive_forked"]]);
+  });
+
+  test("takes backups after it has rejoined with a new incarnation", async () => {
+    const { world, node, codes } = start([{ ...FULL, annotations: removalOf("n1", 3n) }], { incarnation: "second" });
+    await node.handle(NOW);
+    await pass(5);
+    expect([world.calls, codes()]).toEqual([["incremental", "expire"], []]);
   });
 
   test("does not repeat a backup that its predecessor completes just after the failover", async () => {
