@@ -166,7 +166,6 @@ describe("forks with pgBackRest", await needsRepository("directory"), () => {
     const { timeline } = await historyOn(sites, east);
     await sites.killRegion("east");
     sites.startRegion("west");
-    await untilWestIsBlocked(sites);
     const { leader: west } = await sites.giveUpEast();
     expect((await historyOn(sites, west)).timeline).toBeGreaterThan(timeline);
     await sites.untilStatusIn("west", "the foreign timeline", reports(west, "archive_forked"));

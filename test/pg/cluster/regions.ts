@@ -184,8 +184,11 @@ export class RegionCluster {
   async giveUpEast(extraArgs: readonly string[] = []) {
     this.cluster.losesCommits = true;
     const east = this.ids("east");
+    // A restarted node has no ruleset until its server runs.
     const isLost = ({ blocked, nodes }: LocalStatus) =>
-      blocked !== null && nodes.every(({ id, reachable }) => reachable !== east.includes(id));
+      blocked !== null &&
+      nodes.every(({ id, reachable }) => reachable !== east.includes(id)) &&
+      nodes.every(({ id, postgres }) => !this.ids("west").includes(id) || postgres === "running");
     await this.untilStatusIn("west", "the loss of the east", isLost);
     const args = ["give-up", ...east, "--yes", "-o", "json", ...extraArgs];
     const { code, stdout, stderr } = await this.commandOn("b1", args);
