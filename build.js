@@ -22,10 +22,6 @@ import { pathToFileURL } from "node:url";
 
 const ROOT = import.meta.dirname;
 const DIST = join(ROOT, "dist");
-/** The declaration files of the public libraries. The compiler emits one per source file; the others are deleted. */
-const PUBLIC_TYPES = new Set(
-  ["feed", "testing"].flatMap((library) => ["api.d.ts", "index.d.ts"].map((name) => join(DIST, library, name))),
-);
 const LOCAL_MODULES = join(ROOT, "node_modules");
 /** Process entry points and package exports, keyed by their name in dist. */
 const ENTRIES = {
@@ -56,16 +52,16 @@ function run(command, args, cwd = ROOT) {
 }
 
 /** @param modules the node_modules directory that contains the compiler and the bundler. */
-async function compile(modules, ...options) {
+async function compile(modules) {
   const startedAt = Date.now();
-  run(process.execPath, [join(modules, "typescript", "bin", "tsc"), "-p", "tsconfig.build.json", ...options]);
+  run(process.execPath, [join(modules, "typescript", "bin", "tsc"), "-p", "tsconfig.build.json"]);
   await bundle(modules);
   chmodSync(join(DIST, "main.js"), 0o755);
   // This build rewrote every current file. Older ones belong to deleted sources and must not be packed.
   const isStale = (path) => lstatSync(path).mtimeMs < startedAt - 1000;
   for (const entry of readdirSync(DIST, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath ?? entry.path, entry.name);
-    if (entry.isFile() && (isStale(path) || (path.endsWith(".d.ts") && !PUBLIC_TYPES.has(path)))) rmSync(path);
+    if (entry.isFile() && isStale(path)) rmSync(path);
   }
 }
 
@@ -103,8 +99,7 @@ async function compileWithTemporaryTools() {
   writeFileSync(join(tempDir, "package.json"), JSON.stringify({ devDependencies: { typescript, esbuild } }));
   copyFileSync(join(ROOT, "package-lock.json"), join(tempDir, "package-lock.json"));
   run("npm", ["install", "--silent", "--include=dev", "--include=optional", ...NESTED_NPM_OPTIONS], tempDir);
-  // The type packages are not installed either. They do not affect the emitted files.
-  await compile(join(tempDir, "node_modules"), "--noCheck", "--types", "null");
+  await compile(join(tempDir, "node_modules"));
 }
 
 /**
