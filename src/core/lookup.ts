@@ -1,6 +1,6 @@
 /**
  * Returns the record's own property. Names come from external input, and `record[name]` would also find inherited
- * properties such as "constructor". `npm run check:keys` reports other ways of reading a record.
+ * properties such as "constructor". `npm run check:types` reports other ways of reading a record.
  */
 export function lookUp<T>(
   record: { readonly [name: string]: T } | null | undefined,

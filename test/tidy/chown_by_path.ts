@@ -8,7 +8,8 @@ const FILE_HANDLE_ARGUMENT_COUNT = 2;
 
 /** Finds the calls that change an owner by path. Another user could have replaced the path with a symlink. */
 export function findChownByPath(sources: readonly Source[]): readonly string[] {
-  return sources.flatMap(({ path, text }) => {
+  const candidates = sources.filter(({ text }) => [...BY_PATH].some((name) => text.includes(name)));
+  return candidates.flatMap(({ path, text }) => {
     const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
     const violations: string[] = [];
     const visit = (node: ts.Node): void => {

@@ -2,7 +2,6 @@ import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { findHostAdvice } from "./host_advice.js";
-import { assertImportRules } from "./import_rules.js";
 import { sourcesBelow } from "./sources.js";
 
 const LINES_MAX = 400;
@@ -89,10 +88,4 @@ describe("the core is pure", () => {
       expect(compileInCore(text).join("\n")).toMatch(new RegExp(`Cannot find name '${name}'`));
     });
   }
-});
-
-describe("import rules", () => {
-  test("the checker detects planted violations, reads the sources, and finds no real violation", async () => {
-    expect(await assertImportRules()).toBeGreaterThan(10);
-  }, 60_000);
 });

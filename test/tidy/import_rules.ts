@@ -20,6 +20,7 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PLANTED = fileURLToPath(new URL("./planted/", import.meta.url));
 /** The rules that the planted files violate. */
 const PLANTED_RULES = ["core-imports", "core-is-pure", "core-wal", "no-cycles"];
+const MODULES_MIN = 10;
 
 /**
  * The checker throws on an empty or missing directory, so those are skipped. The module count detects if all are
@@ -66,7 +67,8 @@ export async function assertImportRules(): Promise<number> {
     }
   }
   const real = await checkImports(ROOT, ["src", "test", "bench"].filter(hasSources));
-  if (real.modules === 0) throw new Error("the import checker read no modules; check its TypeScript support");
+  if (real.modules <= MODULES_MIN)
+    throw new Error(`the import checker read only ${real.modules} modules; check its TypeScript support`);
   const broken = real.violations.filter((line) => !line.includes("test/tidy/planted/"));
   if (broken.length > 0) throw new Error(`import rule violations:\n  ${rootViolations(broken).join("\n  ")}`);
   return real.modules;
