@@ -1,7 +1,8 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { bundledTests } from "./test/setup/bundled.js";
-import { ResumingSequencer } from "./test/setup/resume.js";
+import { reusedWorkers } from "./test/setup/reused_workers.js";
+import { Sequencer } from "./test/setup/sequencer.js";
 import { SummaryReporter } from "./test/setup/summary.js";
 import { V8_FLAGS } from "./test/sim/running/v8_flags.js";
 
@@ -11,6 +12,8 @@ const KUBERNETES_TIMEOUT_MS = 1_200_000;
 const UNIT_TIMEOUT_MS = 20_000;
 const LONG_TIMEOUT_MS = 120_000;
 const CPUS = availableParallelism();
+/** For tests that wait for timeouts much of the time. */
+const WORKERS_THAT_WAIT = CPUS + 1;
 
 const tags = [
   { name: "wording", description: "The subject of the test is the text of a message." },
@@ -35,15 +38,26 @@ const withPostgres: Options = {
   hookTimeout: PG_TIMEOUT_MS,
 };
 
-/** The suffix of a test file selects its project. Projects run one after the other, in this order. */
+/** The suffix of a test file selects its project. Projects run in this order, by default one after the other. */
 const PROJECTS: readonly Options[] = [
   {
     ...withoutPostgres,
     name: "unit",
     include: ["test/**/*.test.ts"],
     exclude: ["test/**/*.{smoke,long,pg,alone,container,kubernetes}.test.ts"],
+    isolate: false,
+    pool: reusedWorkers,
+    setupFiles: ["test/setup/reset_worker.ts", "test/setup/seed.ts"],
+    maxWorkers: WORKERS_THAT_WAIT,
   },
-  { ...withPostgres, name: "smoke", include: ["test/**/*.smoke.test.ts"] },
+  {
+    ...withPostgres,
+    name: "smoke",
+    include: ["test/**/*.smoke.test.ts"],
+    maxWorkers: WORKERS_THAT_WAIT,
+    // Beside the unit tests.
+    sequence: { groupOrder: 1 },
+  },
   {
     ...withoutPostgres,
     name: "long",
@@ -51,8 +65,7 @@ const PROJECTS: readonly Options[] = [
     execArgv: V8_FLAGS,
     testTimeout: LONG_TIMEOUT_MS,
   },
-  // These tests wait for timeouts much of the time.
-  { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: CPUS + 1 },
+  { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: WORKERS_THAT_WAIT },
   // These compare failover times within one run, so nothing else may run beside them.
   { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
   {
@@ -77,10 +90,10 @@ export default defineConfig({
   test: {
     projects: PROJECTS.map((options, index) => ({
       plugins: [bundledTests],
-      test: { ...options, sequence: { groupOrder: index + 1 } },
+      test: { sequence: { groupOrder: index + 1 }, ...options },
     })),
     reporters: ["default", new SummaryReporter()],
-    sequence: { sequencer: ResumingSequencer },
+    sequence: { sequencer: Sequencer },
     experimental: { fsModuleCache: true },
   },
 });

@@ -1,0 +1,28 @@
+/** Runs around each file in a worker of reused_workers.ts. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, vi } from "vitest";
+import { processState, UNCHANGED } from "./process_state.js";
+
+/** A large process is slow to start child processes. */
+const RSS_MAX = 768 * 2 ** 20;
+/** Sockets close asynchronously, and vitest sends its results on a timer of 100 ms. */
+const SETTLE_MS = 250;
+const POLL_MS = 5;
+/** A timeout of the hook would be a timer. */
+const NO_TIMEOUT = 0;
+
+const before = processState();
+const isUnchanged = () => !process.getActiveResourcesInfo().includes("Timeout") && processState() === before;
+
+// The first hook that is registered runs last.
+afterAll(async () => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
+  // The next file evaluates the modules of src and test again. Only packages stay loaded.
+  vi.resetModules();
+  for (let waited = 0; waited < SETTLE_MS && !isUnchanged(); waited += POLL_MS)
+    await sleep(POLL_MS, undefined, { ref: false });
+  if (isUnchanged() && process.memoryUsage.rss() < RSS_MAX) process.send?.({ type: UNCHANGED });
+}, NO_TIMEOUT);

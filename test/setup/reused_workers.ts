@@ -1,0 +1,44 @@
+import { readFileSync } from "node:fs";
+import { ForksPoolWorker, type PoolRunnerInitializer, type PoolTask, type WorkerRequest } from "vitest/node";
+import { UNCHANGED } from "./process_state.js";
+
+const NAME = "reused-forks";
+
+/** A mock changes what the module loader of a worker has cached, which resetting the modules does not revert. */
+function mocksModules(files: PoolTask["context"]["files"]): boolean {
+  return files.some(({ filepath }) => /\bvi\.(mock|doMock)\(/.test(readFileSync(filepath, "utf8")));
+}
+
+class ReusedWorker extends ForksPoolWorker {
+  override readonly name = NAME;
+  #hasMocks = false;
+  #isUnchanged = false;
+
+  override send(message: WorkerRequest): void {
+    if (message.type === "run") {
+      this.#hasMocks = mocksModules(message.context.files);
+      this.#isUnchanged = false;
+    }
+    super.send(message);
+  }
+
+  override async start(): Promise<void> {
+    await super.start();
+    this.on("message", (message) => {
+      if (message?.type === UNCHANGED) this.#isUnchanged = true;
+    });
+  }
+
+  canReuse({ context }: PoolTask): boolean {
+    return this.#isUnchanged && !this.#hasMocks && !mocksModules(context.files);
+  }
+}
+
+/**
+ * Starting a process and loading the packages takes longer than most unit test files. A worker therefore runs the next file
+ * too, if reset_worker.ts has reported that the last one left the process unchanged. Otherwise it is replaced.
+ */
+export const reusedWorkers: PoolRunnerInitializer = {
+  name: NAME,
+  createPoolWorker: (options) => new ReusedWorker(options),
+};
