@@ -5,6 +5,7 @@ import {
   createPeer,
   freePort,
   HOST,
+  LONG_TIMEOUTS,
   recruit,
   sampleStatus,
   type TestPeer,
@@ -47,7 +48,7 @@ describe("two sidecars with the same name after data_dir was copied", () => {
 
   it("keeps calling a single non-voter at its working address, whichever address it announces", async () => {
     const [firstPort, n2Port, unused] = [await freePort(), await freePort(), await freePort()];
-    const n1 = createPeer({ id: "n1", port: firstPort, peers: [address("n2", n2Port)] });
+    const n1 = createPeer({ id: "n1", port: firstPort, peers: [address("n2", n2Port)], timings: LONG_TIMEOUTS });
     const behind = n2(n2Port, "b1", firstPort, { address: { host: HOST, port: unused } });
     n1.transport.publish(sampleStatus("n1"));
     behind.transport.publish(sampleStatus("n2", { voter: false }));

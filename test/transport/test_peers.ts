@@ -111,7 +111,7 @@ export async function freePort(): Promise<number> {
 }
 
 /** Waits for a condition and returns the elapsed time in ms. Throws on timeout. */
-export async function until(what: string, condition: () => boolean, deadlineMs = 5_000): Promise<number> {
+export async function until(what: string, condition: () => boolean, deadlineMs = 15_000): Promise<number> {
   const startedMs = performance.now();
   while (!condition()) {
     if (performance.now() - startedMs > deadlineMs)

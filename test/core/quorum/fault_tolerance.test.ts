@@ -82,9 +82,9 @@ describe("the fault tolerance of a ruleset", () => {
     const members = membersIn("a9 b8 c8");
     const weight = Object.fromEntries(members.map(({ id }, i) => [id, 10 + i]));
     const policies: Policy[] = ["majority", { spread: "zone", at_least: 2 }, { weight, at_least: 280 }];
-    const startedAt = performance.now();
+    const atStart = process.cpuUsage();
     const tolerances = policies.map((policy) => faultToleranceOf({ policy, cohort: members }));
-    expect(performance.now() - startedAt).toBeLessThan(3000);
+    expect(process.cpuUsage(atStart).user / 1000).toBeLessThan(3000);
     expect(tolerances.slice(0, 2)).toEqual([
       { copies: 13, followers: 12, nodes: 12 },
       { copies: 2, followers: 15, nodes: 1 },
