@@ -17,8 +17,8 @@ const BUILD_ARGS = { ...(BASE ? { BASE } : {}), ...(POSTGRES ? { POSTGRES } : {}
 
 const KEPT = { deleteOnExit: false };
 
-/** Builds the images, and removes the previous images with the same names. */
-export async function buildImages({ released }: { readonly released: boolean }): Promise<void> {
+/** Builds the current image, and removes the previous images. Its build stage stays in Docker's cache. */
+export async function buildCurrentImage(): Promise<void> {
   const { dockerode } = (await getContainerRuntimeClient()).container;
   const idOf = async (name: string) => (await dockerode.listImages({ filters: { reference: [name] } }))[0]?.Id;
   // The released image is based on the current one, so it must be removed first.
@@ -28,6 +28,12 @@ export async function buildImages({ released }: { readonly released: boolean }):
     .withBuildArgs(BUILD_ARGS)
     .build(CURRENT_IMAGE, KEPT);
   if (before !== undefined && before !== (await idOf(CURRENT_IMAGE))) await dockerode.getImage(before).remove();
+}
+
+/** Builds the images, and removes the previous images with the same names. */
+export async function buildImages({ released }: { readonly released: boolean }): Promise<void> {
+  await buildCurrentImage();
+  const { dockerode } = (await getContainerRuntimeClient()).container;
   // Prune the build stage, which any source change invalidates.
   await dockerode.pruneImages({ filters: { dangling: ["true"], label: ["quorate=build"] } });
   if (released) await buildReleasedImage();
