@@ -15,6 +15,8 @@ const HELD = "held";
 /** A sidecar polls four times a second. One without pooler support never responds. */
 const RESPONSE_LIMIT_MS = 3_000;
 const POLL_INTERVAL_MS = 5;
+/** A sidecar that has missed two of its polls will probably not respond at all. */
+const OVERDUE = { afterMs: 500, pollIntervalMs: 50 };
 /** How long the request of a crashed command outlives the write block. */
 const EXPIRY_MS = 5_000;
 
@@ -53,7 +55,7 @@ export async function pauseClients({ from, state, attempt, deadlineMs, force }: 
         "pooler_transaction_open",
       );
     }
-    await sleep(POLL_INTERVAL_MS);
+    await sleep(status === null && elapsedMs > OVERDUE.afterMs ? OVERDUE.pollIntervalMs : POLL_INTERVAL_MS);
   }
 }
 

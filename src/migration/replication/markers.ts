@@ -15,7 +15,10 @@ const READY_MS = 300;
 const READY_WITHIN_MS = 60_000;
 const ACCEPT_LAG_AFTER_MS = 15_000;
 const REPORT_EVERY_MS = 2_000;
-const POLL_MS = 2;
+const POLL_MIN_MS = 2;
+const POLL_MAX_MS = 50;
+/** The pause between two polls, as a share of the time that the marker has taken so far. */
+const POLL_SHARE = 0.01;
 
 export interface Pair {
   readonly database: MigratedDatabase;
@@ -53,13 +56,14 @@ export async function passMarkers(pairs: readonly Pair[], untilMs: number): Prom
   const late = await Promise.all(
     pairs.map(async ({ database, from, to }) => {
       const marker = await writeMarker(from);
+      const writtenMs = performance.now();
       const watch = new WorkerWatch(to, database, false);
       while (!(await hasMarker(to, marker))) {
         const isLate = performance.now() > untilMs;
         const failure = isLate ? await workerFailure(to, database) : await watch.persistentFailure();
         if (failure !== null) throw new WorkerFailed(database, failure);
         if (isLate) return [database.name];
-        await sleep(POLL_MS);
+        await sleep(Math.min(POLL_MAX_MS, Math.max(POLL_MIN_MS, POLL_SHARE * (performance.now() - writtenMs))));
       }
       return [];
     }),
