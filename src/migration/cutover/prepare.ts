@@ -16,7 +16,7 @@ import { publish } from "../replication/publication.js";
 import { requireNoPublisherFailover } from "../replication/publisher_failover.js";
 import { createSlot, dropSlot } from "../replication/subscription.js";
 import { installTruncateFunctions } from "../replication/truncate.js";
-import { schemaCopyOf } from "../schema/copy.js";
+import { type SchemaCopy, schemaCopyOf } from "../schema/copy.js";
 import { catalogVersion } from "../schema/fingerprints.js";
 import { copyDatabaseSettings, copyRoles } from "../schema/roles.js";
 import { connectPrimary, firstValue, STATE_DATABASE, withSession } from "../session.js";
@@ -107,11 +107,12 @@ export async function prepareCutover(request: CutoverRequest, serving: Migration
     for (const pair of pairs) await requireSameSchema(state, pair, request);
     await request.verify?.();
     // Materialized views depend on the settings, and large objects on their owners.
-    if (to.kind === "target") await copyRolesAndSettings(request, state, pairs);
+    const copy = to.kind === "target" ? await schemaCopyOf(request, state) : null;
+    if (copy !== null) await copyRolesAndSettings(request, copy, state, pairs);
     const prepared: PreparedPair[] = [];
     for (const pair of pairs) prepared.push(await prepareDatabase(request, state, pair));
     for (const database of databases) await recordDatabase(state.from, database);
-    if (to.kind === "target") await copyRolesAndSettings(request, state, pairs);
+    if (copy !== null) await copyRolesAndSettings(request, copy, state, pairs);
     await awaitLowLag(pairs, request);
     const attempt = randomUUID();
     await withTimeLimit(
@@ -203,11 +204,11 @@ async function prepareDatabase(
 /** Changes of passwords and grants leave no trace in any database, so they are copied as late as possible. */
 async function copyRolesAndSettings(
   request: CutoverRequest,
+  copy: SchemaCopy,
   state: PreparedCutover["state"],
   pairs: readonly Pair[],
 ): Promise<void> {
   request.report("copying changed roles and settings");
-  const copy = await schemaCopyOf(request, state);
   await copyRoles(copy, state.to);
   for (const pair of pairs) {
     await copyDatabaseSettings(copy, state.to, pair.database);

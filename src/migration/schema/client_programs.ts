@@ -1,8 +1,8 @@
 /** Finds and runs pg_dump and pg_dumpall. */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { basename, delimiter, join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { MigrationRefused } from "../error.js";
@@ -40,8 +40,14 @@ export async function findPrograms(binDirs: readonly string[], oldest: number, n
     ...versions.map((version) => join(DISTRIBUTION, version, "bin")),
     ...(process.env.PATH ?? "").split(delimiter).filter(Boolean),
   ].filter((directory) => CLIENT_BINARIES.every((name) => existsSync(join(directory, name))));
+  // Debian's wrapper only runs one of the distribution's binaries.
+  const isWrapper = (binary: string) => versions.length > 0 && basename(binary) === "pg_wrapper";
+  const probed = new Set<string>();
   let best: { directory: string; version: number } | null = null;
   for (const directory of directories) {
+    const binary = realpathSync(join(directory, "pg_dump"));
+    if (probed.has(binary) || isWrapper(binary)) continue;
+    probed.add(binary);
     const run = promisify(execFile)(join(directory, "pg_dump"), ["--version"]);
     const { stdout } = await run.catch(() => ({ stdout: "" }));
     const [, major = 0, minor = 0] = /\b(\d+)(?:\.(\d+)|devel|beta|rc)/.exec(stdout) ?? [];
