@@ -34,9 +34,9 @@ const SETTINGS = [
  * An exported snapshot keeps a transaction open for the whole initial copy. This is not a startup setting because
  * versions before 17 do not have transaction_timeout and would reject the connection.
  */
-const DISABLE_TRANSACTION_TIMEOUT = `
-  select pg_catalog.set_config(name, '0', false) from pg_catalog.pg_settings
-   where name operator(pg_catalog.=) 'transaction_timeout'`;
+export const DISABLE_TRANSACTION_TIMEOUT = `
+  select pg_catalog.set_config('transaction_timeout', '0', false)
+   where pg_catalog.current_setting('transaction_timeout', true) is not null`;
 
 const URI = /^(postgres(?:ql)?:\/\/)([^@/?]*@)?([^/?]*)([^?]*)(?:\?(.*))?$/;
 

@@ -7,7 +7,8 @@ import { withTimeout } from "../platform/polling.js";
 import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../postgres/sql/migration_state.js";
 import type { Endpoint } from "./api.js";
 import { MigrationRefused } from "./error.js";
-import { AFTER_LOGIN, SETTINGS_OF_ROLE, type SessionKind, startupSettings } from "./session_settings.js";
+import { releaseSession, type Session, takeIdleSession } from "./session_reuse.js";
+import { afterLogin, SETTINGS_OF_ROLE, type SessionKind, startupSettings } from "./session_settings.js";
 
 /** Holds the state of a migration. It accepts connections while writes to the other databases are blocked. */
 export const STATE_DATABASE = MIGRATION_DATABASE;
@@ -16,13 +17,12 @@ const APPLICATION_NAME = "quorate_move";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
 
-/**
- * A command opens about a hundred sessions. The host that was the primary last time is tried first, which spares the
- * standbys.
- */
+/** The host that was the primary last time is tried first, which spares the standbys. */
 const lastPrimary = new Map<string, string>();
 /** After this time the other hosts are tried as well, because that one may be down. */
 const HEAD_START_MS = 500;
+
+const LOGIN_STATE = "select pg_catalog.pg_is_in_recovery() as standby, pg_catalog.current_setting('role') as role";
 
 /** A walsender accepts replication commands, and SQL without parameters. */
 export type Protocol = "sql" | "walsender";
@@ -39,7 +39,7 @@ export async function connectPrimary(
   kind: SessionKind = "migration",
   protocol: Protocol = "sql",
 ): Promise<Client> {
-  const client = await findPrimary(endpoint, database, kind, protocol);
+  const { client, role } = await findPrimary(endpoint, database, kind, protocol);
   try {
     const untrusted = database === STATE_DATABASE ? await firstValue(client, MIGRATION_TRUST) : null;
     if (untrusted !== null)
@@ -48,7 +48,7 @@ export async function connectPrimary(
         "if that role started a migration, connect as that role; otherwise rename or drop the database",
         "state_database_untrusted",
       );
-    await client.query(AFTER_LOGIN);
+    await client.query(afterLogin(role));
     return client;
   } catch (error) {
     destroyClient(client);
@@ -61,7 +61,7 @@ async function findPrimary(
   database: string,
   kind: SessionKind,
   protocol: Protocol,
-): Promise<Client> {
+): Promise<{ readonly client: Client; readonly role: string | null }> {
   if (!ADDRESS.test(uri))
     throw new MigrationRefused(
       `could not parse the address of ${name}`,
@@ -72,11 +72,11 @@ async function findPrimary(
   let hasPrimary = false;
   const attempt = async (address: string) => {
     const client = await openSession({ uri: address, logins }, APPLICATION_NAME, protocol);
-    const row = await firstRow(client, "select pg_catalog.pg_is_in_recovery() as standby");
+    const row = await firstRow(client, LOGIN_STATE);
     if (!hasPrimary && row?.standby === "f") {
       hasPrimary = true;
       lastPrimary.set(uri, hostPortOf(address));
-      return client;
+      return { client, role: row.role ?? null };
     }
     destroyClient(client);
     throw new Error("the server is a standby");
@@ -113,19 +113,42 @@ export async function replicationLoginError({ uri, logins }: Endpoint, database:
   );
 }
 
-/** Opens a session, and closes it afterwards. */
+/**
+ * Runs `use` in a session of its own on the primary. It may be one that the command has used before, so `use` must
+ * release its session-level advisory locks in `template1` and the state database.
+ */
 export async function withSession<T>(
   endpoint: Endpoint,
   database: string,
   use: (client: Client) => Promise<T>,
-  kind: SessionKind = "migration",
 ): Promise<T> {
-  const client = await connectPrimary(endpoint, database, kind);
+  const idle = await takeIdleSession(endpoint, database);
+  const session = idle ?? { client: await connectPrimary(endpoint, database), database, openedMs: performance.now() };
+  return runIn(endpoint, session, use);
+}
+
+async function runIn<T>(endpoint: Endpoint, session: Session, use: (client: Client) => Promise<T>): Promise<T> {
   try {
-    return await use(client);
-  } finally {
-    destroyClient(client);
+    const result = await use(session.client);
+    releaseSession(endpoint, session);
+    return result;
+  } catch (error) {
+    destroyClient(session.client);
+    throw error;
   }
+}
+
+export async function hasStateDatabase(client: Client): Promise<boolean> {
+  const sql = "select 1 from pg_catalog.pg_database where datname = $1";
+  return (await firstValue(client, sql, [STATE_DATABASE])) !== null;
+}
+
+/** Like `withSession` in the state database. Null: that database does not exist. */
+export async function inStateDatabase<T>(endpoint: Endpoint, use: (client: Client) => Promise<T>): Promise<T | null> {
+  const idle = await takeIdleSession(endpoint, STATE_DATABASE);
+  if (idle !== null) return runIn(endpoint, idle, use);
+  const exists = await withSession(endpoint, "template1", hasStateDatabase);
+  return exists ? withSession(endpoint, STATE_DATABASE, use) : null;
 }
 
 /**
@@ -134,17 +157,19 @@ export async function withSession<T>(
  * qualify every name.
  * @param role unquoted.
  */
-export function withApplicationSession<T>(
+export async function withApplicationSession<T>(
   endpoint: Endpoint,
   database: string,
   role: string,
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const asRole = async (client: Client) => {
+  const client = await connectPrimary(endpoint, database, "application");
+  try {
     await client.query(SETTINGS_OF_ROLE, [role]);
-    return use(client);
-  };
-  return withSession(endpoint, database, asRole, "application");
+    return await use(client);
+  } finally {
+    destroyClient(client);
+  }
 }
 
 /** The password that this session logged in with. It may come from the address, PGPASSWORD or ~/.pgpass. */

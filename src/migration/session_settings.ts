@@ -3,6 +3,8 @@
  * with ALTER DATABASE and ALTER ROLE, so whatever the migration depends on is set here.
  */
 
+import { DISABLE_TRANSACTION_TIMEOUT } from "../feed/sessions.js";
+
 type Settings = Readonly<Record<string, string>>;
 
 /**
@@ -133,7 +135,17 @@ const NO_TRIGGERS = `
    where pg_catalog.has_parameter_privilege('session_replication_role', 'set')`;
 
 /** What a startup packet cannot express. */
-export const AFTER_LOGIN = `${LOGIN_ROLE}; ${NO_TRIGGERS}`;
+const AFTER_LOGIN = `${LOGIN_ROLE}; ${NO_TRIGGERS}`;
+
+/** @param role the value of that setting after the login. Without a default role there is nothing to undo. */
+export const afterLogin = (role: string | null): string => (role === "none" ? NO_TRIGGERS : AFTER_LOGIN);
+
+/**
+ * Returns a session to its state after login. RESET restores the values of the startup packet. DISCARD ALL cannot share
+ * a round trip with other statements.
+ */
+export const RESET_SESSION = `
+  reset role; reset all; ${DISABLE_TRANSACTION_TIMEOUT}; select pg_catalog.pg_advisory_unlock_all(); ${AFTER_LOGIN}`;
 
 const NEVER_FROM_A_ROLE = [
   ...Object.keys({ ...EVERY_SESSION, ...noTimeouts(Number.POSITIVE_INFINITY) }),

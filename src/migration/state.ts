@@ -7,7 +7,8 @@ import { type Client, escapeIdentifier, escapeLiteral } from "pg";
 import type { Endpoint } from "./api.js";
 import type { Access, AccessState } from "./cutover/write_block_rules.js";
 import { MigrationRefused } from "./error.js";
-import { firstValue, rowsOf, STATE_DATABASE, withSession } from "./session.js";
+import { firstValue, hasStateDatabase, inStateDatabase, rowsOf, STATE_DATABASE, withSession } from "./session.js";
+import { closeIdleSessions } from "./session_reuse.js";
 
 export interface MigratedDatabase {
   readonly name: string;
@@ -68,11 +69,8 @@ export interface MigrationState {
 }
 
 /** Null: the cluster takes part in no migration. */
-export async function readState(endpoint: Endpoint): Promise<MigrationState | null> {
-  const exists = await withSession(endpoint, "template1", (client) =>
-    firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]),
-  );
-  return exists === null ? null : withSession(endpoint, STATE_DATABASE, stateIn);
+export function readState(endpoint: Endpoint): Promise<MigrationState | null> {
+  return inStateDatabase(endpoint, stateIn);
 }
 
 /** The first version of this table has no column `other`. */
@@ -116,19 +114,13 @@ async function requireNoUserTables(endpoint: Endpoint, client: Client): Promise<
 
 /** What `createState` would refuse on a cluster without a migration. */
 export async function requireUnusedStateDatabase(endpoint: Endpoint): Promise<void> {
-  const exists = await withSession(endpoint, "template1", (client) =>
-    firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [STATE_DATABASE]),
-  );
-  if (exists !== null) await withSession(endpoint, STATE_DATABASE, (client) => requireNoUserTables(endpoint, client));
+  await inStateDatabase(endpoint, (client) => requireNoUserTables(endpoint, client));
 }
 
 /** Creates the state database. Only the first call sets the state. */
 export async function createState(endpoint: Endpoint, state: "open" | "follows", other: string): Promise<void> {
   await withSession(endpoint, "template1", async (client) => {
-    const exists = await firstValue(client, "select 1 from pg_catalog.pg_database where datname = $1", [
-      STATE_DATABASE,
-    ]);
-    if (exists === null) await client.query(`create database ${STATE_DATABASE} template template0`);
+    if (!(await hasStateDatabase(client))) await client.query(`create database ${STATE_DATABASE} template template0`);
   });
   await withSession(endpoint, STATE_DATABASE, async (client) => {
     if ((await stateIn(client)) !== null) return;
@@ -176,6 +168,8 @@ export async function makeReadable(client: Client, { name }: MigratedDatabase): 
 }
 
 export async function dropState(endpoint: Endpoint): Promise<void> {
+  // A login whose default role is another one may not be allowed to terminate its own sessions.
+  closeIdleSessions(endpoint);
   await withSession(endpoint, "template1", (client) =>
     client.query(`drop database if exists ${STATE_DATABASE} with (force)`),
   );

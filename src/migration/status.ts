@@ -117,21 +117,38 @@ const SLOT = `
 export const WAL_RATE_SQL = `
   select (wal_bytes / greatest(1, extract(epoch from pg_catalog.now() - stats_reset)))::text from pg_catalog.pg_stat_wal`;
 
-async function databaseProgress(
+function databaseProgress(
   publisher: Endpoint,
   subscriber: Endpoint,
   database: MigratedDatabase,
 ): Promise<DatabaseProgress> {
+  const inBoth = <T>(name: string, use: (sessions: Sessions) => Promise<T>) =>
+    withSession(subscriber, name, (to) => withSession(publisher, name, (from) => use({ from, to })));
+  return inBoth(STATE_DATABASE, (state) =>
+    inBoth(database.name, async (ends) => ({
+      ...(await replicationProgress(state, ends, database)),
+      changed: await schemaDifferences(state, { database, ...ends }, publisher),
+    })),
+  );
+}
+
+/** On the publisher and on the subscriber. */
+interface Sessions {
+  readonly from: Client;
+  readonly to: Client;
+}
+
+async function replicationProgress(state: Sessions, { from, to }: Sessions, database: MigratedDatabase) {
   const name = slotOf(database);
-  const subscription = await withSession(subscriber, database.name, async (client) => ({
-    relations: await rowsOf(client, RELATIONS, [name]),
-    copying: await rowsOf(client, COPYING),
-    errors: await errorsOf(client, database),
-    failure: await workerFailure(client, database),
-  }));
-  const sizes = await withSession(publisher, database.name, (client) => rowsOf(client, SIZES));
-  const slot = await withSession(publisher, STATE_DATABASE, (client) => slotProgress(client, name));
-  const ready = subscription.relations.filter(({ state }) => state === "r").map((row) => row.name ?? null);
+  const subscription = {
+    relations: await rowsOf(to, RELATIONS, [name]),
+    copying: await rowsOf(to, COPYING),
+    errors: await errorsOf(to, database),
+    failure: await workerFailure(to, database),
+  };
+  const sizes = await rowsOf(from, SIZES);
+  const slot = await slotProgress(state.from, name);
+  const ready = subscription.relations.filter((row) => row.state === "r").map((row) => row.name ?? null);
   const sizeOf = new Map(sizes.map((row) => [row.name ?? null, Number(row.bytes)]));
   const published = subscription.relations.map((row) => row.name ?? null);
   const tables = new Map(sizes.map((row) => [row.name, row]));
@@ -146,7 +163,6 @@ async function databaseProgress(
     bytes_copied: total(ready, sizeOf) + partialBytes,
     errors: subscription.errors,
     failure: subscription.failure,
-    changed: await changedObjects(publisher, subscriber, database),
     ...slot,
   };
 }
@@ -155,18 +171,6 @@ async function databaseProgress(
 function copiedOf(copy: Row, table: Row | undefined): number {
   const [bytes, rows] = [Number(table?.bytes ?? 0), Number(table?.rows ?? 0)];
   return Math.min(bytes, rows > 0 ? Math.round((bytes * Number(copy.rows)) / rows) : Number(copy.bytes));
-}
-
-function changedObjects(
-  publisher: Endpoint,
-  subscriber: Endpoint,
-  database: MigratedDatabase,
-): Promise<readonly string[]> {
-  const inBoth = <T>(name: string, use: (sessions: { from: Client; to: Client }) => Promise<T>) =>
-    withSession(publisher, name, (from) => withSession(subscriber, name, (to) => use({ from, to })));
-  return inBoth(STATE_DATABASE, (state) =>
-    inBoth(database.name, (ends) => schemaDifferences(state, { database, ...ends }, publisher)),
-  );
 }
 
 async function slotProgress(client: Client, name: string) {

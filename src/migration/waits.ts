@@ -7,7 +7,7 @@ import type { Client } from "pg";
 import { destroyClient } from "../feed/sessions.js";
 import { connectionErrorMessage } from "../platform/errors.js";
 import type { Endpoint } from "./api.js";
-import { connectPrimary, type Row, rowsOf } from "./session.js";
+import { connectPrimary, type Row, rowsOf, withSession } from "./session.js";
 
 /** The `application_name` of the sessions by which a verification holds the apply worker on purpose. */
 export const VERIFY_LOCK_HOLDER = "quorate_move_verify";
@@ -60,15 +60,19 @@ async function waitsIn(client: Client, { name }: Endpoint): Promise<readonly str
 }
 
 /** What blocks the sessions and workers of a migration at this moment. */
-export async function waitsOn(endpoint: Endpoint, signal?: AbortSignal): Promise<readonly string[]> {
+export function waitsOn(endpoint: Endpoint): Promise<readonly string[]> {
+  return withSession(endpoint, "template1", (client) => waitsIn(client, endpoint));
+}
+
+async function waitsUntilAborted(endpoint: Endpoint, signal: AbortSignal): Promise<readonly string[]> {
   // No migration blocks this database. The session is short, because CREATE DATABASE waits for it.
   const client = await connectPrimary(endpoint, "template1");
   const close = () => destroyClient(client);
-  signal?.addEventListener("abort", close);
+  signal.addEventListener("abort", close);
   try {
-    return signal?.aborted === true ? [] : await waitsIn(client, endpoint);
+    return signal.aborted ? [] : await waitsIn(client, endpoint);
   } finally {
-    signal?.removeEventListener("abort", close);
+    signal.removeEventListener("abort", close);
     close();
   }
 }
@@ -125,7 +129,7 @@ export class WaitReporter {
     const { kind, name } = endpoint;
     const late = setTimeout(() => this.reportOnce(kind, `waiting for ${name} to respond`), SILENCE_MS).unref();
     try {
-      const lines = await waitsOn(endpoint, this.stopped.signal);
+      const lines = await waitsUntilAborted(endpoint, this.stopped.signal);
       for (const line of lines.slice(0, MAX_LINES)) this.reportOnce(line.replaceAll(/age \d+ s/g, ""), line);
     } catch (error) {
       this.reportOnce(kind, `could not check what the command waits for: ${connectionErrorMessage(error)}`);

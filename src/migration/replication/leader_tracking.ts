@@ -7,7 +7,7 @@ import type { Endpoint } from "../api.js";
 import type { Access } from "../cutover/write_block_rules.js";
 import { firstValue, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { readState } from "../state.js";
-import { type Leadership, leadershipOf, promotedByQuorate, termsSince } from "./leadership.js";
+import { type Leadership, leadershipOf, promotedByQuorate, termsSince, timelineOf } from "./leadership.js";
 
 /** Stored for a cluster that has stopped serving and receives no changes. */
 export const NO_LEADER = "none";
@@ -31,6 +31,8 @@ export async function beginSubscribing(subscriber: Endpoint, resync = false): Pr
 /** @returns a description of the failover; null: the cluster has had one leader. */
 export async function leaderChangeSince(subscriber: Endpoint, recorded: string): Promise<string | null> {
   const [, term, timeline] = /^(?:term (\d+) ?)?(?:timeline (\w+))?$/.exec(recorded) ?? [];
+  // A server that Quorate does not manage, and that is still on its timeline.
+  if (term === undefined && recorded === format({ term: null, timeline: await timelineOf(subscriber) })) return null;
   const now = await leadershipOf(subscriber);
   const before = {
     term: term === undefined ? null : Number(term),

@@ -39,10 +39,19 @@ async function termAt(client: Client, at: string | null): Promise<number | null>
   return term === null ? null : Number(term);
 }
 
+async function timelineIn(client: Client): Promise<number> {
+  return Number.parseInt((await firstValue(client, TIMELINE)) ?? "", 16);
+}
+
+/** Unlike the term, it needs no session in database `postgres`. */
+export function timelineOf(endpoint: Endpoint): Promise<number> {
+  return withSession(endpoint, "template1", timelineIn);
+}
+
 /** @param termTime for the term at an earlier time. The timeline is always the current one. */
 export function leadershipOf(endpoint: Endpoint, termTime: string | null = null): Promise<Leadership> {
   return withSession(endpoint, "postgres", async (client) => ({
-    timeline: Number.parseInt((await firstValue(client, TIMELINE)) ?? "", 16),
+    timeline: await timelineIn(client),
     term: await termAt(client, termTime),
   }));
 }

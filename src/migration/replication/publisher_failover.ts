@@ -10,7 +10,7 @@ import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
 import { firstValue, type Row, rowsOf, STATE_DATABASE, withSession } from "../session.js";
 import { type MigratedDatabase, readState } from "../state.js";
-import { type Leadership, leadershipOf, promotedByQuorate, termsSince } from "./leadership.js";
+import { type Leadership, leadershipOf, promotedByQuorate, termsSince, timelineOf } from "./leadership.js";
 import { slotOf } from "./subscription.js";
 
 /** On the subscriber: the publisher's timeline and term when the copy of each database was last known to be right. */
@@ -39,8 +39,9 @@ export async function requireNoPublisherFailover(publisher: Endpoint, subscriber
 
 /** Null: the publisher had no failover that could have lost rows. */
 export async function publisherFailover(publisher: Endpoint, subscriber: Endpoint): Promise<MigrationRefused | null> {
-  const [state, now] = [await readState(subscriber), await leadershipOf(publisher)];
-  if (state === null || now.timeline === 1) return null;
+  const state = await readState(subscriber);
+  if (state === null || (await timelineOf(publisher)) === 1) return null;
+  const now = await leadershipOf(publisher);
   const records = await withSession(subscriber, STATE_DATABASE, readRecords);
   const suspect: string[] = [];
   for (const database of state.databases) {
