@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { finish } from "../../src/migration/finish.js";
+import { migration } from "../../src/migration/index.js";
 import { firstValue, withApplicationSession, withSession } from "../../src/migration/session.js";
 import { recordedSourceAddress } from "../../src/migration/source_address.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
@@ -82,7 +82,7 @@ describe("a migration", NEEDS_DUMP, () => {
     expect(await source.query(SUBSCRIPTION)).toBe("quorate_move_apply false");
     await expectNoSecrets(pair, [PASSWORD, ...forward, ...(await passwordsIn(source))]);
 
-    await finish(to, from);
+    await migration.finish(to, from);
     await expectNothingLeft(pair);
     for (const server of [source, target]) expect(await server.query("select count(*) from ddl_log", "shop")).toBe("0");
   });
@@ -110,7 +110,7 @@ describe("a migration", NEEDS_DUMP, () => {
     await pair.start({ source: from, target: to });
     await untilValue(source, walsenders, "quorate_move");
     expect(await passwordsIn(target)).toEqual([expect.stringMatching(/^[0-9a-f]{48}$/)]);
-    await finish(from, to);
+    await migration.finish(from, to);
     await expectNothingLeft(pair);
   });
 

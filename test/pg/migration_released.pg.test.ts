@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Endpoint } from "../../src/migration/api.js";
-import { finish } from "../../src/migration/finish.js";
 import { migration } from "../../src/migration/index.js";
 import { firstSkip } from "../setup/skip.js";
 import { tempDir } from "../temp_dir.js";
@@ -82,7 +81,7 @@ describe(`a migration started by ${RELEASE}`, firstSkip(NEEDS_DUMP, NEEDS_RELEAS
     expect((await pair.cutover({ from: to, to: from })).noWayBack).toBeNull();
     await pair.run("insert into orders values (4)");
     await pair.cutover({ from, to });
-    expect((await finish(to, from)).left).toBeNull();
+    expect((await migration.finish(to, from)).left).toBeNull();
     expect(await target.query("select count(*) from orders", "shop")).toBe("4");
     expect(await pair.rowsOf(target)).toEqual(await pair.rowsOf(source));
     await expectNothingLeft(pair);
@@ -102,7 +101,7 @@ describe(`a migration started by ${RELEASE}`, firstSkip(NEEDS_DUMP, NEEDS_RELEAS
     await untilValue(target, "select count(*) from orders", "2");
     expect(await target.query(SUBSCRIPTION)).toBe(`quorate_move_apply ${await appliesAsOwner(target)}`);
     await expectNoSecrets(pair, [PASSWORD], false);
-    expect((await finish(from, to)).left).toBeNull();
+    expect((await migration.finish(from, to)).left).toBeNull();
     expect(await source.query("select count(*) from orders", "shop")).toBe("2");
     await expectNothingLeft(pair);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { finish } from "../../src/migration/finish.js";
+import { migration } from "../../src/migration/index.js";
 import { databasesToMigrate } from "../../src/migration/replication/publication.js";
 import { objectsNotCopied } from "../../src/migration/schema/postgres_database.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
@@ -41,7 +41,7 @@ const ROLE = `"a\nGRANT b TO c WITH d"`;
 
 async function expectSameSchema(pair: MigrationPair): Promise<void> {
   await pair.cutover();
-  await finish(pair.to, pair.from);
+  await migration.finish(pair.to, pair.from);
   const normalized = (script: string) => script.replaceAll(/CONSTRAINT \S+ NOT NULL/g, "NOT NULL");
   expect(normalized(pair.dumpSchema(pair.target))).toBe(normalized(await pair.restoredSchema()));
   expect(

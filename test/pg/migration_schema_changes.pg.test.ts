@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { finish } from "../../src/migration/finish.js";
+import { migration } from "../../src/migration/index.js";
 import { creatingText } from "../../src/migration/schema/synchronize.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
@@ -40,7 +40,7 @@ async function finishAndCompare(pair: MigrationPair): Promise<void> {
   await pair.cutover();
   // Clean up the source as a superuser, so that it can be compared.
   await pair.source.query("reassign owned by boss to postgres", "quorate_move");
-  expect(await finish(pair.to, { ...pair.from, uri: pair.source.uri })).toMatchObject({ left: null });
+  expect(await migration.finish(pair.to, { ...pair.from, uri: pair.source.uri })).toMatchObject({ left: null });
   expect(await pair.rowsOf(pair.target)).toEqual(await pair.rowsOf(pair.source));
   const schemaDump = pair.dumpSchema(pair.target);
   const unnamed = (script: string) => script.replaceAll(/CONSTRAINT \S+ NOT NULL/g, "NOT NULL");

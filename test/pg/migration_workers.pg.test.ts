@@ -42,7 +42,7 @@ const until = (server: StandaloneServer, sql: string) =>
 
 async function failureOf(pair: MigrationPair, expected: Partial<WorkerFailure>): Promise<void> {
   const failure = async () => (await pair.progress())?.databases[0]?.failure;
-  await expect.poll(failure, { timeout: HEAL_MS }).toMatchObject(expected);
+  await expect.poll(failure, { timeout: HEAL_MS, interval: 500 }).toMatchObject(expected);
 }
 
 describe("the subscription workers of a migration", NEEDS_DUMP, () => {

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
@@ -7,10 +8,9 @@ import { HOST } from "../../src/local_cluster/plan.js";
 import type { Endpoint } from "../../src/migration/api.js";
 import { runStep } from "../../src/migration/cutover/write_block.js";
 import { type Access, applyStep, STEPS, type StepName } from "../../src/migration/cutover/write_block_rules.js";
-import { finish } from "../../src/migration/finish.js";
+import { migration } from "../../src/migration/index.js";
 import { STATE_DATABASE, withSession } from "../../src/migration/session.js";
 import { createState, stateIn } from "../../src/migration/state.js";
-import { migrationProgress } from "../../src/migration/status.js";
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
@@ -25,6 +25,9 @@ const ORDERS = "create table orders (n int primary key); grant all on orders to 
 const PASSES = `create function passes(n int) returns boolean language plpgsql set search_path = pg_catalog as $$ begin
   while exists (select from pg_roles where rolname = 'gate' || n) loop perform pg_sleep(0.05); end loop; return true; end $$`;
 const IS_BLOCKED_AT_GATE = "select exists (select from pg_stat_activity where wait_event = 'PgSleep')";
+
+/** Attempts stay frequent while the database or its table is about to appear. A new session costs far more. */
+const PAUSE_MS = { retry: 5, afterSession: 50 };
 
 async function createShop(role?: "postgres" | "boss"): Promise<MigrationPair> {
   const pair = await MigrationPair.begin(role);
@@ -63,11 +66,12 @@ function tryToWrite({ port }: StandaloneServer, database: string): () => Promise
   const loop = (async () => {
     for (let n = 1_000; !stopped; n++) {
       const client = await connect({ host: HOST, port, database }, LONG_CONNECT_TIMEOUT_MS).catch(() => null);
-      if (client === null) continue;
       const usable = (error: Error) => /does not exist/.test(error.message);
-      const write = () => client.query(`insert into orders values (${n++})`).then(() => ++acked > 0, usable);
-      while (!stopped && (await write()));
-      disconnect(client);
+      const write = () => client?.query(`insert into orders values (${n++})`).then(() => ++acked > 0, usable);
+      // A session that begins writable stays so, and keeps trying until its table exists.
+      while (!stopped && (await write())) await delay(PAUSE_MS.retry);
+      if (client !== null) disconnect(client);
+      await delay(client === null ? PAUSE_MS.retry : PAUSE_MS.afterSession);
     }
   })();
   return async () => {
@@ -112,7 +116,7 @@ describe("the write blocks of a migration", NEEDS_DUMP, () => {
     expect(await port()).toBe(target.port);
     await pair.rollBack();
     expect(await port()).toBe(source.port);
-    await finish(pair.from, pair.to);
+    await migration.finish(pair.from, pair.to);
     expect(await port()).toBe(source.port);
   });
 
@@ -122,7 +126,7 @@ describe("the write blocks of a migration", NEEDS_DUMP, () => {
     const written = tryToWrite(pair.target, database);
     await pair.start();
     await pair.start({ resync: true });
-    await finish(pair.from, pair.to);
+    await migration.finish(pair.from, pair.to);
     expect(await written()).toBe(0);
     await expect(pair.target.query("insert into orders values (2)", database)).rejects.toMatchObject({ code: "25006" });
   });
@@ -190,13 +194,13 @@ describe("the write blocks of a migration", NEEDS_DUMP, () => {
     await expect(pair.start({ target: other.to })).rejects.toMatchObject({ code: "other_target" });
     await other.startAndSync();
     await expect(pair.cutover({ from: other.from })).rejects.toMatchObject({ code: "other_source" });
-    await expect(migrationProgress(other.from, pair.to)).rejects.toMatchObject({ code: "other_source" });
-    expect((await finish(other.from, pair.to)).left).not.toBeNull();
+    await expect(migration.progressOf(other.from, pair.to)).rejects.toMatchObject({ code: "other_source" });
+    expect((await migration.finish(other.from, pair.to)).left).not.toBeNull();
     await expect(other.start()).rejects.toMatchObject({ code: "cancel_incomplete" });
-    expect(await finish(other.from, other.to)).toEqual({ databases: ["shop"], left: null });
+    expect(await migration.finish(other.from, other.to)).toEqual({ databases: ["shop"], left: null });
     await other.target.query("drop database shop with (force)");
 
-    await finish(pair.from, null);
+    await migration.finish(pair.from, null);
     await pair.start({ target: other.to });
     const slot = "select subslotname from pg_subscription";
     expect(await other.target.query(slot)).not.toBe(await pair.target.query(slot));
@@ -215,7 +219,7 @@ describe("replication in both directions", NEEDS_DUMP, () => {
     await pair.target.query("insert into orders values (2)", "shop");
     await pair.rollBack();
     await pair.cutover();
-    await finish(pair.to, pair.from);
+    await migration.finish(pair.to, pair.from);
     expect([await rowsOn(pair.source), await rowsOn(pair.target)]).toEqual(["1 2", "1 2"]);
     const acl = "select array(select unnest(datacl)::text order by 1) from pg_database where datname = 'shop'";
     expect(await pair.target.query(acl)).toBe(await pair.source.query(acl));
@@ -314,7 +318,7 @@ describe("a cancelled migration", NEEDS_DUMP, () => {
     } else await pair.startAndSync();
     await pair.run("update gone set n = 1");
     if (when.startsWith("after")) await pair.cutover().then(() => pair.rollBack());
-    await finish(pair.from, pair.to);
+    await migration.finish(pair.from, pair.to);
     expect([await pair.dumpAll(source), await source.query(SLOTS_AND_ORIGINS)]).toEqual(before);
   });
 
@@ -323,7 +327,7 @@ describe("a cancelled migration", NEEDS_DUMP, () => {
     await pair.source.query(`create database ${STATE_DATABASE}`);
     await pair.source.query(ORDERS, STATE_DATABASE);
     await expect(pair.start()).rejects.toMatchObject({ code: "state_database_in_use" });
-    await expect(finish(pair.from, pair.to)).rejects.toMatchObject({ code: "no_migration" });
+    await expect(migration.finish(pair.from, pair.to)).rejects.toMatchObject({ code: "no_migration" });
     expect(await rowsOn(pair.source, STATE_DATABASE)).toBe("1");
   });
 });

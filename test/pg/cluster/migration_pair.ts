@@ -49,10 +49,9 @@ export class MigrationPair {
     const of = await clusterBinaries();
     const sourceServer = await StandaloneServer.start(directory, { conf: CONF });
     const targetServer = await StandaloneServer.start(disk ?? directory, { of, conf: CONF });
-    await sourceServer.query("create role guest login");
-    await sourceServer.query(
-      "create role boss login replication createdb createrole in role guest, pg_signal_backend, pg_monitor",
-    );
+    await sourceServer.query(`
+      create role guest login;
+      create role boss login replication createdb createrole in role guest, pg_signal_backend, pg_monitor`);
     await sourceServer.query(`create database shop owner ${role} ${database}`);
     return new MigrationPair(sourceServer, targetServer, of.binDir, role);
   }
@@ -86,7 +85,7 @@ export class MigrationPair {
   /** The equivalent of `quorate move start` followed by `quorate move status --wait`. */
   async startAndSync(overrides: Partial<StartRequest> = {}): Promise<void> {
     await this.start(overrides);
-    // Poll with a single query first, because a progress report opens dozens of connections.
+    // Poll with a single query first, because a progress report compares the schemas.
     const copied = "select not exists (select from pg_subscription_rel where srsubstate <> 'r')";
     await waitFor(
       "the tables of database shop to be copied",
