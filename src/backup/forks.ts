@@ -15,14 +15,18 @@ export function removalAnnotations(removal: Removal | null): Record<string, stri
   return removal === null ? {} : { [`${ANNOTATION_PREFIX}${removal.term}`]: removal.removed.map(entryOf).join(",") };
 }
 
-/** Only an established leader annotates backups, so this proves that the node has been replaced. */
+/**
+ * Only an established leader annotates backups, so this proves that the side with these members has been replaced. Its
+ * leader need not be listed: it may have joined after the fork.
+ */
 export function isRemovedInRepository(
   backups: readonly Pick<BaseBackup, "annotations">[],
-  node: NodeIdentity,
+  members: readonly NodeIdentity[],
 ): boolean {
+  const entries = members.map(entryOf);
   return backups.some(({ annotations }) =>
     Object.entries(annotations).some(
-      ([key, value]) => key.startsWith(ANNOTATION_PREFIX) && value.split(",").includes(entryOf(node)),
+      ([key, value]) => key.startsWith(ANNOTATION_PREFIX) && value.split(",").some((entry) => entries.includes(entry)),
     ),
   );
 }
@@ -40,7 +44,7 @@ export interface ArchiveEvidence {
   readonly backups: readonly Pick<BaseBackup, "start">[];
 }
 
-const REPLACED = "the backup repository records that this leader was force-removed (split brain)";
+const REPLACED = "the backup repository records that this leader or one of its members was force-removed (split brain)";
 
 /** The repository belongs to the other side's history for good, so this side can continue only in another one. */
 export const REPLACED_LEADER: Problem = {
@@ -55,8 +59,11 @@ export const REPLACED_LEADER: Problem = {
  * A replaced leader must not change the repository. Its backups would expire those of the surviving side, and the
  * record of a removal of its own would stop that side's archiving too.
  */
-export function refuseIfReplaced(backups: readonly Pick<BaseBackup, "annotations">[], leader: NodeIdentity): void {
-  if (isRemovedInRepository(backups, leader))
+export function refuseIfReplaced(
+  backups: readonly Pick<BaseBackup, "annotations">[],
+  members: readonly NodeIdentity[],
+): void {
+  if (isRemovedInRepository(backups, members))
     throw new RepositoryError("archive_forked", `backups are stopped: ${REPLACED}. Hint: ${REPLACED_LEADER.next}.`);
 }
 

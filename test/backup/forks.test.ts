@@ -52,6 +52,6 @@ it("reports a lower timeline of the removed side as a warning once a later backu
 
 it("identifies a removed node by its incarnation", () => {
   const backups = [{ annotations: removalAnnotations(removal) }];
-  expect(isRemovedInRepository(backups, { id: "a1", incarnation: "old" })).toBe(true);
-  expect(isRemovedInRepository(backups, { id: "a1", incarnation: "new" })).toBe(false);
+  expect(isRemovedInRepository(backups, [{ id: "a1", incarnation: "old" }])).toBe(true);
+  expect(isRemovedInRepository(backups, [{ id: "a1", incarnation: "new" }])).toBe(false);
 });

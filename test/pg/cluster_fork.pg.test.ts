@@ -121,7 +121,7 @@ describe("forks with pgBackRest", await needsRepository("directory"), () => {
         Object.keys(annotations).some((key) => key.startsWith("quorate-force-removed-")),
       ),
     );
-    expect(isRemovedInRepository((await reader.list(signal))?.backups ?? [], { id: "a1", incarnation: "new" })).toBe(
+    expect(isRemovedInRepository((await reader.list(signal))?.backups ?? [], [{ id: "a1", incarnation: "new" }])).toBe(
       false,
     );
     await sites.killRegion("west");

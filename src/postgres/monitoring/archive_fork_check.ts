@@ -83,12 +83,14 @@ export class ArchiveForkCheck {
 
   private async readOwn(session: SqlRunner, history: History, isFirst: boolean) {
     const ready = isFirst ? await filesWithStatus(this.options.start.dataDir, "ready") : [];
+    const records = await listRulesets(session);
     return {
       history,
       isFirst,
+      members: records.flatMap(({ number, ruleset }) => (number.term === history.timeline && ruleset?.cohort) || []),
       // PostgreSQL archives a history file before any segment.
       hasArchivedNothing: ready.includes(historyFileName(history.timeline)),
-      removal: removalAlong(await listRulesets(session), history),
+      removal: removalAlong(records, history),
       restoreTerm: (await readRestores(session)).at(-1)?.term ?? TERM_NONE,
     };
   }
@@ -98,7 +100,7 @@ export class ArchiveForkCheck {
     findings: Findings,
     own: Awaited<ReturnType<ArchiveForkCheck["readOwn"]>>,
   ): Promise<void> {
-    const { self: id, incarnation, shutdownSignal, logEvent } = this.options;
+    const { shutdownSignal, logEvent } = this.options;
     const { timeline } = findings;
     const startedMs = performance.now();
     const signal = AbortSignal.any([
@@ -106,7 +108,7 @@ export class ArchiveForkCheck {
       AbortSignal.timeout(own.isFirst ? FIRST_DEADLINE_MS : DEADLINE_MS),
     ]);
     const backups = (await repository.list(signal))?.backups ?? [];
-    this.isReplaced ||= isRemovedInRepository(backups, { id, incarnation });
+    this.isReplaced ||= isRemovedInRepository(backups, own.members);
     const archived = await repository.timelines(signal);
     const bytes = archived.withHistory.includes(timeline) ? await repository.historyFile(timeline, signal) : null;
     const file = bytes === null ? null : parseHistoryFile(timeline, bytes);

@@ -32,7 +32,6 @@ export type Archiving = "on" | "starting" | "off";
 
 export interface LeadershipOptions {
   readonly self: string;
-  readonly incarnation: string;
   readonly repository: Pick<Repository, "config" | "initialize" | "backup" | "annotate" | "expire">;
   readonly recovery: Pick<RecoveryAnnotations, "current" | "isOutdated">;
   readonly catalog: Catalog;
@@ -192,8 +191,7 @@ export class BackupLeadership {
   }
 
   private requireNotReplaced(): void {
-    const { self: id, incarnation } = this.options;
-    refuseIfReplaced(this.situation().backups, { id, incarnation });
+    refuseIfReplaced(this.situation().backups, this.view().members ?? []);
   }
 
   private async isArchiving(): Promise<boolean> {

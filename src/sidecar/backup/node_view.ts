@@ -2,6 +2,7 @@
 
 import type { BaseBackup, RepositoryContents } from "../../backup/repository.js";
 import { lookUp } from "../../core/lookup.js";
+import type { NodeIdentity } from "../../core/ruleset/ruleset.js";
 import type { State } from "../../core/state/state.js";
 import type { History } from "../../core/wal/history.js";
 import type { Lsn } from "../../core/wal/lsn.js";
@@ -18,6 +19,8 @@ export interface NodeView {
   readonly quorumLsn: Lsn | null;
   /** Leader only: the operator may still undo or repeat a restore. */
   readonly keepsPreviousData?: boolean;
+  /** Leader only. */
+  readonly members?: readonly NodeIdentity[];
 }
 
 /** The term in which this node is the established leader, or null. */
@@ -33,7 +36,15 @@ export function nodeViewOf(state: State): NodeView | null {
     const { history, systemIdentifier, flushLsn, quorumLsn } = leading;
     if (ledTermOf(state) === null || history === null || systemIdentifier === null) return null;
     const keepsPreviousData = state.volatile.postgres.troubles.some(({ code }) => code === "previous_data_kept");
-    return { history, systemIdentifier, restoreTerm, flushLsn, quorumLsn, keepsPreviousData };
+    return {
+      history,
+      systemIdentifier,
+      restoreTerm,
+      flushLsn,
+      quorumLsn,
+      keepsPreviousData,
+      members: leading.ruleset.cohort,
+    };
   }
   if (following?.ready == null) return null;
   const leader = lookUp(peers, following.leader);

@@ -59,7 +59,6 @@ export class BackupService implements Backups {
         ? null
         : new NodeBackups({
             self: node.id,
-            incarnation: environment.durable.incarnation,
             dataDir: environment.dataDir,
             repository,
             recovery: new RecoveryAnnotations({

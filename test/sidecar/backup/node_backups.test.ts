@@ -39,6 +39,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
     archiving: "on" as Archiving,
     /** Null if no annotation is ever outdated. */
     configuration: null as string | null,
+    members: ["n1", "n3"].map((id) => ({ id, incarnation: "first" })),
     calls: [] as string[],
     problems: [] as readonly Problem[],
     before: async (_call: string, _signal: AbortSignal): Promise<void> => undefined,
@@ -77,7 +78,6 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
         world.configuration !== null && annotations.configuration !== world.configuration,
     },
     self: "n1",
-    incarnation: "first",
     dataDir: "/nonexistent",
     repository,
     view: () => ({
@@ -87,6 +87,7 @@ function start(backups: BaseBackup[] | null, change: Partial<NodeBackupsOptions>
       flushLsn: 1n,
       quorumLsn: world.quorumLsn,
       keepsPreviousData: world.keepsPreviousData,
+      members: world.members,
     }),
     ledTerm: () => (world.leads ? 4n : null),
     archiving: async () => world.archiving,
@@ -160,8 +161,15 @@ describe("the leader", () => {
     await node.handle(NOW);
     await pass(1);
     expect([world.calls, codes()]).toEqual([[], ["archive_forked"]]);
-    expect(isRemovedInRepository(world.backups ?? [], { id: "n2", incarnation: "first" })).toBe(false);
+    expect(isRemovedInRepository(world.backups ?? [], [{ id: "n2", incarnation: "first" }])).toBe(false);
     expect(await poll("a")).toMatchObject({ job: { error: { code: "archive_forked" } } });
+  });
+
+  test("writes nothing if it joined the replaced side after the removal of that side's members", async () => {
+    const { world, node, codes } = start([{ ...FULL, annotations: removalOf("n3", 3n) }]);
+    await node.handle(NOW);
+    await pass(5);
+    expect([world.calls, codes()]).toEqual([[], ["archive_forked"]]);
   });
 
   test("expires nothing if its removal is recorded during a backup", async () => {
@@ -175,7 +183,8 @@ describe("the leader", () => {
   });
 
   test("takes backups after it has rejoined with a new incarnation", async () => {
-    const { world, node, codes } = start([{ ...FULL, annotations: removalOf("n1", 3n) }], { incarnation: "second" });
+    const { world, node, codes } = start([{ ...FULL, annotations: removalOf("n1", 3n) }]);
+    world.members = [{ id: "n1", incarnation: "second" }];
     await node.handle(NOW);
     await pass(5);
     expect([world.calls, codes()]).toEqual([["incremental", "expire"], []]);
