@@ -51,10 +51,18 @@ export function withTermReport(nodes: Nodes, node: string): Nodes {
 
 /** Whether a node of its cluster has reported a forced removal, in a history that succeeds this node's. */
 export function isReplaced(nodes: Nodes, node: string): boolean {
+  return someReport(nodes, node, (other, own) => (other.forceRemoved ?? 0) > 0 && succeeds(other, own));
+}
+
+/** Unlike `isReplaced`, false for a leader that an ordinary failover has replaced. */
+export function lacksRemoval(nodes: Nodes, node: string): boolean {
+  return someReport(nodes, node, (other, own) => removalsAhead(other, own) > 0);
+}
+
+function someReport(nodes: Nodes, node: string, matches: (other: TermReport, own: TermReport) => boolean): boolean {
   const { lastTerm: own, clusterIndex } = lookUp(nodes, node) ?? {};
   if (own == null) return false;
   return Object.values(nodes).some(
-    ({ lastTerm: other, clusterIndex: index }) =>
-      index === clusterIndex && other != null && (other.forceRemoved ?? 0) > 0 && succeeds(other, own),
+    ({ lastTerm: other, clusterIndex: index }) => index === clusterIndex && other != null && matches(other, own),
   );
 }

@@ -8,7 +8,14 @@
 import { lookUp } from "../core/lookup.js";
 import type { MigrationRouting, Route } from "../core/view/route.js";
 import { type HostPort, migrationRoleOf, type NodeView } from "./node_view.js";
-import { isOfAnotherHistory, isReplaced, succeeds, termReportOf, withTermReport } from "./replaced_side.js";
+import {
+  isOfAnotherHistory,
+  isReplaced,
+  lacksRemoval,
+  succeeds,
+  termReportOf,
+  withTermReport,
+} from "./replaced_side.js";
 import {
   STANDALONE_NODE,
   type StandaloneSource,
@@ -138,7 +145,7 @@ export function routesToReplacedSide({ nodes, leader, awaitsFirstLeader }: Routi
 /** The nodes that accept writes on the replaced side of a forced removal. */
 export function replacedLeaders(nodes: RoutingState["nodes"]): readonly string[] {
   return Object.entries(nodes).flatMap(([id, { route, connected }]) =>
-    connected && route?.state === "serves" && isReplaced(nodes, id) ? [id] : [],
+    connected && route?.state === "serves" && lacksRemoval(nodes, id) ? [id] : [],
   );
 }
 

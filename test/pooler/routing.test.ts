@@ -9,6 +9,7 @@ import {
   pendingPauseRequest,
   type RoutingEvent,
   type RoutingState,
+  replacedLeaders,
   routesToReplacedSide,
   withNodes,
 } from "../../src/pooler/routing.js";
@@ -194,6 +195,11 @@ describe("after a forced promotion", () => {
       const next = settled(...events, report("n3", "serves", 5n, 1));
       expect([next.leader?.node, next.pauseExpired, routesToReplacedSide(next)]).toEqual(["n3", false, false]);
     }
+  });
+
+  it("reports a split brain only for a leader that lacks a removal", () => {
+    expect(replacedLeaders(stateAfter(report("n1", "serves", 4n, 0), promoted).nodes)).toEqual(["n1"]);
+    expect(replacedLeaders(stateAfter(report("n1", "serves", 4n, 1), promoted).nodes)).toEqual([]);
   });
 
   it("routes to a removed node that has rejoined and leads", () => {
