@@ -125,12 +125,13 @@ test("a node without readable WAL, and one that only its own file lists, rejoin 
 
   expect(errorCode(await commandOn(survivor, "rejoin", damaged, "--yes"))).toBe("wal_unreadable");
   expect(cluster.logEvents(damaged, "rejoin_requested")).toEqual([]);
-  const discarding = await commandOn(survivor, "rejoin", damaged, "--allow-unsaved", "--discard-old-data", "--yes");
-  expect(errorCode(discarding), discarding.stderr).toBe("loss_not_saved");
-  const results = [await succeed(survivor, "rejoin", damaged, "--yes"), await succeed(spare, "rejoin", spare, "--yes")];
+  const results = [
+    await succeed(survivor, "rejoin", damaged, "--allow-unsaved", "--yes"),
+    await succeed(spare, "rejoin", spare, "--yes"),
+  ];
   const nodes = results.flatMap((json) => rejoinShape.parse(json).nodes);
   expect(nodes).toMatchObject([
-    { id: damaged, steps: ["join"], lost: null },
+    { id: damaged, steps: ["renew", "join"], lost: null },
     { id: spare, steps: ["renew", "join"], lost: { transactions: 1 } },
   ]);
   const oldData = nodes.flatMap(({ old_data }) => old_data);

@@ -11,7 +11,7 @@ import { askSidecar, type Response, readLines } from "./requests.js";
 const NOTIFY_MS = 10_000;
 const NOTIFY_POLL_MS = 200;
 const UNSAVED_HINT =
-  "Hint: if the error cannot be fixed, add --allow-unsaved. The lost commits then remain only in the old data directory.";
+  "Hint: if the error cannot be fixed, name this node and add --allow-unsaved. Its lost commits then remain only in its old data.";
 
 export type OnProgress = (line: string) => void;
 export type Removals = Response<"removals"> & { readonly leader: string };

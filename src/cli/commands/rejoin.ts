@@ -1,6 +1,7 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { CONFIG_OPTION_HELP } from "../../admin/configuration/lookup.js";
 import { type Prompter, writeLines } from "../../admin/context.js";
+import { CommandFailed, EXIT } from "../../admin/errors.js";
 import { rejoin } from "../../admin/rejoin/rejoin.js";
 import { requireKnownNodes } from "../../admin/ruleset/membership.js";
 import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
@@ -45,7 +46,12 @@ export function registerRejoin(program: Command, context: CliContext, prompter: 
     .option("--dry-run", "show the plan without making changes")
     .option("-y, --yes", "skip the confirmation prompt; required without a terminal")
     .option("--discard-old-data", "delete the old data directories; the saved report and WAL are kept")
-    .option("--allow-unsaved", "continue if a node cannot save its lost commits, and keep its old data directory")
+    .addOption(
+      new Option(
+        "--allow-unsaved",
+        "continue if a named node cannot save its lost commits, and keep its old data",
+      ).conflicts("discardOldData"),
+    )
     .option("--wait <duration>", "time to wait for the clones (default: 24 hours)", parseDurationOption)
     .option("--reason <text>", "reason to record in the logs and the history", DEFAULT_REASON)
     .option("-c, --config <file>", CONFIG_OPTION_HELP)
@@ -53,6 +59,12 @@ export function registerRejoin(program: Command, context: CliContext, prompter: 
     .addHelpText("after", EXAMPLES);
   addOutputOption(command).action(async (nodes: readonly string[], _: unknown, self: Command) => {
     const options = self.opts<Options>();
+    if (options.allowUnsaved === true && nodes.length === 0)
+      throw new CommandFailed(
+        EXIT.usage,
+        "missing_argument",
+        "--allow-unsaved requires the names of the nodes that cannot save their lost commits",
+      );
     const config = await requireConfig(context, { config: options.config, secrets: "skip" });
     requireKnownNodes(config, [], nodes);
     const tls = await requireClientTlsForNode(context, config, options.node);
