@@ -10,16 +10,14 @@ import { dedicatedCluster } from "./cluster/scenarios.js";
 import { configureTls } from "./cluster/tls.js";
 import { waitFor, waitForValue } from "./cluster/waiting.js";
 
-async function untilHealthy(
-  cluster: TestCluster,
-  except: string | null,
-): Promise<StatusJson & { readonly leader: string }> {
+/** Compares terms, not leaders: a leader that lost its postmaster may recover in time to be reelected. */
+async function untilHealthy(cluster: TestCluster, afterTerm = 0): Promise<StatusJson & { readonly leader: string }> {
   return waitForValue("`quorate status` to exit with code 0", HEAL_MS, async () => {
     const { code, stdout } = await quorate(["status", "-c", cluster.home.config, "-o", "json"]);
     if (code !== 0) return null;
     const status = JSON.parse(stdout) as StatusJson;
-    const { leader } = status;
-    return leader === null || leader === except ? null : { ...status, leader };
+    const { leader, term } = status;
+    return leader === null || (term ?? 0) <= afterTerm ? null : { ...status, leader };
   });
 }
 
@@ -36,7 +34,7 @@ test("a cluster with mTLS fails over, renews certificates online and rejects a p
 
   expect((await init()).code).toBe(0);
   cluster.startAll();
-  const { leader } = await untilHealthy(cluster, null);
+  const { leader, term } = await untilHealthy(cluster);
 
   const { port } = cluster.node(leader);
   const request = { node: leader, host: "127.0.0.1", port, cluster: cluster.plan.cluster, deadlineMs: 3_000 };
@@ -45,14 +43,14 @@ test("a cluster with mTLS fails over, renews certificates online and rejects a p
   const [renewed = ""] = cluster.others(leader);
   expect((await init("--renew", "--node", renewed, "--days", "20")).code).toBe(0);
   await cluster.killPostmaster(leader);
-  const after = await untilHealthy(cluster, leader);
+  const after = await untilHealthy(cluster, term ?? 0);
   cluster.expectOneLeaderPerTerm();
   await waitFor(
     "the renewed certificate to be loaded",
     HEAL_MS,
     () => cluster.logEvents(renewed, "tls_reloaded").length === 1,
   );
-  const { warnings } = await untilHealthy(cluster, null);
+  const { warnings } = await untilHealthy(cluster);
   expect(warnings).toContainEqual(expect.stringMatching(new RegExp(`${renewed}.* (19|20) `)));
 
   // All nodes have the passwords that the bootstrap node generated.
