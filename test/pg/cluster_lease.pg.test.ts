@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
@@ -22,7 +22,7 @@ describe("an old leader serves no reads once the next leader is established", ()
   let next = 1;
 
   beforeAll(async () => {
-    cluster = await TestCluster.create();
+    cluster = await TestCluster.create(3, { detect: "3s" });
     network = await TestNetwork.create(cluster);
     cluster.startAll();
     const { leader } = await cluster.untilHealthy();
@@ -31,11 +31,15 @@ describe("an old leader serves no reads once the next leader is established", ()
   beforeEach(({ onTestFailed }) => {
     onTestFailed(() => void process.stderr.write(`sidecar logs:\n${cluster.logTail()}\n`));
   });
-  afterEach(() => expectReplayed(cluster));
+  // Not after each test: the replay blocks the proxies in this process, and the leader would lose its lease.
   afterAll(async () => {
     network?.heal();
-    await cluster?.destroy();
-    await network?.close();
+    try {
+      await expectReplayed(cluster);
+    } finally {
+      await cluster?.destroy();
+      await network?.close();
+    }
   });
 
   /** Returns the time and the node of the first write that one of these nodes acknowledges. */
