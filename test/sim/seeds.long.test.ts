@@ -38,6 +38,10 @@ describe("runs that once violated an invariant", () => {
     }
   });
 
+  test("a slot that is lost just before the primary restarts is recreated", { timeout: DEADLINE_MS }, () => {
+    expect(runSeed(300_156_625_005).violation).toBeNull();
+  });
+
   for (const { name, kept } of savedRuns()) {
     test(
       `${name}: ${kept.note}`,

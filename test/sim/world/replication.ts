@@ -52,6 +52,7 @@ export class Replication {
     this.target = null;
     this.isInterim = false;
     this.connectEpoch++;
+    this.slots.started();
   }
 
   /** The upstream leader and the term in the application name. Null without a connection or during a catch-up. */

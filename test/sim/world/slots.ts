@@ -35,9 +35,18 @@ export class Slots {
     const { self } = this;
     if (self.flushed === null || !this.slots.delete(id)) return;
     this.removedBelow.set(id, lsnOf(self.flushed));
-    self.wait(RECREATE_US, () => {
-      const reconcile = this.expected.get(id);
-      if (reconcile !== undefined) this.slots.set(id, reconcile);
+    this.#recreateSoon(id);
+  }
+
+  /** The sidecar checks the slots periodically, so a restart of the primary only delays their recreation. */
+  started(): void {
+    for (const id of this.expected.keys()) if (!this.slots.has(id)) this.#recreateSoon(id);
+  }
+
+  #recreateSoon(id: string): void {
+    this.self.wait(RECREATE_US, () => {
+      const incarnation = this.expected.get(id);
+      if (incarnation !== undefined) this.slots.set(id, incarnation);
     });
   }
 
