@@ -83,6 +83,8 @@ async function bundle(modules, outdir = DIST) {
     target: "node20.11",
     // Optional dependencies of features that Quorate does not use. They may not be installed.
     external: ["pg-native", "pg-cloudflare", "@grpc/proto-loader"],
+    // On Node.js 20, `pg` probes this global, which loads an HTTP client: 11 MB and 0.1 s in every process.
+    define: { Response: "undefined" },
     // CommonJS dependencies need `require`.
     banner: {
       js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',
