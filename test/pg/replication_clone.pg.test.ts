@@ -319,6 +319,22 @@ describe("clone", () => {
     await expectNothingLeft(request.dir);
   });
 
+  it("uses TCP keepalives, so that it notices a source that disappears silently", async () => {
+    const abort = new AbortController();
+    const request = await options({ maxRateKbPerS: 32, signal: abort.signal });
+    const ended = expect(baseBackup(request)).rejects.toMatchObject({ code: "clone_cancelled" });
+    const sql = "select upper(to_hex(client_port)) as port from pg_stat_activity where query like 'BASE_BACKUP%'";
+    await until("a keepalive timer on the clone's socket", async () => {
+      const [sender] = await leader.session.query<{ port: string }>(sql);
+      // The local port, the remote address, the state, the queues and the timer. Timer 2 is the keepalive timer.
+      const socket = new RegExp(`^ *\\d+: \\w+:0*${sender?.port} \\S+ 01 \\S+ 02:`, "m");
+      return socket.test(await readFile("/proc/net/tcp", "utf8"));
+    });
+    abort.abort();
+    await ended;
+    await expectNothingLeft(request.dir);
+  });
+
   it("waits for an earlier clone to end, and obeys the rate limit", async () => {
     const abort = new AbortController();
     const first = await options({ atOnce: 1, maxRateKbPerS: 1024, signal: abort.signal });

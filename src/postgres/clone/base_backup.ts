@@ -69,7 +69,6 @@ export class CloneFailed extends Error {
 }
 
 const CONNECT_TIMEOUT_MS = 5_000;
-const KILL_AFTER_MS = 2_000;
 /** Each fsync occupies a libuv thread, of which there are four by default. */
 const CHILD_THREADS = "16";
 const MODULE_PATH = fileURLToPath(import.meta.url);
@@ -219,7 +218,7 @@ async function runInProcess(options: BaseBackupOptions, start: StartBackup): Pro
 
 function runChild(options: BaseBackupOptions, start: StartBackup): Promise<BackupRange> {
   const child = forkChild();
-  const stop = () => stopChild(child);
+  const stop = () => child.kill("SIGKILL");
   options.signal?.addEventListener("abort", stop, { once: true });
   child.send(start, () => undefined);
   return watchChild(child, options).finally(() => options.signal?.removeEventListener("abort", stop));
@@ -254,12 +253,6 @@ async function canFork({ warn }: BaseBackupOptions): Promise<boolean> {
   }
 }
 
-function stopChild(child: ChildProcess): void {
-  child.kill("SIGTERM");
-  const kill = setTimeout(() => child.kill("SIGKILL"), KILL_AFTER_MS);
-  child.once("exit", () => clearTimeout(kill));
-}
-
 function createProgressHandler({ onProgress }: BaseBackupOptions): (message: ChildMessage) => void {
   let progress: BackupProgress = { receivedBytes: 0, totalBytes: null, phase: "copying" };
   return (message) => {
@@ -278,10 +271,11 @@ function watchChild(child: ChildProcess, options: BaseBackupOptions): Promise<Ba
     child.on("message", (message) => {
       last = message as ChildMessage;
       handleMessage(last);
+      if (last.kind === "done" || last.kind === "failed") child.kill("SIGKILL");
     });
     child.once("error", (cause) => fail(new CloneFailed("could not start the clone process", { cause })));
     child.once("close", (code, signal) => {
-      if (last?.kind === "done" && code === 0) done(parseBackupRange(last.ends));
+      if (last?.kind === "done") done(parseBackupRange(last.ends));
       else fail(toCloneFailed(last, code, signal, options));
     });
   });

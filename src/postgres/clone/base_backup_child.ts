@@ -1,7 +1,9 @@
 /**
  * The child process that writes a clone to disk. Its synchronous writes must not block the sidecar's event loop.
  * Instructions arrive over the IPC pipe, so the password appears in neither the arguments nor the environment. The
- * child exits when the pipe closes, so a clone does not outlive its sidecar.
+ * child ends when the pipe closes, so a clone does not outlive its sidecar.
+ *
+ * It always ends by a signal, because Node.js can deadlock while it exits: https://github.com/nodejs/node/issues/54918
  */
 import { logSignalAsJson } from "../../no_debugger.js";
 import type { ChildMessage, StartBackup } from "./base_backup_protocol.js";
@@ -10,14 +12,13 @@ logSignalAsJson();
 process.once("message", (message) => {
   void main(message as StartBackup);
 });
-process.once("disconnect", () => process.exit(1));
+process.once("disconnect", () => process.kill(process.pid, "SIGKILL"));
 
 async function main(start: StartBackup): Promise<void> {
   const { copySource } = await import("./copy_source.js");
   becomeUser(start);
-  const end = await copySource(start, (message) => void send(message));
-  await send(end);
-  process.exit(end.kind === "done" ? 0 : 1);
+  // The sidecar kills this process when it receives the result.
+  send(await copySource(start, send));
 }
 
 /**
@@ -31,9 +32,7 @@ function becomeUser({ identity }: StartBackup): void {
   process.setuid?.(identity.uid);
 }
 
-function send(message: ChildMessage): Promise<void> {
-  return new Promise((done) => {
-    if (process.send === undefined || !process.connected) done();
-    else process.send(message, () => done());
-  });
+/** Fails only if the pipe has closed, which ends the process. */
+function send(message: ChildMessage): void {
+  process.send?.(message, () => undefined);
 }

@@ -89,7 +89,8 @@ async function copy(client: Client, start: StartBackup, send: (message: ChildMes
     if (!hasCode(cause, DATA_CORRUPTED)) throw cause;
     throw Object.assign(new Error(notices.corruptFiles(), { cause }), { code: DATA_CORRUPTED });
   });
-  await client.end();
+  // This frees the slot for the next clone. The copy is complete, so it need not wait for the source.
+  client.end().catch(() => undefined);
   send({ kind: "syncing" });
   await syncAll(backup.written);
   return ends;

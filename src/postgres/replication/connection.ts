@@ -15,6 +15,12 @@ export interface ReplicationTarget extends Target {
   readonly options?: string;
 }
 
+/**
+ * A base backup sends nothing, so without keepalives it would wait forever for a source that lost power or dropped the
+ * connection during a network outage. The source waits equally long (`tcp_user_timeout`).
+ */
+const KEEPALIVE_IDLE_MS = 120_000;
+
 /** Creates an unconnected client in physical replication mode, which accepts only replication commands. */
 export function replicationClient(target: ReplicationTarget): Client {
   // `pg` sends `replication` in the startup packet, although its type declarations omit it.
@@ -29,6 +35,8 @@ export function replicationClient(target: ReplicationTarget): Client {
     application_name: target.applicationName,
     ...(target.options === undefined ? {} : { options: target.options }),
     connectionTimeoutMillis: target.connectTimeoutMs,
+    keepAlive: true,
+    keepAliveInitialDelayMillis: KEEPALIVE_IDLE_MS,
     replication: "true",
   };
   return new ScramClient(config);
