@@ -9,7 +9,7 @@ import { plainStandbyNames, writePolicy, zonesOf } from "./cluster/policy_config
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
 
 /** Longer than a leader needs to choose another synchronous_standby_names. */
-const BLOCKED_WAIT_MS = 4000;
+const BLOCKED_WAIT_MS = 10_000;
 
 test("a three-zone policy tolerates losing one of two nodes in a zone, and blocks if a zone has none", async (context) => {
   const cluster = await dedicatedCluster(context, await TestCluster.create(4));
@@ -41,8 +41,8 @@ test("a three-zone policy tolerates losing one of two nodes in a zone, and block
   await cluster.killNode(needed);
   const client = await connect({ host: HOST, port: cluster.node("n1").pgPort }, LONG_CONNECT_TIMEOUT_MS);
   let outcome = "";
-  const insert = { text: "insert into public.demo_ledger values (-1)", query_timeout: 2 * HEAL_MS };
-  const commit = client.query(insert).then(
+  const write = { text: "create table public.blocked_commit ()", query_timeout: 2 * HEAL_MS };
+  const commit = client.query(write).then(
     () => {
       outcome = "returned";
     },
@@ -58,7 +58,6 @@ test("a three-zone policy tolerates losing one of two nodes in a zone, and block
   cluster.start(needed);
   await commit;
   expect(outcome).toBe("returned");
-  await client.query("delete from public.demo_ledger where n = -1");
   disconnect(client);
   cluster.start(other);
   await load.stopAndVerify();
