@@ -10,7 +10,7 @@ import { addRepository, needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
-import { waitFor, waitForValue } from "./cluster/waiting.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const signal = new AbortController().signal;
 
@@ -39,7 +39,6 @@ describe("the section backup", await needsRepository("directory"), () => {
     await run("switchover");
     await chmod(archive, 0o750);
     const second = await cluster.untilLeader([first]);
-    await waitForValue("client access", HEAL_MS, () => cluster.queryValue(second, "select 1").catch(() => null));
     await storage.archiveAll(second);
     const backlog = "select count(*) from pg_ls_archive_statusdir() where name ~ '^[0-9A-F]{24}.ready'";
     // The segment with the branch point is never archived.

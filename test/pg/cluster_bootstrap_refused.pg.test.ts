@@ -5,12 +5,16 @@ import { expect, test } from "vitest";
 import { PASSWORD_FILE } from "../../src/local_cluster/plan.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
+import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 
 /** Long enough for more than five attempts. */
 const RETRY_WINDOW_MS = 15_000;
 
 test("reports an extension that rejects the first record without new terms, and bootstraps after the fix", async (context) => {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(2, { password: "in a file" }));
+  const cluster = await dedicatedCluster(
+    context,
+    await TestCluster.create(2, { ...DEFAULT_TIMINGS, password: "in a file" }),
+  );
   await cluster.configure({ shared_preload_libraries: "passwordcheck" });
   const writePassword = (text: string) =>
     writeFile(join(cluster.home.dir, PASSWORD_FILE), `${text}\n`, { mode: 0o600 });

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { HOST } from "../../src/local_cluster/plan.js";
-import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import {
   changeSettings,
@@ -20,7 +20,7 @@ import { waitFor } from "./cluster/waiting.js";
 const everywhere = (value: string) => [value, value, value];
 
 describe("cluster-wide settings", () => {
-  const shared = sharedCluster({ detect: "4s" });
+  const shared = sharedCluster();
 
   test("are set, refused, changed concurrently and rolled back on all nodes", { tags: ["gate"] }, async () => {
     const cluster = shared();
@@ -134,7 +134,7 @@ describe("cluster-wide settings", () => {
 });
 
 test("apply can be retried from the start of a new cluster with TLS until it succeeds", async (context) => {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "4s" }));
+  const cluster = await dedicatedCluster(context);
   await enableTls(cluster);
   const file = await settingsFile(cluster, {
     settings: { dynamic_shared_memory_type: "mmap", work_mem: "8MB" },
@@ -155,7 +155,7 @@ const NEEDS_RELEASED = await needsReleasedSidecars();
 const released = releasedEntryPoints(NEEDS_RELEASED, ["ae7a391f"]);
 
 test("a member with a released sidecar delays the first change until its upgrade", NEEDS_RELEASED, async (context) => {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "4s" }));
+  const cluster = await dedicatedCluster(context);
   const [older = "", current = ""] = cluster.ids;
   cluster.entryPoints.set(older, released("ae7a391f"));
   cluster.startAll();

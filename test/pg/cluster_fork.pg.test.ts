@@ -19,7 +19,7 @@ function startSites(context: TestContext, east: number, prepare?: (cluster: Test
     east,
     olderSpelling: true,
     nodeKeys: { a1: inEast, a2: inEast, a3: { observer: true, ...inEast }, b1: inWest, b2: inWest },
-    plan: { policy: { at_least: 2, of: { site: "east" } }, detect: "3s" },
+    plan: { policy: { at_least: 2, of: { site: "east" } } },
     prepare: async (cluster) => {
       cluster.forks = true;
       await prepare?.(cluster);

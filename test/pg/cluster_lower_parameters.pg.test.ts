@@ -20,7 +20,7 @@ const isShutDown = ({ state }: ControlData) => state === SHUT_DOWN;
 
 describe("lowering max_connections and related parameters", () => {
   const initial = { max_connections: "200", max_locks_per_transaction: "128", max_prepared_transactions: "5" };
-  const shared = sharedCluster({ detect: "4s", settings: initial });
+  const shared = sharedCluster({ settings: initial });
   let configured: Settings = {};
 
   /** Loads the settings on every node while PostgreSQL keeps running, and returns the leader. */

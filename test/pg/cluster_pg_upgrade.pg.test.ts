@@ -66,7 +66,7 @@ async function runLines(cluster: TestCluster, id: string, lines: readonly string
 const REMOVE_COLUMN_VERSIONS = "update pg_attribute set attoptions = null where attoptions::text like '%pg_attver%'";
 
 async function oldCluster(context: TestContext) {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { binDir: OLD.binDir, detect: "3s" }));
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { binDir: OLD.binDir }));
   cluster.startAll();
   const status = await cluster.untilHealthy();
   await cluster.queryValue(status.leader, "create table kept as select generate_series(1, 1000) as n");

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { rejoinShape } from "../../src/api/rejoin_schemas.js";
 import { errorCode } from "../cli/cli_run.js";
-import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
+import { HEAL_MS } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { RegionCluster } from "./cluster/regions.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
@@ -96,7 +96,7 @@ test("the command resumes after the returning nodes were killed", async (context
 });
 
 test("a node without readable WAL, and one that only its own file lists, rejoin and keep their data", async (context) => {
-  const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "3s" }));
+  const cluster = await dedicatedCluster(context);
   cluster.losesCommits = true;
   cluster.startAll();
   const leader = await cluster.leader();

@@ -11,7 +11,7 @@ import { waitFor } from "./cluster/waiting.js";
 
 const COMMAND_TIMEOUT_MS = 240_000;
 
-const shared = sharedCluster({ detect: "4s" });
+const shared = sharedCluster();
 
 /** Runs the command with a separate configuration file, like the valid copy on an administrator's machine. */
 async function reloadAll(cluster: TestCluster, file: string): Promise<{ code: number | null; json: ReloadAllJson }> {

@@ -14,6 +14,7 @@ import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { buildReleased, needsReleasedSidecars } from "./cluster/released.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
+import { TEST_TIMINGS } from "./cluster/timings.js";
 import { enableTls } from "./cluster/tls.js";
 import { waitFor } from "./cluster/waiting.js";
 import { testUser } from "./harness/instance.js";
@@ -110,7 +111,7 @@ async function captureAllPaths(cluster: TestCluster): Promise<Record<string, boo
 const everyPath = (isShown: boolean) =>
   Object.fromEntries(["streaming", "to a witness", "from a witness", "rewind", "clone"].map((path) => [path, isShown]));
 
-const withWitness = async (context: TestContext, detect = "3s") =>
+const withWitness = async (context: TestContext, detect: string = TEST_TIMINGS.detect) =>
   dedicatedCluster(context, await TestCluster.create(3, { detect }, withLastAsWitness));
 
 test("with tls, no packet shows table contents", { ...NEEDS_CAPTURE, tags: ["gate"] }, async (context) => {

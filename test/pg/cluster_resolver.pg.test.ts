@@ -2,9 +2,10 @@ import { expect, onTestFinished, type TestContext, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { conninfoValue } from "../../src/postgres/session/conninfo.js";
 import { skipUnless } from "../setup/skip.js";
-import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
+import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { canCreateMountNamespace, PrivateDns } from "./cluster/private_dns.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
+import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 import { waitFor, within } from "./cluster/waiting.js";
 
 /** Shorter than one blocked DNS lookup. */
@@ -13,7 +14,7 @@ const FAILOVER_MS = 60_000;
 const NEEDS_NAMESPACE = skipUnless(await canCreateMountNamespace(), "cannot create a mount namespace");
 
 async function bootstrapWithDns(context: TestContext) {
-  const cluster = await dedicatedCluster(context);
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
   const dns = await PrivateDns.create(cluster);
   onTestFinished(() => dns.end());
   cluster.startAll();

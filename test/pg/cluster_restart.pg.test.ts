@@ -6,7 +6,6 @@ import { loadOn, sharedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 describe("a sidecar restarts while PostgreSQL keeps running", () => {
-  // A killed sidecar cannot request a lease extension, so it must restart within its lease, even on a busy machine.
   const shared = sharedCluster({ detect: "10s" });
 
   test("a rolling restart with SIGTERM under load causes no election, client error or PostgreSQL restart", {
@@ -43,6 +42,11 @@ describe("a sidecar restarts while PostgreSQL keeps running", () => {
     expect(countErrors()).toBe(errorsBefore);
     for (const id of cluster.ids) expect(cluster.logEvents(id, "adopted").length, id).toBe(1);
   });
+});
+
+describe("a killed sidecar restarts while PostgreSQL keeps running", () => {
+  // A killed sidecar cannot request a lease extension, so it must restart within its lease, even on a busy machine.
+  const shared = sharedCluster({ detect: "30s" });
 
   test("reattaches in the same term after a kill in either role, also after a ruleset change", async () => {
     const cluster = shared();

@@ -17,7 +17,7 @@ interface RestartJson {
 const RAISED = { name: "max_connections", from: "100", to: "120" };
 
 describe("changing PostgreSQL settings in the configuration", () => {
-  const shared = sharedCluster({ detect: "4s" });
+  const shared = sharedCluster();
 
   async function restart(cluster: TestCluster, ...args: string[]) {
     const { code, stdout, stderr } = await quorate(["restart", ...args, "-c", cluster.home.config, "-o", "json"]);

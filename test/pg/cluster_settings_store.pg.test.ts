@@ -63,7 +63,7 @@ async function untilApplied(cluster: TestCluster, version: number, work_mem: str
 }
 
 describe("cluster-wide settings", () => {
-  const shared = sharedCluster({ detect: "4s" });
+  const shared = sharedCluster();
 
   test("are refused beside an older sidecar", released, async () => {
     const cluster = shared();

@@ -8,6 +8,7 @@ import type { LocalStatus } from "../../src/local_cluster/cluster_status.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { CpuQuota, canLimitCpu } from "./cluster/cpu_quota.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
+import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 import { waitForValue } from "./cluster/waiting.js";
 
 const CPU_SHARE = 0.1;
@@ -20,7 +21,7 @@ test(
   "three nodes with 10% of a CPU each bootstrap and fail over",
   async (context) => {
     context.skip(!canLimitCpu(), "cannot limit CPU time with cgroups");
-    const created = await TestCluster.create();
+    const created = await TestCluster.create(3, DEFAULT_TIMINGS);
     const cpuLimits = new Map(created.ids.map((id) => [id, new CpuQuota(id, CPU_SHARE)]));
     // Hooks run in reverse order, so the processes are killed before their cgroups are removed.
     onTestFinished(() => {
@@ -57,7 +58,7 @@ const STALL_S = 10;
 test("keeps the leader and resumes writes after both followers' disks stall for longer than `detect`", async (context) => {
   context.skip(process.geteuid?.() !== 0, "requires root");
   context.skip(!existsSync("/dev/loop-control"), "no loop devices");
-  const created = await TestCluster.create();
+  const created = await TestCluster.create(3, DEFAULT_TIMINGS);
   const files = await realpath(await mkdtemp(join(tmpdir(), "quorate-disks-")));
   const disks = new StallingDisks(files);
   for (const id of created.ids) await disks.mount(created.node(id).dataDir);

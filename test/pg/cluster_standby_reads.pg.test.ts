@@ -53,7 +53,7 @@ async function untilDurable(cluster: TestCluster, leader: string): Promise<void>
 }
 
 describe("reads on standbys", () => {
-  const shared = sharedCluster({ detect: "4s" });
+  const shared = sharedCluster();
 
   test("a read is stale without the wait, and the wait refuses where it cannot work", { tags: ["gate"] }, async () => {
     const cluster = shared();

@@ -15,7 +15,7 @@ import { backUp, queryRestored, recommendedCommand } from "./cluster/backup_rest
 import { clusterBinaries } from "./cluster/binaries.js";
 import { HEAL_MS, TestCluster } from "./cluster/cluster.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
-import { waitFor, waitForValue } from "./cluster/waiting.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const run = promisify(execFile);
 const SEGMENT_BYTES = 2n ** 20n;
@@ -39,7 +39,6 @@ test("a restore never replays an archived commit that no quorum had", async (con
   for (const id of cluster.others(first)) cluster.start(id);
   const second = await cluster.untilLeader([first]);
   const timeline = BigInt((await cluster.status())?.term ?? 0);
-  await waitForValue("client access", HEAL_MS, () => cluster.queryValue(second, "select 1").catch(() => null));
   await cluster.queryValue(second, "insert into t values ('acknowledged')");
 
   // The new leader archives its first segment, although that is far from full.

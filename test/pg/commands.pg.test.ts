@@ -17,12 +17,13 @@ import { startCluster } from "../../src/testing/index.js";
 import { errorCode } from "../cli/cli_run.js";
 import { testingPostgres } from "./cluster/binaries.js";
 import { HEAL_MS } from "./cluster/cluster.js";
+import { TEST_TIMINGS } from "./cluster/timings.js";
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ postgres: await testingPostgres() });
+  cluster = await startCluster({ ...TEST_TIMINGS, postgres: await testingPostgres() });
 });
 afterAll(() => cluster?.stop());
 

@@ -14,6 +14,7 @@ import { statusShape } from "../../src/api/schemas.js";
 import type { TestCluster } from "../../src/testing/api.js";
 import { startCluster } from "../../src/testing/index.js";
 import { clusterBinaries } from "./cluster/binaries.js";
+import { TEST_TIMINGS } from "./cluster/timings.js";
 
 const COMMAND = join(import.meta.dirname, "..", "..", "bin", "quorate.js");
 const { binDir } = await clusterBinaries();
@@ -27,7 +28,7 @@ let directory: string;
 beforeAll(async () => {
   if (!HAS_CLIENT_BINARIES) return;
   directory = await mkdtemp(join(tmpdir(), "quorate-dump-"));
-  cluster = await startCluster({ postgres: binDir });
+  cluster = await startCluster({ ...TEST_TIMINGS, postgres: binDir });
 });
 afterAll(async () => {
   await cluster?.stop();

@@ -11,6 +11,7 @@ import { freePorts } from "../../src/local_cluster/free_ports.js";
 import { startCluster, type TestCluster } from "../../src/testing/index.js";
 import { tempDir } from "../temp_dir.js";
 import { clusterBinaries } from "./cluster/binaries.js";
+import { TEST_TIMINGS } from "./cluster/timings.js";
 import { waitFor } from "./cluster/waiting.js";
 
 /** Runs `quorate feed` and the examples from docs/connecting/cdc.md as separate processes. */
@@ -22,6 +23,7 @@ let cluster: TestCluster;
 beforeAll(async () => {
   const { binDir } = await clusterBinaries();
   cluster = await startCluster({
+    ...TEST_TIMINGS,
     settings: { wal_level: "logical" },
     ...(binDir === null ? {} : { postgres: binDir }),
   });

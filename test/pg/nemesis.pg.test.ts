@@ -7,10 +7,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { sendSignal } from "../../src/local_cluster/proc_files.js";
 import { Rng } from "../sim/world/prng.js";
-import type { TestCluster } from "./cluster/cluster.js";
+import { TestCluster } from "./cluster/cluster.js";
 import { controlFilesAfterCut, powerCutUnsupportedReason, withTemporaryDisk } from "./cluster/loop_disk.js";
 import { type CutPower, onLoopDisks } from "./cluster/power.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
+import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 
 const CLUSTERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 2);
 const SEED = Number(process.env.QUORATE_NEMESIS_SEED ?? 1);
@@ -86,7 +87,7 @@ describe(`random faults with seed ${SEED}`, () => {
   for (let round = 0; round < CLUSTERS; round++)
     test(`cluster ${round}`, async (context) => {
       const rng = new Rng(SEED + round, "nemesis");
-      const cluster = await dedicatedCluster(context);
+      const cluster = await dedicatedCluster(context, await TestCluster.create(3, DEFAULT_TIMINGS));
       const cutPower: CutPower = NO_POWER_CUTS === null ? await onLoopDisks(cluster) : (ids) => cluster.killNodes(ids);
       cluster.startAll();
       await injectFaults(cluster, cutPower, rng, rng.between(1, 3));

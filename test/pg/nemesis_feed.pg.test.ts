@@ -13,6 +13,7 @@ import { LogicalDecodingReader } from "./cluster/logical_decoding_reader.js";
 import { Mirror } from "./cluster/mirror.js";
 import { TestNetwork } from "./cluster/network.js";
 import { dedicatedCluster, loadOn } from "./cluster/scenarios.js";
+import { DEFAULT_TIMINGS } from "./cluster/timings.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const FAILOVERS = Number(process.env.QUORATE_TEST_ROUNDS ?? 6);
@@ -49,7 +50,7 @@ test(`${FAILOVERS} random failovers with seed ${SEED}`, { timeout: (FAILOVERS + 
   context.skip((await clusterBinaries()).major < 17, "slot synchronization requires PostgreSQL 17");
   const cluster = await dedicatedCluster(
     context,
-    await TestCluster.create(3, { settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } }),
+    await TestCluster.create(3, { ...DEFAULT_TIMINGS, settings: { ...LOW_MEMORY_SETTINGS, wal_level: "logical" } }),
   );
   const network = await TestNetwork.create(cluster);
   onTestFinished(() => network.close());

@@ -13,7 +13,8 @@ class Example {
   private constructor(readonly regions: RegionCluster) {}
 
   static async start(context: TestContext, topology: Topology): Promise<Example> {
-    return new Example(await RegionCluster.start(context, topology, { example: true }));
+    // An election waits for a slow node of the home region only for a fraction of `detect`.
+    return new Example(await RegionCluster.start(context, topology, { example: true, plan: { detect: "6s" } }));
   }
 
   /** Expects a leader in the region that commits and has every acknowledged row. */

@@ -10,6 +10,7 @@ import { cli } from "../cli/cli_run.js";
 import { recommendedCommand } from "../pg/cluster/backup_restore.js";
 import { TestCluster } from "../pg/cluster/cluster.js";
 import { type CommandResult, quorate } from "../pg/cluster/command.js";
+import { DEFAULT_TIMINGS } from "../pg/cluster/timings.js";
 import { waitForValue } from "../pg/cluster/waiting.js";
 import { testUser } from "../pg/harness/instance.js";
 import { Application } from "./application.js";
@@ -55,7 +56,7 @@ export class WorldCluster {
     await mkdir(dir, { mode: 0o711 });
     const before = process.env.TMPDIR;
     process.env.TMPDIR = dir;
-    const tested = await TestCluster.create(3, { cluster }).finally(() => {
+    const tested = await TestCluster.create(3, { ...DEFAULT_TIMINGS, cluster }).finally(() => {
       if (before === undefined) delete process.env.TMPDIR;
       else process.env.TMPDIR = before;
     });

@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { LOW_MEMORY_SETTINGS, PASSWORD_FILE } from "../../src/local_cluster/plan.js";
 import { clusterBinaries } from "../pg/cluster/binaries.js";
 import { TestCluster } from "../pg/cluster/cluster.js";
+import { DEFAULT_TIMINGS } from "../pg/cluster/timings.js";
 import { ADMINISTRATOR, DATABASE, YearCluster } from "./cluster.js";
 import { certificatesOf } from "./config_file.js";
 
@@ -18,7 +19,12 @@ const SETTINGS = {
 /** Creates a production-like cluster with passwords, certificates and an archive. No sidecar is started yet. */
 export async function createYearCluster(): Promise<YearCluster> {
   const { binDir, major } = await clusterBinaries();
-  const tested = await TestCluster.create(3, { cluster: "year", password: PASSWORD, settings: SETTINGS });
+  const tested = await TestCluster.create(3, {
+    ...DEFAULT_TIMINGS,
+    cluster: "year",
+    password: PASSWORD,
+    settings: SETTINGS,
+  });
   return new YearCluster(tested, binDir, major);
 }
 

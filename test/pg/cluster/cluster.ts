@@ -26,12 +26,14 @@ import {
 import { type ProcEntry, readEntry, sendSignal } from "../../../src/local_cluster/proc_files.js";
 import { logFile, quorateCommand, type Sidecar, startSidecar } from "../../../src/local_cluster/sidecars.js";
 import { releaseSharedMemory } from "../../../src/postgres/server/fence.js";
+import { probe } from "../../../src/postgres/session/startup_probe.js";
 import type { TlsMaterial } from "../../../src/tls/material.js";
 import { cli } from "../../cli/cli_run.js";
 import { clusterBinaries } from "./binaries.js";
 import { type CommandResult, quorate } from "./command.js";
 import { formatLogTail, type LogEntry, readLog, readPlainLines } from "./log_reader.js";
 import { killAll, killOne, listNode, listPostgresOf } from "./processes.js";
+import { TEST_TIMINGS } from "./timings.js";
 import { waitForValue } from "./waiting.js";
 
 /** Adds properties such as labels to the planned nodes, which have only names and ports. */
@@ -39,6 +41,8 @@ export type CustomizeNodes = (planned: readonly NodePlan[]) => readonly NodePlan
 
 /** Far longer than any step takes. The deadline only detects a hang. */
 export const HEAL_MS = 180_000;
+const QUERY_TIMEOUT_MS = 60_000;
+const PROBE_TIMEOUT_MS = 5_000;
 const STATUS_INTERVAL_MS = 200;
 const LOG_TAIL_LINES = 80;
 const PLAIN_TAIL_LINES = 10;
@@ -89,6 +93,7 @@ export class TestCluster {
       policy: "majority",
       settings: LOW_MEMORY_SETTINGS,
       binDir,
+      ...TEST_TIMINGS,
       ...overrides,
     };
     await writeFile(home.config, configText(plan));
@@ -276,35 +281,22 @@ export class TestCluster {
     let last: LocalStatus | null = null;
     const describe = () => `${what}: ${describeProblem(last)}`;
     return pollClusterStatus(this.plan, this.adminTls, (fetch) => {
-      const probe = async () => {
+      const matching = async () => {
         last = await fetch();
         return last !== null && predicate(last) ? last : null;
       };
-      return waitForValue(describe, HEAL_MS, probe, STATUS_INTERVAL_MS);
+      return waitForValue(describe, HEAL_MS, matching, STATUS_INTERVAL_MS);
     });
   }
 
-  /** Waits for an established leader that is not in `except`. Followers may not be streaming yet. */
-  async untilLeader(except: readonly string[] = []): Promise<string> {
-    const { leader } = await this.untilStatus(
-      "an established leader",
-      ({ leader: id, established }) => id !== null && established && !except.includes(id),
-    );
-    if (leader === null) throw new Error("unreachable: the status has no leader");
-    return leader;
+  /** Waits for a leader that accepts clients and is not in `except`. Followers may not be streaming yet. */
+  untilLeader(except: readonly string[] = []): Promise<string> {
+    return this.#untilServing("an established leader", ({ leader }) => !except.includes(leader ?? ""));
   }
 
-  /**
-   * Waits for an established leader of a later term. A leader that lost its postmaster may recover in time to be
-   * reelected.
-   */
-  async untilLeaderAfter(term: number | null): Promise<string> {
-    const { leader } = await this.untilStatus(
-      `a leader after term ${term}`,
-      (now) => now.leader !== null && now.established && (now.term ?? 0) > (term ?? 0),
-    );
-    if (leader === null) throw new Error("unreachable: the status has no leader");
-    return leader;
+  /** Waits for a leader of a later term. A leader that lost its postmaster may recover in time to be reelected. */
+  untilLeaderAfter(term: number | null): Promise<string> {
+    return this.#untilServing(`a leader after term ${term}`, (now) => (now.term ?? 0) > (term ?? 0));
   }
 
   /** Kills the leader's postmaster, again if that node is reelected, and returns the other node that takes over. */
@@ -374,8 +366,9 @@ export class TestCluster {
   async queryValue(id: string, sql: string): Promise<string | null> {
     const client = await connect({ host: HOST, port: this.node(id).pgPort }, LONG_CONNECT_TIMEOUT_MS);
     try {
+      const query = { text: sql, rowMode: "array" as const, query_timeout: QUERY_TIMEOUT_MS };
       // A multi-statement query returns several results.
-      const results = [await client.query<[unknown]>({ text: sql, rowMode: "array" })].flat();
+      const results = [await client.query<[unknown]>(query)].flat();
       const value = results.at(-1)?.rows[0]?.[0];
       return value === null || value === undefined ? null : String(value);
     } finally {
@@ -392,6 +385,16 @@ export class TestCluster {
     for (const release of this.beforeRemoval) await release();
     expect(await destroyLocalCluster(this.home)).toEqual([]);
     expect(await stat(this.home.dir).catch(() => null)).toBeNull();
+  }
+
+  /** Client access opens only after the leader is established, so the status alone is not sufficient. */
+  #untilServing(what: string, predicate: (status: LocalStatus) => boolean): Promise<string> {
+    const isEstablished = (now: LocalStatus) => now.leader !== null && now.established && predicate(now);
+    return waitForValue(`${what} to accept clients`, HEAL_MS, async () => {
+      const { id, pgPort } = this.node((await this.untilStatus(what, isEstablished)).leader ?? "");
+      const { kind } = await probe({ host: HOST, port: pgPort }, PROBE_TIMEOUT_MS);
+      return kind === "closed" ? null : id;
+    });
   }
 
   async #untilExited(id: string): Promise<string> {

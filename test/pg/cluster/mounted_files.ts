@@ -3,7 +3,7 @@ import { rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, type TestContext } from "vitest";
 import { type ClusterPlan, configText } from "../../../src/local_cluster/plan.js";
-import { HEAL_MS, TestCluster } from "./cluster.js";
+import { HEAL_MS, type TestCluster } from "./cluster.js";
 import { dedicatedCluster, loadOn } from "./scenarios.js";
 import { waitFor } from "./waiting.js";
 
@@ -15,7 +15,7 @@ export class MountedFiles {
   ) {}
 
   static async bootstrap(context: Pick<TestContext, "task">, automatic = "reload: true"): Promise<MountedFiles> {
-    const cluster = await dedicatedCluster(context, await TestCluster.create(3, { detect: "4s" }));
+    const cluster = await dedicatedCluster(context);
     for (const id of cluster.ids) cluster.configs.set(id, join(cluster.home.dir, `${id}.yaml`));
     const files = new MountedFiles(cluster, automatic);
     await files.deliver({});
