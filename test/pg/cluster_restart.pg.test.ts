@@ -46,7 +46,7 @@ describe("a sidecar restarts while PostgreSQL keeps running", () => {
 
 describe("a killed sidecar restarts while PostgreSQL keeps running", () => {
   // A killed sidecar cannot request a lease extension, so it must restart within its lease, even on a busy machine.
-  const shared = sharedCluster({ detect: "30s" });
+  const shared = sharedCluster({ detect: "20s" });
 
   test("reattaches in the same term after a kill in either role, also after a ruleset change", async () => {
     const cluster = shared();

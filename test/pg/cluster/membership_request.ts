@@ -4,8 +4,8 @@ import { quorate } from "./command.js";
 
 /** Runs `quorate join` or `quorate remove` for this node, as an operator would. */
 export async function changeMembership(cluster: TestCluster, verb: "join" | "remove", id: string, configNode = id) {
-  // A leader creates no new replication slot for ten seconds after its sidecar has restarted.
-  const wait = verb === "join" ? "30s" : "5s";
+  // A leader creates no new replication slot for 2 × `detect` after its sidecar has restarted.
+  const wait = verb === "join" ? "100s" : "5s";
   const { code, stdout, stderr } = await quorate([
     verb,
     id,
