@@ -54,6 +54,7 @@ describe("a killed sidecar restarts while PostgreSQL keeps running", () => {
     const load = await loadOn(cluster);
     const [follower = "", other = ""] = cluster.others(leader);
     const before = postmasters(cluster);
+    await load.untilAllConnected();
     const countErrors = () => load.ledger.get("refused").length + load.ledger.get("unknown").length;
     const errorsBefore = countErrors();
     const expectReattach = async (id: string, stopSidecar: () => Promise<unknown>) => {
