@@ -9,7 +9,8 @@ import { type Node, until } from "./replication_node.js";
 
 const ROWS = "select coalesce(string_agg(n::text, ' ' order by n), '') as rows from public.ev";
 const WAITS = "select from pg_stat_activity where wait_event = 'SyncRep' and backend_type like 'logical replication%'";
-
+const SYNCHRONIZED = "select from pg_subscription_rel where srsubstate = 'r'";
+const APPLIED_AFTER = "select remote_lsn::text as lsn from pg_replication_origin_status where remote_lsn > $1::pg_lsn";
 const CONFIRMED = "select from pg_replication_slots where slot_name = 's' and confirmed_flush_lsn >= $1::pg_lsn";
 
 describe("trap 24, subscriptions", () => {
@@ -58,17 +59,23 @@ describe("trap 24, subscriptions", () => {
   }
 
   /**
-   * Stops the follower after row 1 and publishes row 2. Returns the LSN that the publisher's slot reaches when row 2 is
-   * confirmed.
+   * Stops the follower after row 1 and publishes row 2. Returns the end of row 2's commit record on the publisher, whose
+   * current LSN may be later.
    */
-  async function leaveFollowerBehind(): Promise<string | undefined> {
+  async function leaveFollowerBehind(): Promise<string> {
     await until("the follower to have row 1", async () => (await rowsOf(follower).catch(() => "")) === "1");
+    // The initial synchronization commits too, and would otherwise be what waits for the quorum.
+    await until("the table to be synchronized", async () => (await follower.session.query(SYNCHRONIZED)).length === 1);
     await follower.revoke();
+    const [before] = await publisher.session.query<{ lsn: string }>("select pg_current_wal_lsn()::text as lsn");
     await publish(2);
-    return (await publisher.session.query<{ lsn: string }>("select pg_current_wal_lsn()::text as lsn"))[0]?.lsn;
+    return until("the apply worker to commit row 2", async () => {
+      const [origin] = await leader.session.query<{ lsn: string }>(APPLIED_AFTER, [before?.lsn]);
+      return origin?.lsn;
+    });
   }
 
-  const isConfirmed = async (lsn: string | undefined) => (await publisher.session.query(CONFIRMED, [lsn])).length === 1;
+  const isConfirmed = async (lsn: string) => (await publisher.session.query(CONFIRMED, [lsn])).length === 1;
 
   const workerWaits = () =>
     until("the apply worker to wait for the quorum", async () => (await leader.session.query(WAITS)).length === 1);
