@@ -2,7 +2,7 @@
 
 import type { Client } from "pg";
 import { addressesOf, destroyClient, firstRow, hostPortOf, openSession, uriWithDatabase } from "../feed/sessions.js";
-import { connectionErrorMessage } from "../platform/errors.js";
+import { connectionErrorMessage, hasCode } from "../platform/errors.js";
 import { withTimeout } from "../platform/polling.js";
 import { MIGRATION_DATABASE, MIGRATION_TRUST } from "../postgres/sql/migration_state.js";
 import type { Endpoint } from "./api.js";
@@ -14,6 +14,8 @@ import { afterLogin, SETTINGS_OF_ROLE, type SessionKind, startupSettings } from 
 export const STATE_DATABASE = MIGRATION_DATABASE;
 /** For `pg_stat_activity` only: any client can choose this name. */
 const APPLICATION_NAME = "quorate_move";
+
+const REJECTED_BY_HBA = "28000";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
 
@@ -111,6 +113,20 @@ export async function replicationLoginError({ uri, logins }: Endpoint, database:
     () => null,
     (error: unknown) => connectionErrorMessage(error),
   );
+}
+
+/** The hosts whose pg_hba.conf rejects this command's login, as that of a node does until it accepts clients. */
+export async function rejectingHosts({ uri, logins }: Endpoint): Promise<readonly string[]> {
+  const attempts = addressesOf(uriWithDatabase(uri, "template1")).map((address) =>
+    openSession({ uri: address, logins }, APPLICATION_NAME, "sql").then(
+      (client) => {
+        destroyClient(client);
+        return [];
+      },
+      (error: unknown) => (hasCode(error, REJECTED_BY_HBA) ? [hostPortOf(address)] : []),
+    ),
+  );
+  return (await Promise.all(attempts)).flat();
 }
 
 /**

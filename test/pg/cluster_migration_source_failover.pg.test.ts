@@ -7,7 +7,7 @@ import { quorate } from "./cluster/command.js";
 import { pauseCutoverAt } from "./cluster/paused_cutover.js";
 import { Application, countMissingSql, NEEDS_DUMP } from "./cluster/running_migration.js";
 import { dedicatedCluster, sharedCluster } from "./cluster/scenarios.js";
-import { waitFor, waitForValue } from "./cluster/waiting.js";
+import { waitFor } from "./cluster/waiting.js";
 
 const SETTINGS = { ...LOW_MEMORY_SETTINGS, wal_level: "logical" };
 /** The first version that preserves a logical slot across a failover. */
@@ -78,11 +78,6 @@ describe("a migration whose source is a Quorate cluster", NEEDS_DUMP, () => {
       return leader;
     };
     const resumeReplication = async () => {
-      // libpq does not try the next host after a rejection, and a rejoining node rejects clients.
-      for (const id of source.ids)
-        await waitForValue(`${id} to accept clients`, HEAL_MS, () =>
-          source.queryValue(id, "select 1").catch(() => null),
-        );
       if (!syncsSlots)
         expect(JSON.parse((await run("status", "-o", "json")).stdout).move.broken).toEqual(expect.any(String));
       await runMigration("start", ...(syncsSlots ? [] : ["--resync"]));

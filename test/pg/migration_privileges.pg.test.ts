@@ -17,6 +17,7 @@ import {
   untilValue,
   withPasswords,
 } from "./cluster/migration_privileges.js";
+import { rejectClientsUntil } from "./cluster/rejecting_server.js";
 import { NEEDS_DUMP } from "./cluster/running_migration.js";
 
 test("sessions inherit only the intended settings from the database and its roles", async () => {
@@ -85,6 +86,17 @@ describe("a migration", NEEDS_DUMP, () => {
     await migration.finish(to, from);
     await expectNothingLeft(pair);
     for (const server of [source, target]) expect(await server.query("select count(*) from ddl_log", "shop")).toBe("0");
+  });
+
+  test("waits for a host that does not accept clients yet, and keeps the migration role", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run("create table orders (id int primary key); insert into orders values (1)");
+    const { from, to } = await withPasswords(pair);
+    const port = await rejectClientsUntil("quorate_move", 3);
+    await pair.startAndSync({ source: { ...from, uri: from.uri.replace("@", `@127.0.0.1:${port},`) }, target: to });
+    const walsenders = "select string_agg(distinct usename, ' ') from pg_stat_replication";
+    expect(await pair.source.query(walsenders)).toBe("quorate_move");
+    expect(pair.reported.filter((line) => line.includes(`127.0.0.1:${port}`))).toHaveLength(1);
   });
 
   test("uses the operator's login, with a warning, only while pg_hba.conf rejects the migration role", async () => {

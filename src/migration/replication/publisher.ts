@@ -4,9 +4,10 @@ import { randomBytes } from "node:crypto";
 import { escapeLiteral } from "pg";
 import { uriWithDatabase } from "../../feed/sessions.js";
 import { connectionErrorMessage, hasCode } from "../../platform/errors.js";
+import { deadlineAfter, pollUntil } from "../../platform/polling.js";
 import type { Endpoint } from "../api.js";
 import { MigrationRefused } from "../error.js";
-import { isSuperuser, majorOf, passwordOf, STATE_DATABASE, withSession } from "../session.js";
+import { isSuperuser, majorOf, passwordOf, rejectingHosts, STATE_DATABASE, withSession } from "../session.js";
 import { walsenderOptions } from "../session_settings.js";
 import { withLogin } from "../source_address.js";
 import { readState } from "../state.js";
@@ -38,6 +39,8 @@ export interface Link {
 }
 
 const CONNECTION_FAILURE = "08006";
+const REJECTION_WAIT_MS = 30_000;
+const RETRY_INTERVAL_MS = 500;
 
 /**
  * Creates the roles and the password file, proves that the login works, and updates the subscriptions that exist.
@@ -110,10 +113,30 @@ function connectionString({ uri }: Endpoint, user: string, major: number): strin
 }
 
 /**
+ * Returns null if the login works. libpq does not try the next host after a rejection, so a node that does not accept
+ * clients yet fails a login that would succeed on the primary.
+ */
+async function loginError(link: Link, uri: string): Promise<string | null> {
+  const { publisher, report } = link;
+  let error = await attemptLogin(link, uri);
+  if (error === null) return null;
+  let isReported = false;
+  await pollUntil(deadlineAfter(REJECTION_WAIT_MS), RETRY_INTERVAL_MS, async () => {
+    const hosts = await rejectingHosts(publisher);
+    error = await attemptLogin(link, uri);
+    if (error === null || hosts.length === 0) return true;
+    if (!isReported) report(`waiting for ${hosts.join(", ")} of ${publisher.name} to accept connections`);
+    isReported = true;
+    return false;
+  });
+  return error;
+}
+
+/**
  * Connects from the subscriber's server to each database, as the workers will: pg_hba.conf may distinguish hosts and
  * databases.
  */
-function loginError({ subscriber, databases }: Link, uri: string): Promise<string | null> {
+function attemptLogin({ subscriber, databases }: Link, uri: string): Promise<string | null> {
   return withSession(subscriber, STATE_DATABASE, async (client) => {
     const name = `quorate_move_login_${randomBytes(4).toString("hex")}`;
     // The publication does not exist, which is only a warning.
