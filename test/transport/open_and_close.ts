@@ -15,7 +15,7 @@ for (const { id, transport } of [n1, n2]) {
 await until("both nodes to connect", () => n1.of("peer_status").length > 0 && n2.of("peer_status").length > 0);
 recruit(n1, "n2");
 await until("an open call", () => n2.of("recruit").length > 0);
-const response = await fetchStatus({ node: "n1", host: HOST, port: a, cluster: "shop", deadlineMs: 1_000, tls: null });
-const startedMs = performance.now();
+const response = await fetchStatus({ node: "n1", host: HOST, port: a, cluster: "shop", deadlineMs: 15_000, tls: null });
 await Promise.all([n1.transport.close(), n2.transport.close()]);
-process.stdout.write(JSON.stringify({ asked: response.ok, closedMs: performance.now() - startedMs }));
+const timers = process.getActiveResourcesInfo().filter((resource) => resource === "Timeout").length;
+process.stdout.write(JSON.stringify({ asked: response.ok, timers }));

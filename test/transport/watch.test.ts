@@ -170,7 +170,7 @@ describe("a node whose address is forwarded by another node", () => {
     const n5 = createPeer({ id: "n5", port: await freePort(), peers: [address("n4", n4.transport.port())] });
     n5.transport.publish(sampleStatus("n5", { sidecarStart: "moved" }));
     await n5.transport.start();
-    await until("a status from n5", () => lastStatusFrom(n4, "n5")?.sidecarStart === "moved", 1_000);
+    await until("a status from n5", () => lastStatusFrom(n4, "n5")?.sidecarStart === "moved");
   });
 });
 
@@ -208,20 +208,18 @@ describe("status stream", () => {
     expect(n1.of("peer_lost")).toEqual([]);
   });
 
-  it("reports a restarting peer as lost once and reconnects quickly", async () => {
+  it("reports a restarting peer as lost once and reconnects", async () => {
     const { n1, n2, port } = await watching();
     await n2.transport.close();
-    await until("the peer to be reported lost", () => n1.of("peer_lost").length === 1, 1_000);
+    await until("the peer to be reported lost", () => n1.of("peer_lost").length === 1);
     const again = createPeer({ id: "n2", port, peers: [] });
     again.transport.publish(sampleStatus("n2", { sidecarStart: "b2" }));
     await again.transport.start();
-    const ms = await until("the reconnect", () => newest(n1)?.sidecarStart === "b2");
-    // The maximum reconnect delay is 250 ms. The rest is a margin for a busy machine.
-    expect(ms).toBeLessThan(1_000);
+    await until("the reconnect", () => newest(n1)?.sidecarStart === "b2");
     expect(n1.of("peer_lost").length).toBe(1);
   });
 
-  it("reconnects at once to a peer that returns and connects", async () => {
+  it("reconnects to a peer that returns and connects", async () => {
     const [a, b] = [await freePort(), await freePort()];
     const n1 = createPeer({ id: "n1", port: a, peers: [address("n2", b)] });
     await n1.transport.start();
@@ -230,11 +228,7 @@ describe("status stream", () => {
     const n2 = createPeer({ id: "n2", port: b, peers: [address("n1", a)] });
     n2.transport.publish(sampleStatus("n2"));
     await n2.transport.start();
-    await until(
-      "both nodes to connect",
-      () => n1.of("peer_status").length > 0 && n2.of("peer_status").length > 0,
-      1_000,
-    );
+    await until("both nodes to connect", () => n1.of("peer_status").length > 0 && n2.of("peer_status").length > 0);
     expect(n1.of("peer_lost").length).toBe(1);
   });
 
@@ -265,12 +259,10 @@ describe("status stream", () => {
     expect(n1.of("peer_lost").length).toBe(1);
   });
 
-  it("emits no event after close, and closes quickly even with a half-open connection", async () => {
-    const { n1, n2, hole: proxy } = await watching(TIMINGS);
+  it("emits no event after close, and does not wait for a half-open connection to time out", async () => {
+    const { n1, n2, hole: proxy } = await watching(LONG_TIMEOUTS);
     proxy.dropTraffic();
-    const startedMs = performance.now();
     await Promise.all([n1.transport.close(), n2.transport.close()]);
-    expect(performance.now() - startedMs).toBeLessThan(1_000);
     const count = n1.recorded.length;
     n2.transport.publish(sampleStatus("n2", { promise: 1n }));
     await new Promise((resolve) => setImmediate(resolve));

@@ -151,7 +151,6 @@ describe("quorate watch", () => {
     const accepted: Socket[] = [];
     const unresponsiveServer = createServer((socket) => accepted.push(socket));
     await new Promise<void>((resolve) => unresponsiveServer.listen(portOf("n2"), "127.0.0.1", resolve));
-    const startedMs = performance.now();
     const { code, stdout } = await run(
       new FakeTerminal(false),
       "-c",
@@ -163,7 +162,6 @@ describe("quorate watch", () => {
       "--count",
       "3",
     );
-    expect(performance.now() - startedMs).toBeLessThan(2500);
     expect(accepted.length).toBeGreaterThan(0);
     for (const socket of accepted) socket.destroy();
     unresponsiveServer.close();
@@ -173,6 +171,12 @@ describe("quorate watch", () => {
       .split("\n")
       .map((line) => watchShape.parse(JSON.parse(line)));
     expect(lines).toHaveLength(3);
+    // The first line was printed while the request to n2 was still pending.
+    const signal = AbortSignal.abort();
+    const pending = new StatusPoller({ ids: ["n2"], fetchNode: () => new Promise(() => {}), intervalMs: 100, signal });
+    expect(lines[0]?.silent).toContainEqual(
+      expect.objectContaining({ id: "n2", reason: pending.answers()[0]?.reason }),
+    );
     expect(lines[2]).toMatchObject({ leader: "n1", silent: [{ id: "n2" }, { id: "n3" }] });
   });
 
