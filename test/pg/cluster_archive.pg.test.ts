@@ -4,9 +4,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, disconnect, LONG_CONNECT_TIMEOUT_MS } from "../../src/local_cluster/client.js";
 import { isHealthy } from "../../src/local_cluster/cluster_status.js";
 import { freePorts } from "../../src/local_cluster/free_ports.js";
-import { firstSkip, skipUnless } from "../setup/skip.js";
 import { Backrest, findBackrest } from "./cluster/backrest.js";
-import { clusterBinaries } from "./cluster/binaries.js";
+import { needsRepository } from "./cluster/backup_repository.js";
 import { HEAL_MS, type TestCluster } from "./cluster/cluster.js";
 import { quorate } from "./cluster/command.js";
 import { freezeAt } from "./cluster/freeze.js";
@@ -14,13 +13,7 @@ import { dedicatedCluster } from "./cluster/scenarios.js";
 import { waitFor } from "./cluster/waiting.js";
 
 const backrestBinary = findBackrest();
-/** The newest PostgreSQL version that the distribution's pgBackRest supports. */
-const MAJOR_MAX = 15;
-const { major } = await clusterBinaries();
-const NEEDS_BACKREST = firstSkip(
-  skipUnless(backrestBinary !== null, "pgBackRest is not installed"),
-  skipUnless(major <= MAJOR_MAX, "the installed pgBackRest does not support this PostgreSQL"),
-);
+const NEEDS_BACKREST = await needsRepository("directory");
 
 describe("archiving with pgBackRest", NEEDS_BACKREST, () => {
   test("point-in-time recovery loses no row across failovers, an archive backlog and a failed promotion", async (context) => {

@@ -17,7 +17,7 @@ export function findBackrest(): string | null {
   return directories.map((directory) => join(directory, "pgbackrest")).find((path) => existsSync(path)) ?? null;
 }
 
-/** The distribution's pgBackRest with one repository for all nodes. Records which node archived which file. */
+/** pgBackRest with one repository for all nodes. Records which node archived which file. */
 export class Backrest {
   private constructor(
     private readonly binary: string,
