@@ -43,12 +43,20 @@ const RESTORED = /^n\d: run \d: I5: it began with .* having left /;
 /** WAL that only force-removed nodes had is lost. */
 const FORCE_REMOVED = /^I1: n[45]\/\S+ .* term [34] /;
 
+/** The removed side also continues, and may use the same term. */
+const FORKED = new RegExp(`${FORCE_REMOVED.source}|^I3: n2/\\S+ and n[45]/\\S+ .* term 3$`);
+
 /** These scripts contain a fault. Their recordings must be rejected, with only the given problem. */
 const REFUSED: Readonly<Record<string, RegExp>> = {
   "foreign_cluster_ignored.txt": /^system_mismatch: /,
   "pause_of_another_cluster.txt": /^system_mismatch: /,
   "force_remove_including_leader.txt": FORCE_REMOVED,
   "force_removed_nodes_return.txt": FORCE_REMOVED,
+  ...Object.fromEntries(
+    ["follow_before_status", "higher_term_ignored", "history_files_differ", "leader_kept_serving", "same_timeline"].map(
+      (name) => [`fork_${name}.txt`, FORKED],
+    ),
+  ),
   // n4 leads a separate cluster.
   "unknown_node_status_ignored.txt": /^I1: n4\/n4-a .* term 10 /,
   "restored_directory_is_quarantined.txt": /^n3: run 2: I5: it began with .* having left /,
