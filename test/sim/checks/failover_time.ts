@@ -127,7 +127,9 @@ function injectReplayLag(world: World, leader: Machine, others: readonly Machine
 function waitForSteadyState(world: World, core: readonly Machine[]): void {
   const { detectMs, chaosUs } = world.config;
   const overUs = world.chaosFromUs + chaosUs + AFTERMATH_US + AFTERMATH_DETECTS * detectMs * 1000;
-  world.run(Math.max(world.nowUs, overUs));
+  // A restarted follower reports the longest lease that it may have granted, which a new leader must wait for.
+  const leasesUs = core.map((m) => m.startedUs + m.realUs(holdMs(m.durable().leaseMs ?? 0)));
+  world.run(Math.max(world.nowUs, overUs, ...leasesUs));
   const leader = leaderOf(core);
   const { progress, leading } = leader?.loop?.state.volatile ?? {};
   if (leader === undefined || progress === undefined || leading?.establishedMs == null) return;
