@@ -9,8 +9,13 @@ import { drawSchedule } from "./schedule/schedule.js";
 import { Rng } from "./world/prng.js";
 
 const SEEDS = Number(process.env.QUORATE_SETTINGS_SEEDS ?? byDepth(60, 3_000));
-/** A follower that connected during the promotion misses the `Follow` with the history. */
-const LOST_FOLLOW_SEED = 397;
+/**
+ * A follower that connected during the promotion misses the `Follow` with the history. In all but the first, the
+ * leader's sidecar then restarts.
+ */
+const LOST_FOLLOW_SEEDS = [397, 872, 957];
+/** The leader fails soon after the restart of a follower that had granted an extended lease. */
+const EXTENDED_LEASE_SEED = 2688;
 const CRASHES = ["machine", "sidecar", "postgres"] as const;
 
 function drawSettings({ seed, chaosUs, nodes, detectMs }: SimConfig): Action[] {
@@ -35,7 +40,8 @@ function drawSettings({ seed, chaosUs, nodes, detectMs }: SimConfig): Action[] {
 test(`${SEEDS} random runs with changes of the settings violate no invariant`, () => {
   const reached = new Set<string>();
   const violations = [];
-  for (const seed of new Set([...Array.from({ length: SEEDS }, (_, index) => index + 1), LOST_FOLLOW_SEED])) {
+  const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
+  for (const seed of new Set([...seeds, ...LOST_FOLLOW_SEEDS, EXTENDED_LEASE_SEED])) {
     const config = drawConfig(seed);
     // The model of the table does not cover a restore, which copies it.
     const faults = drawSchedule(config).filter(({ kind }) => kind !== "restore");

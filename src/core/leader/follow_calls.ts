@@ -61,10 +61,14 @@ export function onFollowResult(ctx: StepContext, peer: NodeId, result: FollowRes
   ctx.logEvent("info", "follow_refused", `${peer} refused to follow this leader: ${reason}`, { peer, code });
 }
 
-/** A node that connected during the promotion streams without the history, but needs it to accept clients. */
+/**
+ * A node that connected during the promotion streams without the history, but needs it to accept clients. A restarted
+ * sidecar does not know which calls of its predecessor arrived.
+ */
 function isFollowing(ctx: StepContext, leading: Leading, id: NodeId): boolean {
   const status = lookUp(ctx.volatile.peers, id)?.status;
   return (
+    (leading.history === null || lookUp(leading.followSentMs, id) !== undefined) &&
     lookUp(leading.followRefused, id) === undefined &&
     status != null &&
     status.role === "follower" &&
