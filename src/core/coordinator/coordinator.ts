@@ -22,7 +22,7 @@ import type { StepContext } from "../state/step_context.js";
 import { stepDown } from "../term/leadership.js";
 import { blockedByFollowers, blockedByFullDisk, hasFullDisk, refineBlocked } from "../view/blocked.js";
 import { highestTerm, isExcessiveTerm } from "../view/leaders.js";
-import { waitsForQuorum } from "../view/leadership.js";
+import { waitsForQuorum, yieldsToElection } from "../view/leadership.js";
 import { membersWithStatus } from "../view/membership.js";
 import { requestedRemoval } from "../view/region_evidence.js";
 import { blockedByRestore, restoringPeer } from "../view/restore.js";
@@ -206,7 +206,7 @@ function logBlocked(ctx: StepContext, blocked: Blocked, reason: Suspicion): void
 function isOtherCoordinatorActive(ctx: StepContext): boolean {
   const state = ctx.state();
   const highest = highestTerm(ctx);
-  if (awaitsStatusOfCoordinator(ctx)) return true;
+  if (awaitsStatusOfCoordinator(ctx) || yieldsToElection(ctx)) return true;
   // The reply is slow because PostgreSQL is replaying, catching up or stopping for adoption. Any coordinator would have
   // to wait for it.
   const isNeeded = isAwaited(ctx) || ctx.durable.adopting != null;

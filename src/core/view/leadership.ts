@@ -13,10 +13,25 @@ import type { State } from "../state/state.js";
 import type { StepContext } from "../state/step_context.js";
 import type { Lsn } from "../wal/lsn.js";
 import { LSN_ZERO } from "../wal/lsn.js";
+import { isFresh } from "./peers.js";
 
 /** Whether this node abstains from elections, because it stepped down so that another node can lead. */
 export function isAbstaining(ctx: StepContext): boolean {
-  return !hasPassed(ctx, ctx.volatile.progress.abstainUntilMs);
+  return !hasPassed(ctx, ctx.volatile.progress.abstainUntilMs) || yieldsToElection(ctx);
+}
+
+/**
+ * Whether this node stepped down for lack of progress, and another coordinator has sufficient replies without it. With
+ * its unacknowledged WAL it would win that election, and every later one, although its fault may persist.
+ */
+export function yieldsToElection(ctx: StepContext): boolean {
+  const { progress, leading, peers } = ctx.volatile;
+  const { promise, promotionStarted } = ctx.durable;
+  if (hasPassed(ctx, progress.mustLeadUntilMs) || leading !== null || promise.term !== promotionStarted) return false;
+  const state = ctx.state();
+  return Object.values(peers).some(
+    (peer) => isFresh(state, peer) && peer.status.electing > promise.term && peer.status.blocked === null,
+  );
 }
 
 /** Whether this leader rejects clients in order to restart its primary. */

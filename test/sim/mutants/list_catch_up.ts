@@ -113,6 +113,22 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     script: "progress_cut_from_followers.txt",
   },
   {
+    name: "stalled-leader-votes-during-replay",
+    file: "src/core/view/leadership.ts",
+    find: " || yieldsToElection(ctx);",
+    replace: ";",
+    why: "A leader that stepped down for a stall does not vote while the others can elect a successor (docs/development/protocol.md#failure-detection)",
+    script: "stalled_leader_yields_to_replay.txt",
+  },
+  {
+    name: "stalled-leader-coordinates-during-replay",
+    file: "src/core/coordinator/coordinator.ts",
+    find: " || yieldsToElection(ctx))",
+    replace: ")",
+    why: "A leader that stepped down for a stall does not outbid the election of its successor (docs/development/protocol.md#failure-detection)",
+    script: "stalled_leader_yields_to_replay.txt",
+  },
+  {
     name: "unresponsive-postgres-undetected",
     file: "src/core/leader/progress.ts",
     find: "  ctx.set({ progress: { ...progress, unresponsiveSinceMs: nowMs - ms } });\n",
