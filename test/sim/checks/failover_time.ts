@@ -8,7 +8,7 @@ import type { LeaderFault } from "../schedule/config.js";
 import type { Machine } from "../world/machine.js";
 import type { World } from "../world/world.js";
 import { describeMachine, isSettled, leaderOf } from "./convergence.js";
-import { incarnationOf, mustElectLeader } from "./sufficient_sets.js";
+import { canVote, incarnationOf, mustElectLeader } from "./sufficient_sets.js";
 
 /** Interval between client writes. */
 const WRITE_EVERY_US = 100_000;
@@ -54,11 +54,12 @@ export function assertTimelyFailover(world: World, core: readonly Machine[], fau
   const leader = leaderOf(core);
   const others = core.filter((m) => m !== leader);
   if (leader === undefined || !isSettled(core) || !mustElectLeader(world, others)) return;
-  const lagging = injectReplayLag(world, leader, others);
+  const voters = others.filter(canVote);
+  const lagging = injectReplayLag(world, leader, voters);
   // Only the new primary's own replay may take longer with more WAL.
   const candidates = others.filter((m) => m !== lagging);
   const replayUs = Math.max(0, ...candidates.map((m) => m.postgres.replayUsUpTo(leader.postgres.flushed)));
-  const atHome = homeCandidates(leader, others);
+  const atHome = homeCandidates(leader, voters);
   // The election waits for the replay of a node in the home region, until its next retry after `detect`.
   const homeUs = lagging !== undefined && atHome.includes(lagging) ? (4 / 3) * world.detectMs * 1000 : 0;
   const boundUs = replayUs + homeUs + failoverBoundUs(world, fault, others);
