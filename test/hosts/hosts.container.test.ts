@@ -1,12 +1,15 @@
 import { test } from "vitest";
 import { dockerSkipReason } from "../containers/docker.js";
+import { TEST_TIMINGS } from "../pg/cluster/timings.js";
 import { expectScriptPasses } from "../setup/script.js";
+import { PLANS } from "./plans.js";
 
-test("systemd hosts installed with the Ansible role lose no acknowledged row", { timeout: 60 * 60_000 }, async ({
-  skip,
-}) => {
-  const noDocker = await dockerSkipReason();
-  skip(noDocker !== null, noDocker ?? "");
-  skip(process.geteuid?.() !== 0, "needs root");
-  await expectScriptPasses("test/hosts/run.ts");
-});
+const TIMEOUT_MS = 90 * 60_000;
+
+for (const { name, parts } of PLANS)
+  test(`${name}: no acknowledged row is lost`, { timeout: TIMEOUT_MS }, async ({ skip }) => {
+    const noDocker = await dockerSkipReason();
+    skip(noDocker !== null, noDocker ?? "");
+    skip(process.geteuid?.() !== 0, "needs root");
+    await expectScriptPasses("test/hosts/run.ts", "--detect", TEST_TIMINGS.detect, "--only", ...Object.keys(parts));
+  });

@@ -14,54 +14,16 @@ import { Ledger } from "../../src/local_cluster/ledger.js";
 import { isClean, verifyRows } from "../../src/local_cluster/verify.js";
 import { until } from "../../src/local_cluster/waiting.js";
 import { CLIENTS, Writer } from "../../src/local_cluster/writer.js";
-import { allHostsLost, backupEnabled, installForBackup } from "./backup_scenarios.js";
 import { HostCluster, type Packages, PORT } from "./cluster.js";
 import { Controller } from "./controller.js";
 import { Engine } from "./engine.js";
 import { buildImage } from "./images.js";
-import { installWithNpm, installWithRole, installWithWitness } from "./installations.js";
 import { buildDeb } from "./packages.js";
-import * as playbook from "./playbook_scenarios.js";
-import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
+import { PLANS, type Plan } from "./plans.js";
+import type { Scenario } from "./scenarios.js";
 
 const PREFIX = process.env.QUORATE_TEST_HOSTS_NET ?? "10.213.7";
 const WAIT_MS = 60_000;
-
-interface Plan {
-  readonly name: string;
-  readonly install: (cluster: HostCluster) => Promise<void>;
-  /** The scenarios by the name that `--only` selects. They run in this order on the same cluster. */
-  readonly parts: Readonly<Record<string, readonly Scenario[]>>;
-}
-
-const PLANS: readonly Plan[] = [
-  {
-    name: "three empty hosts and an application host",
-    install: installWithRole,
-    parts: {
-      install: [playbook.secondRun, leaderLosesPower],
-      settings: [playbook.refusals, playbook.reconfigured, playbook.changedByHand, playbook.restarted],
-      upgrade: [playbook.upgraded],
-      faults: FAULTS,
-      members: [playbook.hostReplaced, playbook.grown],
-    },
-  },
-  {
-    name: "three hosts and an application host from npm",
-    install: installWithNpm,
-    parts: { npm: [playbook.takenOver, playbook.secondRun, leaderLosesPower] },
-  },
-  {
-    name: "two data nodes and a witness",
-    install: installWithWitness,
-    parts: { witness: [playbook.secondRun, leaderLosesPower] },
-  },
-  {
-    name: "two data nodes and a witness, with a shared directory",
-    install: installForBackup,
-    parts: { backup: [backupEnabled, allHostsLost] },
-  },
-];
 
 const PARTS = PLANS.flatMap(({ parts }) => Object.keys(parts));
 const options = new Command("npm run test:hosts --")

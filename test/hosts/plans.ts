@@ -1,0 +1,42 @@
+/** The installations that `test:hosts` makes, each with the scenarios that run on it. */
+import { allHostsLost, backupEnabled, installForBackup } from "./backup_scenarios.js";
+import type { HostCluster } from "./cluster.js";
+import { installWithNpm, installWithRole, installWithWitness } from "./installations.js";
+import * as playbook from "./playbook_scenarios.js";
+import { FAULTS, leaderLosesPower, type Scenario } from "./scenarios.js";
+
+export interface Plan {
+  readonly name: string;
+  readonly install: (cluster: HostCluster) => Promise<void>;
+  /** The scenarios by the name that `--only` selects. They run in this order on the same cluster. */
+  readonly parts: Readonly<Record<string, readonly Scenario[]>>;
+}
+
+export const PLANS: readonly Plan[] = [
+  {
+    name: "three empty hosts and an application host",
+    install: installWithRole,
+    parts: {
+      install: [playbook.secondRun, leaderLosesPower],
+      settings: [playbook.refusals, playbook.reconfigured, playbook.changedByHand, playbook.restarted],
+      upgrade: [playbook.upgraded],
+      faults: FAULTS,
+      members: [playbook.hostReplaced, playbook.grown],
+    },
+  },
+  {
+    name: "three hosts and an application host from npm",
+    install: installWithNpm,
+    parts: { npm: [playbook.takenOver, playbook.secondRun, leaderLosesPower] },
+  },
+  {
+    name: "two data nodes and a witness",
+    install: installWithWitness,
+    parts: { witness: [playbook.secondRun, leaderLosesPower] },
+  },
+  {
+    name: "two data nodes and a witness, with a shared directory",
+    install: installForBackup,
+    parts: { backup: [backupEnabled, allHostsLost] },
+  },
+];
