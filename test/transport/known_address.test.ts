@@ -31,3 +31,16 @@ test("learns a peer's IP address from its connection and keeps it after a discon
   await until("n2 to be reported lost", () => n1.of("peer_lost").length > 0);
   expect(n1.transport.addressOf("n2", "localhost")).toEqual({ ip: HOST, current: false });
 });
+
+test("the address of a peer that is reached by IP also stands for the host name that it advertises", async () => {
+  const port = await freePort();
+  const n2 = createPeer({ id: "n2", port, peers: [] });
+  await n2.transport.start();
+  const status = sampleStatus("n2");
+  n2.transport.publish({ ...status, facts: { ...status.facts, host: "n2.example" } });
+  const n1 = createPeer({ id: "n1", port: await freePort(), peers: [{ id: "n2", host: HOST, port }] });
+  await n1.transport.start();
+  await until("a status from n2", () => n1.of("peer_status").length > 0);
+  expect(n1.transport.addressOf("n2", "n2.example")).toEqual({ ip: HOST, current: true });
+  expect(n1.transport.addressOf("n2", HOST)).toBeNull();
+});
