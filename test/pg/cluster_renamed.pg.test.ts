@@ -1,13 +1,17 @@
-import { chmod, mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { configText } from "../../src/local_cluster/plan.js";
+import { tempDir } from "../temp_dir.js";
 import { TestCluster } from "./cluster/cluster.js";
 import { dedicatedCluster } from "./cluster/scenarios.js";
 
 /** Creates a cluster whose data directories contain the cluster and node names, like the default `data_dir`. */
 async function createClusterWithNamedDirs(context: Parameters<typeof dedicatedCluster>[0]): Promise<TestCluster> {
-  const cluster = await dedicatedCluster(context, await TestCluster.create());
+  // A sidecar searches the parent directory for its data, and must not find the stopped nodes of other tests there.
+  const parent = await tempDir();
+  await chmod(parent, 0o755);
+  const cluster = await dedicatedCluster(context, await TestCluster.create(3, {}, undefined, join(parent, "shop")));
   cluster.plan = { ...cluster.plan, cluster: basename(cluster.home.dir) };
   await writeFile(cluster.home.config, configText(cluster.plan));
   // The mode that the sidecar uses under /var/lib.
@@ -29,7 +33,6 @@ test("renaming the cluster or its nodes bootstraps no empty cluster, and the old
   await cluster.killNodes(cluster.ids);
   const { plan } = cluster;
   const renamed = `${cluster.home.dir}-new`;
-  onTestFinished(() => rm(renamed, { recursive: true, force: true }));
   await mkdir(renamed);
   const file = join(renamed, "quorate.yaml");
   await writeFile(file, configText({ ...plan, cluster: basename(renamed) }));

@@ -82,9 +82,10 @@ export class TestCluster {
     nodes = 3,
     overrides: Partial<ClusterPlan> = {},
     customizeNodes: CustomizeNodes = (planned) => planned,
+    dir?: string,
   ) {
     const { binDir } = await clusterBinaries();
-    const home = await createClusterDir(undefined);
+    const home = await createClusterDir(dir);
     const ports = await freePorts(portsNeeded(nodes));
     const plan: ClusterPlan = {
       password: null,
