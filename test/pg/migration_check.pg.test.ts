@@ -352,7 +352,13 @@ const CASES: readonly Case[] = [
   {
     kind: "note",
     code: "source_wal_retention",
-    cause: asSuperuser(LARGE, "alter system set max_slot_wal_keep_size = '1MB'", "select pg_reload_conf()"),
+    cause: asSuperuser(
+      // The WAL rate is averaged since the last reset, which is otherwise the shared initdb at the start of the run.
+      "select pg_stat_reset_shared('wal')",
+      `${LARGE}; select pg_stat_force_next_flush()`,
+      "alter system set max_slot_wal_keep_size = '1MB'",
+      "select pg_reload_conf()",
+    ),
     consequence: async (pair) => {
       await pair.start();
       await pair.target.kill();
