@@ -99,6 +99,19 @@ describe("a migration", NEEDS_DUMP, () => {
     expect(pair.reported.filter((line) => line.includes(`127.0.0.1:${port}`))).toHaveLength(1);
   });
 
+  test("refuses to start if a host never accepts clients, and starts once that host is no longer listed", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run("create table orders (id int primary key); insert into orders values (1)");
+    const { from, to } = await withPasswords(pair);
+    const port = await rejectClientsUntil("quorate_move", Number.POSITIVE_INFINITY);
+    const source = { ...from, uri: from.uri.replace("@", `@127.0.0.1:${port},`) };
+    await expect(pair.start({ source, target: to })).rejects.toMatchObject({ code: "subscriber_login_failed" });
+    expect(await pair.target.query("select count(*) from pg_subscription")).toBe("0");
+    expect(await pair.source.query("select count(*) from pg_replication_slots")).toBe("0");
+    await pair.startAndSync({ source: from, target: to });
+    expect(await pair.target.query("select count(*) from orders", "shop")).toBe("1");
+  });
+
   test("uses the operator's login, with a warning, only while pg_hba.conf rejects the migration role", async () => {
     const pair = await MigrationPair.begin();
     const { source, target } = pair;
