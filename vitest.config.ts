@@ -65,7 +65,13 @@ const PROJECTS: readonly Options[] = [
     execArgv: V8_FLAGS,
     testTimeout: LONG_TIMEOUT_MS,
   },
-  { ...withPostgres, name: "pg", include: ["test/**/*.pg.test.ts"], maxWorkers: WORKERS_THAT_WAIT },
+  {
+    ...withPostgres,
+    name: "pg",
+    include: ["test/**/*.pg.test.ts"],
+    setupFiles: ["test/setup/extra_ca.ts"],
+    maxWorkers: WORKERS_THAT_WAIT,
+  },
   // These compare failover times within one run, so nothing else may run beside them.
   { ...withPostgres, name: "alone", include: ["test/**/*.alone.test.ts"], maxWorkers: 1 },
   {
