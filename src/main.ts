@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { commandModule } from "./cli/command_modules.js";
 import { runCli } from "./cli/main.js";
+import { flushed, streamOutput } from "./cli/output/stream_output.js";
 import { processTerminal } from "./cli/output/terminal.js";
 import type { NodeConfig } from "./config/cluster_config.js";
 import { removeClientSettings } from "./platform/child_environment.js";
@@ -61,12 +62,13 @@ Object.assign(process, { noDeprecation: true });
 
 const originalEnv = { ...process.env };
 let readerAbandoned = false;
+let stoppedBySignal = false;
 removeClientSettings(process.env);
 
 process.exitCode = await runCli(
   process.argv.slice(2),
   {
-    stdout: process.stdout,
+    stdout: streamOutput(process.stdout),
     stderr: process.stderr,
     env: process.env,
     hosts: localHostNames(),
@@ -102,7 +104,12 @@ process.exitCode = await runCli(
       );
     }),
     commandModule(["status", "list"], async () => (await import("./cli/commands/status.js")).registerStatus),
-    commandModule(["watch"], async () => (await import("./cli/commands/watch.js")).registerWatch(processTerminal())),
+    commandModule(["watch"], async () => {
+      const { registerWatch } = await import("./cli/commands/watch.js");
+      return registerWatch(processTerminal(), () => {
+        stoppedBySignal = true;
+      });
+    }),
     commandModule(["history"], async () => (await import("./cli/commands/history.js")).registerHistory),
     commandModule(["explain"], async () => (await import("./cli/commands/explain.js")).registerExplain),
     commandModule(["report"], async () => (await import("./cli/commands/report.js")).registerReport),
@@ -206,6 +213,9 @@ process.exitCode = await runCli(
 );
 
 if (readerAbandoned) process.exit();
+
+// A pager reads the rest of the output when its user scrolls.
+if (!stoppedBySignal) await flushed(process.stdout);
 
 // A connection attempt to a host that is down or frozen lasts minutes, and gRPC cannot cancel it. Exit without waiting.
 setInterval(() => {

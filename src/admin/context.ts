@@ -7,6 +7,8 @@ import type { TlsMaterial } from "../tls/material.js";
 
 export interface Output {
   write(text: string): unknown;
+  /** Resolves once no text is queued. Absent if writes are never queued. */
+  readonly flushed?: (() => Promise<void>) | undefined;
 }
 
 export interface AdminContext {

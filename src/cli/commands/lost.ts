@@ -6,6 +6,7 @@ import { requireClientTlsForNode } from "../../admin/sidecars/certificates.js";
 import { addCommonOptions, type CommonOptions, requireConfig } from "../arguments/options.js";
 import type { CliContext } from "../context.js";
 import { formatLostRow, formatLostSummary, formatLostTransaction, TRANSACTIONS_HEAD } from "../output/lost_text.js";
+import { withBackpressure } from "../output/stream_output.js";
 
 const EXAMPLES = `
 Examples:
@@ -49,7 +50,12 @@ async function run(context: CliContext, options: LostOptions): Promise<void> {
     }
   }
   const print = options.output === "json" ? printJson : printText;
-  await print(context.stdout, { ...lost, rows: lost.rows === null ? null : counted(lost.rows) });
+  const { stdout } = context;
+  await print(stdout, {
+    head: lost.head,
+    transactions: withBackpressure(stdout, lost.transactions),
+    rows: lost.rows === null ? null : withBackpressure(stdout, counted(lost.rows)),
+  });
   if (unread > 0) onProgress(`some rows could not be read; entries with the reason in place of values: ${unread}`);
   context.exitWith(lost.head.complete && unread === 0 ? EXIT.done : EXIT.failed);
 }

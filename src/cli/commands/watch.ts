@@ -45,7 +45,8 @@ interface WatchOptions extends CommonOptions {
   readonly count?: string;
 }
 
-export function registerWatch(terminal: Terminal): RegisterCommand {
+/** @param onSignal is called if a signal has stopped the command, which must then exit even with unread output. */
+export function registerWatch(terminal: Terminal, onSignal?: () => void): RegisterCommand {
   return (program: Command, context: CliContext): void => {
     const command = program
       .command("watch")
@@ -62,6 +63,7 @@ export function registerWatch(terminal: Terminal): RegisterCommand {
       const tls = await requireClientTls(context, config, options.node);
       const view = viewFor(options.output, { context, terminal, config, tls, intervalMs });
       const reason = await pollStatus({ config, tls, terminal, view, intervalMs, count });
+      if (reason !== "counted" && reason !== "closed") onSignal?.();
       context.exitWith(reason === "SIGINT" ? EXIT.interrupted : EXIT.done);
     });
   };

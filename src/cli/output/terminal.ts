@@ -105,5 +105,5 @@ export function printable(text: string): string {
 }
 
 export function printableOutput(output: Output): Output {
-  return { write: (text) => output.write(printable(text)) };
+  return { write: (text) => output.write(printable(text)), flushed: output.flushed };
 }
