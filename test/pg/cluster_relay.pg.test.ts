@@ -33,9 +33,7 @@ test("a remote region receives one WAL stream through failures and a switchover,
   };
   const regions = await RegionCluster.create(context, "B", { east: 3, west: 3, plan, olderSpelling: true, nodeKeys });
   const { cluster } = regions;
-  // No link is cut, so the nodes connect directly. In the proxies of this process, the WAL would delay all heartbeats.
-  cluster.configs.clear();
-  cluster.wrappers.clear();
+  regions.connectDirectly();
   cluster.startAll();
   await cluster.queryValue(await cluster.leader(), "create table public.demo_ledger (n bigint primary key)");
   const [east, west] = [regions.ids("east"), regions.ids("west")];

@@ -86,6 +86,12 @@ export class RegionCluster {
     return this.#nodes(region).map(({ id }) => id);
   }
 
+  /** Call this before the first start, if no link is to be cut. In the proxies, much WAL would delay all heartbeats. */
+  connectDirectly(): void {
+    this.cluster.configs.clear();
+    this.cluster.wrappers.clear();
+  }
+
   /** Cuts the links between two regions or, by default, between one region and all others. */
   cut(region: Region = "east", other?: Region): void {
     const inside = this.ids(region);
