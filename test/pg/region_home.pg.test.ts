@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { HandoverJson } from "../../src/api/operation_schemas.js";
 import type { StatusJson } from "../../src/api/schemas.js";
+import { HOST } from "../../src/local_cluster/plan.js";
+import { ADMIN_CALLS, sendAdminRequest } from "../../src/transport/admin_request_client.js";
 import { HEAL_MS } from "./cluster/cluster.js";
 import { RegionCluster } from "./cluster/regions.js";
 import { loadOn } from "./cluster/scenarios.js";
@@ -19,6 +21,15 @@ async function switchTo(regions: RegionCluster, region: "east" | "west"): Promis
   const { code, json, output } = await run(regions, "switchover", "--region", region);
   expect(code, output).toBe(0);
   expect(json).toMatchObject({ ok: true, region, home: region, leader: await regions.untilLeaderIn(region) });
+}
+
+/** Sends only the first request of a switch to the east, as a command that is then killed does. */
+async function beginSwitchToEast({ cluster }: RegionCluster): Promise<void> {
+  const { id, port, dataDir } = cluster.node(await cluster.leader());
+  const leader = { id, host: HOST, port, dataDir, cluster: cluster.plan.cluster, deadlineMs: HEAL_MS, tls: null };
+  const unchanged = { policy: null, members: [], join: [], remove: [], waitMs: HEAL_MS, cause: "test", dryRun: false };
+  await sendAdminRequest(leader, ADMIN_CALLS.changeRules, { ...unchanged, homeSwitch: { to: "east", from: "west" } });
+  expect(await cluster.untilHealthy()).toMatchObject({ ruleset: { regions: { home: "east", previous_home: "west" } } });
 }
 
 /** The status of a healthy cluster. */
@@ -50,7 +61,18 @@ describe("the home region", () => {
       warnings: [],
     });
     await switchTo(regions, "west");
+
+    // An interrupted switch is reverted before the leader has moved, and another is completed afterwards.
+    await beginSwitchToEast(regions);
+    expect((await healthyStatus(regions)).warnings).toEqual([expect.stringContaining("switchover --region east")]);
+    await switchTo(regions, "west");
+    await beginSwitchToEast(regions);
+    expect(await run(regions, "switchover", "--to", "a1")).toMatchObject({ code: 0 });
     await switchTo(regions, "east");
+    expect(await healthyStatus(regions)).toMatchObject({
+      regions: { previous_home: null, outside_home: ["b1", "b2"] },
+      warnings: [],
+    });
     await load.expectProgress();
     await load.stopAndVerify();
     expect(regions.cluster.logs().filter(({ mark }) => mark === "drained")).toHaveLength(2);
