@@ -2,6 +2,7 @@ import { expect, type TestContext, test } from "vitest";
 import { HEAL_MS } from "./cluster/cluster.js";
 import type { Topology } from "./cluster/region_examples.js";
 import { type Region, RegionCluster } from "./cluster/regions.js";
+import { untilOneStream } from "./cluster/relays.js";
 import { waitFor } from "./cluster/waiting.js";
 
 /** Verifies the manual's comparison of the files in deploy/examples/regions. */
@@ -58,6 +59,9 @@ test("standby-region.yaml commits and fails over without the west, which is prom
   const leader = await example.expectWritesIn("east");
   const otherHomeNodes = regions.ids("east").filter((id) => id !== leader);
   await example.expectCommitToWaitForOneOf(leader, otherHomeNodes);
+  const relay = await untilOneStream(regions, leader, regions.ids("west"));
+  const isEncrypted = "select bool_and(ssl) from pg_stat_replication join pg_stat_ssl using (pid)";
+  expect(await regions.cluster.queryValue(relay, isEncrypted)).toBe("true");
 
   await regions.killRegion("west");
   await example.expectWritesIn("east");
