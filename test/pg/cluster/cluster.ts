@@ -92,10 +92,10 @@ export class TestCluster {
       cluster: "tested",
       nodes: customizeNodes(planNodes(home, nodes, ports)),
       policy: "majority",
-      settings: LOW_MEMORY_SETTINGS,
       binDir,
       ...TEST_TIMINGS,
       ...overrides,
+      settings: { ...LOW_MEMORY_SETTINGS, ...overrides.settings },
     };
     await writeFile(home.config, configText(plan));
     return new TestCluster(home, plan);
