@@ -18,6 +18,7 @@ const APPLICATION_NAME = "quorate_move";
 const REJECTED_BY_HBA = "28000";
 
 const ADDRESS = /^postgres(ql)?:\/\/([^@/?]*@)?[^@/?]+(\/[^/?]*)?(\?.*)?$/;
+const HOSTS = /^(\w+:\/\/(?:[^@/?]*@)?)([^@/?]+)/;
 
 /** The host that was the primary last time is tried first, which spares the standbys. */
 const lastPrimary = new Map<string, string>();
@@ -99,6 +100,16 @@ async function findPrimary(
       "connection_failed",
     );
   }
+}
+
+/**
+ * Moves the last known primary to the front of the host list. libpq tries the hosts in order: it waits for one that is
+ * unreachable, and stops at one that rejects clients.
+ */
+export function withPrimaryFirst(uri: string): string {
+  const isPrimary = (host: string) => Number(host === lastPrimary.get(uri));
+  const reorder = (hosts: string) => hosts.split(",").sort((a, b) => isPrimary(b) - isPrimary(a));
+  return uri.replace(HOSTS, (_, before: string, hosts: string) => `${before}${reorder(hosts).join(",")}`);
 }
 
 /**

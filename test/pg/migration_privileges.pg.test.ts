@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { migration } from "../../src/migration/index.js";
+import { dumpSchema, schemaCopyOf } from "../../src/migration/schema/copy.js";
 import { firstValue, withApplicationSession, withSession } from "../../src/migration/session.js";
 import { recordedSourceAddress } from "../../src/migration/source_address.js";
 import { MigrationPair } from "./cluster/migration_pair.js";
@@ -97,6 +98,20 @@ describe("a migration", NEEDS_DUMP, () => {
     const walsenders = "select string_agg(distinct usename, ' ') from pg_stat_replication";
     expect(await pair.source.query(walsenders)).toBe("quorate_move");
     expect(pair.reported.filter((line) => line.includes(`127.0.0.1:${port}`))).toHaveLength(1);
+  });
+
+  test("dumps the schema from the primary while another host rejects clients", async () => {
+    const pair = await MigrationPair.begin();
+    await pair.run("create table orders (id int primary key)");
+    const port = await rejectClientsUntil("postgres", Number.POSITIVE_INFINITY);
+    const from = { ...pair.from, uri: pair.from.uri.replace("@", `@127.0.0.1:${port},`) };
+    const copy = await withSession(from, "shop", (source) =>
+      withSession(pair.to, "postgres", (target) =>
+        schemaCopyOf({ from, to: pair.to, binDirs: [] }, { from: source, to: target }),
+      ),
+    );
+    const { objects } = await dumpSchema(copy.binDir, copy.from, "shop");
+    expect(objects).toContainEqual(expect.objectContaining({ name: "orders" }));
   });
 
   test("refuses to start if a host never accepts clients, and starts once that host is no longer listed", async () => {

@@ -6,7 +6,7 @@ import type { Endpoint } from "../api.js";
 import { EVENT_TRIGGERS } from "../replication/publication.js";
 import { majorOf } from "../replication/subscription.js";
 import { TRUNCATE_TRIGGER } from "../replication/truncate.js";
-import { firstValue, passwordOf, rowsOf, STATE_DATABASE, withSession } from "../session.js";
+import { firstValue, passwordOf, rowsOf, STATE_DATABASE, withPrimaryFirst, withSession } from "../session.js";
 import { type ArchiveEntry, readArchive } from "./archive.js";
 import { dump, findPrograms, type Login } from "./client_programs.js";
 import { type Dump, dumpOf, type Entry, ownerStatement } from "./dump_entries.js";
@@ -39,7 +39,7 @@ export async function schemaCopyOf(
 /** How pg_dump logs in to the server of this session. */
 async function loginOf(client: Client, uri: string): Promise<Login> {
   // A standby may not have the latest schema yet.
-  const primary = `${uri}${uri.includes("?") ? "&" : "?"}target_session_attrs=primary`;
+  const primary = `${withPrimaryFirst(uri)}${uri.includes("?") ? "&" : "?"}target_session_attrs=primary`;
   return { uri: primary, password: passwordOf(client), role: (await firstValue(client, "select current_user")) ?? "" };
 }
 
