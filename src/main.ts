@@ -96,10 +96,14 @@ process.exitCode = await runCli(
         import("./cli/commands/setup.js"),
         import("./admin/installation/host.js"),
       ]);
+      const nodeUser = () => import("./sidecar/privileges/node_user.js");
       return registerSetup(
-        systemdHost(async (node) => {
-          const { findNodeBinaries, resolveNodeUser } = await import("./sidecar/privileges/node_user.js");
-          return (await findNodeBinaries(node, await resolveNodeUser(node))).binaries;
+        systemdHost({
+          findUser: async (node) => (await nodeUser()).resolveNodeUser(node),
+          findPostgres: async (node) => {
+            const { findNodeBinaries, resolveNodeUser } = await nodeUser();
+            return (await findNodeBinaries(node, await resolveNodeUser(node))).binaries;
+          },
         }),
       );
     }),

@@ -8,6 +8,7 @@ import { type CheckInput, checkInput } from "./check_input.js";
 import type { ClusterConfig } from "./cluster_config.js";
 import { crossCheck, findWarnings, tooManyNodes } from "./cross_checks.js";
 import { type ExpandedValues, expandValues } from "./expansion.js";
+import { exposedSecretWarnings } from "./exposed_secrets.js";
 import { isOnThisHost } from "./hosts.js";
 import { readPasswords } from "./passwords.js";
 import { checkPolicy, policyWarnings } from "./policy.js";
@@ -63,7 +64,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
   const syntax = source.syntaxProblems();
   if (syntax.length > 0) return { kind: "refused", problems: syntax };
   // Check this first: the other checks compare nodes pairwise and would report an excessive number of errors.
-  const countProblems = tooManyNodes(source, source.keysAt(["nodes"]));
+  const countProblems = tooManyNodes(source, source.keysAt(["nodes"]).length);
   if (countProblems.length > 0) return { kind: "refused", problems: countProblems };
   let written: ExpandedValues;
   try {
@@ -93,6 +94,9 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
   if (problems.length > 0 || !policyResult.ok) return { kind: "refused", problems };
 
   const missing = await missingBinaryWarnings(input, hosts);
+  // A pod has no other users.
+  const isSharedHostFile = options.text === undefined && parsed.file.kubernetes === undefined;
+  const exposed = isSharedHostFile && options.secrets !== "skip" ? await exposedSecretWarnings(source) : [];
   return {
     kind: "loaded",
     config: resolveCluster(
@@ -109,6 +113,7 @@ async function readConfig(source: ConfigSource, options: LoadOptions): Promise<L
       ...(read?.warnings ?? []),
       ...(certificates?.warnings ?? []),
       ...missing,
+      ...exposed,
     ]),
   };
 }

@@ -100,10 +100,10 @@ export class ConfigSource {
     return path.length === 0 || this.#find(path) !== undefined;
   }
 
-  /** The number of keys in the map at `path`, excluding merged ones. 0 if it is not a map. */
-  keysAt(path: Path): number {
+  /** The keys in the map at `path`, excluding merged ones. 0 if it is not a map. */
+  keysAt(path: Path): readonly string[] {
     const node = this.#find(path)?.value;
-    return isMap(node) ? node.items.length : 0;
+    return isMap(node) ? node.items.map(({ key }) => (isScalar(key) ? String(key.value) : "")) : [];
   }
 
   /**

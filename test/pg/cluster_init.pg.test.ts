@@ -35,6 +35,7 @@ function loopbackHost(paths: ClusterPaths, id: string): SetupHost {
       const { code, ...output } = await quorate(["config", "check", file, "--node", node]);
       return { ok: code === 0, ...output };
     },
+    findUser: async () => ({ name: "postgres", gid: process.getgid?.() ?? 0 }),
     findPostgres: () => findBinaries(),
   };
 }

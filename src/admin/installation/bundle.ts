@@ -1,9 +1,12 @@
 /** Reads and validates a host's copy of a bundle. Each file is read once, so that what was validated is installed. */
+
 import { lstat, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterConfig, NodeConfig } from "../../config/cluster_config.js";
+import { findSecrets, isWorldReadable } from "../../config/exposed_secrets.js";
 import { loadConfig } from "../../config/load.js";
 import { formatProblem } from "../../config/problems.js";
+import { ConfigSource } from "../../config/source.js";
 import { readText } from "../../config/text.js";
 import { errorMessage } from "../../platform/errors.js";
 import { readMaterial, type TlsMaterial } from "../../tls/material.js";
@@ -15,6 +18,8 @@ import { requireTrustedPath } from "./new_files.js";
 
 export interface Bundle {
   readonly configText: string;
+  /** Whether its mode or a secret in it shows that other users must not read the configuration file. */
+  readonly isConfigPrivate: boolean;
   /** With the paths that apply once the file is installed. */
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
@@ -48,7 +53,8 @@ export async function readBundle(context: Context, dir: string, configDir: strin
     throw invalid(
       `could not use the certificate of ${node.id}:\n${read.problems.map(({ message }) => message).join("\n")}`,
     );
-  return { configText: text, config, node, tls: read.material };
+  const isConfigPrivate = !(await isWorldReadable(file)) || findSecrets(new ConfigSource(file, text)).length > 0;
+  return { configText: text, isConfigPrivate, config, node, tls: read.material };
 }
 
 async function readPart(context: Context, path: string): Promise<string> {

@@ -20,12 +20,14 @@ export interface SetupHost {
   checkConfig(file: string, node: string): Promise<CommandOutcome>;
   /** Returns the PostgreSQL installation that the sidecar would use. @throws if there is none. */
   findPostgres(node: NodeConfig): Promise<{ readonly binDir: string; readonly version: string }>;
+  /** Returns the OS user that the sidecar would run as. */
+  findUser(node: NodeConfig): Promise<{ readonly name: string; readonly gid: number }>;
 }
 
 /** Longer than systemd's default timeouts for starting and stopping a unit. */
 const COMMAND_TIMEOUT_MS = 120_000;
 
-export function systemdHost(findPostgres: SetupHost["findPostgres"]): SetupHost {
+export function systemdHost(lookups: Pick<SetupHost, "findPostgres" | "findUser">): SetupHost {
   const quorate = [...process.execArgv, process.argv[1] ?? ""];
   return {
     isRoot: process.geteuid?.() === 0,
@@ -33,7 +35,7 @@ export function systemdHost(findPostgres: SetupHost["findPostgres"]): SetupHost 
     environmentFile: "/etc/default/quorate",
     run,
     checkConfig: (file, node) => run(process.execPath, [...quorate, "config", "check", file, "--node", node]),
-    findPostgres,
+    ...lookups,
   };
 }
 

@@ -27,8 +27,9 @@ export class NewFiles {
   }
 
   /** The file appears complete or not at all. @throws EEXIST if the path exists. */
-  async file(path: string, text: string, mode: number): Promise<void> {
-    await withTemporaryFile(path, text, mode, (temporary) => link(temporary, path));
+  async file(path: string, text: string, mode: number, gid?: number): Promise<void> {
+    const owner = gid === undefined ? undefined : { uid: -1, gid };
+    await withTemporaryFile(path, text, mode, (temporary) => link(temporary, path), owner);
     await this.record(path, () => rm(path));
   }
 

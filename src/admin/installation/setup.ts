@@ -35,6 +35,7 @@ interface HostFile {
   readonly path: string;
   readonly text: string;
   readonly mode: number;
+  readonly gid?: number;
 }
 
 const UNIT = "quorate.service";
@@ -96,7 +97,8 @@ async function requireUnit(host: SetupHost): Promise<void> {
 }
 
 /** Returns the files that are not installed yet. @throws if the host has other ones, which are never replaced. */
-async function findMissingFiles(host: SetupHost, { configText, node, tls }: Bundle): Promise<readonly HostFile[]> {
+async function findMissingFiles(host: SetupHost, bundle: Bundle): Promise<readonly HostFile[]> {
+  const { configText, node, tls } = bundle;
   const conflict = (detail: string) =>
     new CommandFailed(
       EXIT.refused,
@@ -113,7 +115,7 @@ async function findMissingFiles(host: SetupHost, { configText, node, tls }: Bund
   const missing: HostFile[] = [];
   for (const file of [
     ...TLS_FILES.map((name) => ({ path: paths[name], text: tls[name], mode: name === "key" ? 0o600 : 0o644 })),
-    { path: configFile, text: configText, mode: 0o644 },
+    { path: configFile, text: configText, ...(await configAccess(host, bundle)) },
   ]) {
     const installed = await readIfExists(file.path);
     if (installed === null) missing.push(file);
@@ -121,6 +123,13 @@ async function findMissingFiles(host: SetupHost, { configText, node, tls }: Bund
       throw conflict(`${file.path} differs from the bundle`);
   }
   return missing;
+}
+
+/** The sidecar rereads the file after it has dropped root privileges. Unrelated services share the group of `nobody`. */
+async function configAccess(host: SetupHost, bundle: Bundle): Promise<Pick<HostFile, "mode" | "gid">> {
+  if (!bundle.isConfigPrivate) return { mode: 0o644 };
+  const { name, gid } = await host.findUser(bundle.node);
+  return name === "nobody" ? { mode: 0o600 } : { mode: 0o640, gid };
 }
 
 /** Validates the files in place, where relative paths resolve as for the sidecar. Removes the new ones on failure. */
@@ -133,7 +142,7 @@ function installFiles(
   return NewFiles.allOrNone(async (files) => {
     await files.directory(host.configDir, 0o755);
     await files.directory(join(host.configDir, NODE_TLS_DIR), 0o700);
-    for (const { path, text, mode } of missing) await files.file(path, text, mode);
+    for (const { path, text, mode, gid } of missing) await files.file(path, text, mode, gid);
     const check = await host.checkConfig(config.file, node.id);
     if (!check.ok) throw new CommandFailed(EXIT.configuration, "invalid_config", check.stderr);
     // A witness has no PostgreSQL to validate with, which the check reports.

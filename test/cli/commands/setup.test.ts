@@ -1,5 +1,6 @@
 /** test/pg/cluster_init.pg.test.ts starts real sidecars, and test/hosts/manual_install.container.test.ts uses systemd. */
-import { chmod, chown, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+
+import { chmod, chown, cp, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +8,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { SetupHost } from "../../../src/admin/installation/host.js";
 import { setupShape } from "../../../src/api/installation_schemas.js";
 import { registerSetup } from "../../../src/cli/commands/setup.js";
+import { loadConfig } from "../../../src/config/load.js";
 import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { CodedError } from "../../../src/platform/errors.js";
 import { NEEDS_ROOT } from "../../setup/skip.js";
@@ -54,6 +56,7 @@ async function start(id = "n1") {
       return { ok: reply !== undefined, stdout: (await reply?.()) ?? "", stderr: "" };
     },
     checkConfig: async () => ({ ok: true, stdout: "", stderr: "" }),
+    findUser: async () => ({ name: "postgres", gid: process.getgid?.() ?? 0 }),
     findPostgres: async () => ({ binDir: "/usr/lib/postgresql/15/bin", version: "15.1" }),
   };
   const setup = (args: string[] = [], overrides: Partial<SetupHost> = {}, env = {}) =>
@@ -92,6 +95,30 @@ describe("quorate setup", () => {
     });
     expect(JSON.parse((await setup(["--no-start"])).stdout)).toMatchObject({ created: [] });
     expect(await snapshot(etc)).toEqual(installed);
+  });
+
+  test.each([
+    { mode: 0o600, line: "", user: "postgres", installed: 0o640, warnings: 0 },
+    { mode: 0o600, line: "settings: { app.jwt_secret: x }", user: "nobody", installed: 0o600, warnings: 0 },
+    { mode: 0o644, line: "settings: { app.jwt_secret: x }", user: "postgres", installed: 0o640, warnings: 1 },
+    { mode: 0o644, line: "hba: [host all all all ldap ldapbindpasswd=x]", user: "pg", installed: 0o640, warnings: 1 },
+    { mode: 0o644, line: `settings: { app.jwt_secret: "\${JWT}" }`, user: "postgres", installed: 0o644, warnings: 0 },
+  ])("keeps a private configuration from other users: $line, as $user", async ({ mode, line, user, ...expected }) => {
+    const { setup, bundle, etc } = await start();
+    const [file, env] = [join(bundle, "quorate.yaml"), { JWT: "x" }];
+    await writeFile(
+      file,
+      (await readFile(file, "utf8")).replace(/^postgres:.*\n/m, (key) => `${key}  ${line}\n`),
+    );
+    await chmod(file, mode);
+    const gid = process.getgid?.() || 54_321;
+    await setup(["--no-start"], { findUser: async () => ({ name: user, gid }) }, env);
+    const info = await stat(join(etc, "quorate/quorate.yaml"));
+    expect(info.mode & 0o777).toBe(expected.installed);
+    if (expected.installed === 0o640) expect(info.gid).toBe(gid);
+    const loaded = await loadConfig({ file, env, secrets: "passwords" });
+    const warnings = loaded.kind === "loaded" ? loaded.warnings : null;
+    expect(warnings?.filter(({ path }) => /^postgres\.(hba|settings)/.test(path))).toHaveLength(expected.warnings);
   });
 
   test.each([
