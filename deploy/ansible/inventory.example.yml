@@ -3,7 +3,7 @@
 all:
   vars:
     quorate_cluster: shop
-    quorate_package: "{{ inventory_dir }}/quorate_0.2.0_amd64.deb"
+    quorate_package: "{{ inventory_dir }}/quorate_0.3.0-dev_amd64.deb"
     quorate_postgresql_version: "15"
     # Further keys of quorate.yaml.
     quorate_config:

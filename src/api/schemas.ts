@@ -108,7 +108,7 @@ const statusNode = z.looseObject({
   quorate_version: z.string().nullable().optional(),
   /**
    * How other nodes verify this node's server: `ca_and_channel_binding`, `ca`, `channel_binding`, `unverified`, `off`
-   * (no TLS) or `unknown`. Null without `tls`, and if the node is unreachable or runs 0.2.0 or earlier.
+   * (no TLS) or `unknown`. Null without `tls`, and if the node is unreachable or runs 0.1.0.
    */
   replication_tls: z.string().nullable().optional(),
   /** Whether TLS is required between the leader and this node; for the leader, whether it offers TLS. Null if unknown. */

@@ -100,7 +100,7 @@ export class ConfigSource {
     return path.length === 0 || this.#find(path) !== undefined;
   }
 
-  /** The keys in the map at `path`, excluding merged ones. 0 if it is not a map. */
+  /** The keys in the map at `path`, excluding merged ones. Empty if it is not a map. */
   keysAt(path: Path): readonly string[] {
     const node = this.#find(path)?.value;
     return isMap(node) ? node.items.map(({ key }) => (isScalar(key) ? String(key.value) : "")) : [];

@@ -72,7 +72,7 @@ test(
 );
 
 /**
- * Old versions do not report free disk space, so a leader with a full disk never switches over to them. With two old
+ * The first builds do not report free disk space, so a leader with a full disk never switches over to them. With two old
  * followers, its PostgreSQL would have to fail first.
  */
 test.for(RELEASED)(

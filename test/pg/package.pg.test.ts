@@ -92,7 +92,7 @@ test(
   async ({ skip }) => {
     skip(!existsSync(join(ROOT, ".git")), "this is not a git clone");
     const command = await install("git", `git+file://${ROOT}`);
-    expect((await run(command, ["--version"], { cwd: directory })).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
+    expect((await run(command, ["--version"], { cwd: directory })).stdout).toMatch(/^\d+\.\d+\.\d+(-dev)?\n$/);
   },
   INSTALL_MS,
 );

@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const BUILDS = join(ROOT, "node_modules", ".cache", "quorate-released");
 
 /** The releases that every later version must interoperate with and upgrade from, oldest first. */
-export const RELEASED = ["a56dacf", "af13072", "ae7a391f"] as const;
+export const RELEASED = ["a56dacf", "af13072", "ae7a391f", "0ae1c980"] as const;
 export type Released = (typeof RELEASED)[number];
 export const FIRST_RELEASED = RELEASED[0];
 
@@ -89,7 +89,7 @@ export async function buildReleased(version: Released): Promise<string> {
 /** Compiles without the type check, which the version passed when it was released. */
 async function compile(cwd: string, version: Released): Promise<void> {
   const path = join(cwd, "tsconfig.build.json");
-  const config = JSON.parse(await readFile(path, "utf8"));
+  const config = JSON.parse((await readFile(path, "utf8")).replace(/^\s*\/\/.*$/gm, ""));
   await writeFile(path, JSON.stringify({ ...config, compilerOptions: { ...config.compilerOptions, noCheck: true } }));
   const isBundled = RELEASED.indexOf(version) >= RELEASED.indexOf("ae7a391f");
   await run(process.execPath, isBundled ? ["build.js"] : ["node_modules/typescript/bin/tsc", "-p", path], { cwd });
