@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { constants, existsSync } from "node:fs";
 import { mkdir, open, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
+import { PGBOUNCER_LINES } from "../config/pgbouncer_settings.js";
 import { HOST } from "./plan.js";
 import { quorateCommand } from "./sidecars.js";
 
@@ -39,12 +40,8 @@ unix_socket_dir = ${dir}
 logfile = ${join(dir, "log")}
 auth_type = ${authentication}
 auth_file = ${join(dir, "users")}
-pool_mode = transaction
 max_client_conn = 500
-server_check_delay = 0
-server_login_retry = 0.1
-server_connect_timeout = 3
-query_wait_timeout = 60
+${PGBOUNCER_LINES.join("\n")}
 server_tls_sslmode = disable
 `;
 }

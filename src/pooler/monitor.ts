@@ -20,7 +20,14 @@ export interface MonitorOptions {
 
 const INSPECT_EVERY_MS = 2_000;
 /** Advice on tuning and versions, which only `--check` prints. */
-const ADVICE = ["old_version", "max_prepared_statements", "server_connect_timeout", "server_check"];
+const ADVICE = [
+  "old_version",
+  "max_prepared_statements",
+  "server_connect_timeout",
+  "server_check",
+  "tcp_keepalive",
+  "startup_parameters",
+];
 
 export class Monitor {
   private readonly databases: DatabasesFile | null;

@@ -1,4 +1,5 @@
 /** Checks the PgBouncer version and global settings needed for a leader change without client errors. */
+import { PGBOUNCER_SETTINGS } from "../config/pgbouncer_settings.js";
 import { errorFinding, type Finding, warningFinding } from "./finding.js";
 
 /** Limitations and the versions that removed them, from PgBouncer's changelog. */
@@ -6,6 +7,10 @@ const FIXED_IN: readonly (readonly [string, string])[] = [
   ["1.21", "named prepared statements fail in transaction mode"],
   ["1.24", "a client in a transaction on a frozen leader hangs until TCP times out"],
 ];
+
+const KEEPALIVE_MAX_S = 10;
+
+const recommended = (name: keyof typeof PGBOUNCER_SETTINGS) => `${name} = ${PGBOUNCER_SETTINGS[name]}`;
 
 export function checkVersion(version: string): readonly Finding[] {
   const limitations = FIXED_IN.filter(([since]) => isBefore(version, since)).map(([, what]) => what);
@@ -37,11 +42,11 @@ export function checkSettings(
     const what =
       "pool_mode is session: a switchover closes the connections of all clients whose database or role sets no " +
       "other mode";
-    findings.push((pooled ? warningFinding : errorFinding)("pool_mode", what, "pool_mode = transaction"));
+    findings.push((pooled ? warningFinding : errorFinding)("pool_mode", what, recommended("pool_mode")));
   }
   if (seconds("server_login_retry") > 1) {
     const what = `server_login_retry is ${seconds("server_login_retry")} s: clients wait that long after a failed login`;
-    findings.push(errorFinding("server_login_retry", what, "server_login_retry = 0.1"));
+    findings.push(errorFinding("server_login_retry", what, recommended("server_login_retry")));
   }
   const wait = seconds("query_wait_timeout");
   const holdS = holdMs / 1000;
@@ -53,14 +58,14 @@ export function checkSettings(
   }
   if (seconds("server_connect_timeout") > 5) {
     const what = `server_connect_timeout is ${seconds("server_connect_timeout")} s: a connection attempt to a dead host takes that long`;
-    findings.push(warningFinding("server_connect_timeout", what, "server_connect_timeout = 3"));
+    findings.push(warningFinding("server_connect_timeout", what, recommended("server_connect_timeout")));
   }
   // The setting exists since 1.21. Its default is 0 before 1.24.
   if (config.get("max_prepared_statements") === "0") {
     const what = "max_prepared_statements is 0: named prepared statements fail in transaction mode";
     findings.push(warningFinding("max_prepared_statements", what, "max_prepared_statements = 200"));
   }
-  return [...findings, ...checkServerCheck(config)];
+  return [...findings, ...checkServerCheck(config), ...checkKeepalive(config), ...checkStartupParameters(config)];
 }
 
 /**
@@ -74,11 +79,34 @@ function checkServerCheck(config: ReadonlyMap<string, unknown>): readonly Findin
   const findings: Finding[] = [];
   if (delayS !== 0)
     findings.push(
-      warningFinding("server_check", `server_check_delay is ${delayS} s: ${consequence}`, "server_check_delay = 0"),
+      warningFinding(
+        "server_check",
+        `server_check_delay is ${delayS} s: ${consequence}`,
+        recommended("server_check_delay"),
+      ),
     );
   if ((config.get("server_check_query") ?? "") === "")
     findings.push(
       warningFinding("server_check", `server_check_query is empty: ${consequence}`, "server_check_query = select 1"),
     );
   return findings;
+}
+
+function checkKeepalive(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const names = ["tcp_keepalive", "tcp_keepidle", "tcp_keepintvl", "tcp_keepcnt"] as const;
+  const values = names.map((name) => Number(config.get(name)));
+  const [, idleS = 0, intervalS = 0, count = 0] = values;
+  // 0 selects the kernel's default, which is over two hours in total.
+  if (!values.includes(0) && idleS + intervalS * count <= KEEPALIVE_MAX_S) return [];
+  const what = `TCP keepalives are not set to detect a dead host within ${KEEPALIVE_MAX_S} s: its connections stay in the pool`;
+  return [warningFinding("tcp_keepalive", what, names.map(recommended).join(", "))];
+}
+
+function checkStartupParameters(config: ReadonlyMap<string, unknown>): readonly Finding[] {
+  const listed = (key: string): readonly string[] => String(config.get(key) ?? "").match(/[\w.]+/g) ?? [];
+  const ignored = listed("ignore_startup_parameters");
+  const needed = PGBOUNCER_SETTINGS.ignore_startup_parameters;
+  if ([...ignored, ...listed("track_extra_parameters")].includes(needed)) return [];
+  const what = `ignore_startup_parameters lacks ${needed}: JDBC drivers that send it cannot log in`;
+  return [warningFinding("startup_parameters", what, `ignore_startup_parameters = ${[...ignored, needed].join(",")}`)];
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { PGBOUNCER_SETTINGS } from "../../src/config/pgbouncer_settings.js";
 import { parseLines } from "../../src/pooler/database_lines.js";
 import { hostsText } from "../../src/pooler/hosts_file.js";
 import { checkSettings, checkVersion } from "../../src/pooler/settings.js";
@@ -13,11 +14,7 @@ const DEBIAN = new Map<string, unknown>([
   ["server_check_query", "select 1"],
 ]);
 const RECOMMENDED = new Map<string, unknown>([
-  ["pool_mode", "transaction"],
-  ["server_login_retry", "0.1"],
-  ["query_wait_timeout", "60"],
-  ["server_connect_timeout", "3"],
-  ["server_check_delay", "0"],
+  ...Object.entries(PGBOUNCER_SETTINGS).map(([name, value]) => [name, String(value)] as const),
   ["server_check_query", "<empty>"],
 ]);
 const summarize = (findings: ReturnType<typeof checkSettings>) => findings.map(({ kind, next }) => `${kind}: ${next}`);
@@ -29,6 +26,8 @@ describe("quorate pooler --check", () => {
       "wrong: server_login_retry = 0.1",
       "better: server_connect_timeout = 3",
       "better: server_check_delay = 0",
+      "better: tcp_keepalive = 1, tcp_keepidle = 2, tcp_keepintvl = 1, tcp_keepcnt = 3",
+      "better: ignore_startup_parameters = extra_float_digits",
     ]);
     expect(summarize(checkSettings(new Map([...RECOMMENDED, ["server_check_query", ""]]), 60_000))).toEqual([
       "better: server_check_query = select 1",
@@ -38,6 +37,15 @@ describe("quorate pooler --check", () => {
     );
     expect(checkSettings(new Map([...RECOMMENDED, ["query_wait_timeout", "0"]]), 60_000)).toEqual([]);
     expect(checkSettings(RECOMMENDED, 60_000)).toEqual([]);
+  });
+
+  it.each([
+    ["tcp_keepalive", "0", "tcp_keepalive"],
+    ["tcp_keepidle", "0", "tcp_keepalive"],
+    ["tcp_keepintvl", "75", "tcp_keepalive"],
+    ["ignore_startup_parameters", "options", "startup_parameters"],
+  ])("only recommends changing %s = %s, which 0.2.0 accepted", (name, value, code) => {
+    expect(checkSettings(new Map([...RECOMMENDED, [name, value]]), 60_000)).toMatchObject([{ kind: "better", code }]);
   });
 
   it("reports missing features of old versions", () => {

@@ -5,6 +5,7 @@ import { missingConfigMessage } from "../../admin/configuration/lookup.js";
 import { writeLines } from "../../admin/context.js";
 import { CommandFailed, EXIT } from "../../admin/errors.js";
 import type { ClusterConfig } from "../../config/cluster_config.js";
+import { PGBOUNCER_LINES } from "../../config/pgbouncer_settings.js";
 import { parseDuration } from "../../config/units.js";
 import { inKubernetes } from "../../platform/deployment.js";
 import type { TlsMaterial } from "../../tls/material.js";
@@ -29,10 +30,7 @@ pgbouncer.ini:
   [databases]
   %include /etc/pgbouncer/quorate.ini
   [pgbouncer]
-  pool_mode = transaction
-  server_check_delay = 0
-  server_login_retry = 0.1
-  query_wait_timeout = 60
+  ${PGBOUNCER_LINES.join("\n  ")}
 
 With TLS, configure the certificate from \`quorate tls init --pooler\`, which cannot send administrative requests.
 On SIGTERM or Ctrl-C, the agent resumes the clients and exits.

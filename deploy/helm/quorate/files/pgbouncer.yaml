@@ -2,15 +2,20 @@
 listen_addr: "*"
 listen_port: 6432
 unix_socket_dir: /var/run/postgresql
+# BEGIN generate:reference
 pool_mode: transaction
 server_check_delay: 0
-server_check_query: select 1
 server_login_retry: 0.1
 server_connect_timeout: 3
 query_wait_timeout: 60
-dns_nxdomain_ttl: 1
-# The JDBC driver sends this.
+tcp_keepalive: 1
+tcp_keepidle: 2
+tcp_keepintvl: 1
+tcp_keepcnt: 3
 ignore_startup_parameters: extra_float_digits
+# END generate:reference
+server_check_query: select 1
+dns_nxdomain_ttl: 1
 log_connections: 0
 log_disconnections: 0
 

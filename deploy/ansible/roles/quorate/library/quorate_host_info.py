@@ -152,7 +152,9 @@ class Host:
             return {}
         files = [directory + "/quorate.yaml", "/etc/default/quorate-pooler"] + glob.glob(directory + "/tls/*")
         agent = self.service(AGENT, files + ["/etc/pgbouncer/pgbouncer.ini", "/etc/pgbouncer/userlist.txt"])
+        ignored = extract("/etc/pgbouncer/pgbouncer.ini", r"(?m)^[ \t]*ignore_startup_parameters[ \t]*=(.*)")
         return {
+            "ignored_parameters": re.findall(r"[\w.]+", ignored),
             "has_pgbouncer": os.path.exists("/etc/pgbouncer/pgbouncer.ini"),
             "running": agent["running"] and self.is_running(PGBOUNCER),
             "stale": agent["stale"],

@@ -31,13 +31,25 @@ quorate_platforms:
 
 # On a node, the agent needs a directory of its own, because it must not use the node's certificate.
 quorate_pooler_dir: /etc/quorate{{ '/pooler' if quorate_is_node else '' }}
-quorate_pgbouncer_all_settings: "{{ quorate_pgbouncer_required_settings | combine(quorate_pgbouncer_settings) }}"
+quorate_pgbouncer_all_settings: >-
+  {{ quorate_pgbouncer_required_settings
+     | combine({'ignore_startup_parameters': quorate_pgbouncer_ignored | unique | join(',')}, quorate_pgbouncer_settings) }}
+# Clients may depend on the parameters that pgbouncer.ini already lists.
+quorate_pgbouncer_ignored: >-
+  {{ quorate_host.pooler.ignored_parameters + [quorate_pgbouncer_required_settings.ignore_startup_parameters] }}
 quorate_pgbouncer_required_settings:
+  # BEGIN generate:reference
   pool_mode: transaction
   server_check_delay: 0
   server_login_retry: 0.1
   server_connect_timeout: 3
   query_wait_timeout: 60
+  tcp_keepalive: 1
+  tcp_keepidle: 2
+  tcp_keepintvl: 1
+  tcp_keepcnt: 3
+  ignore_startup_parameters: extra_float_digits
+  # END generate:reference
   unix_socket_dir: "{{ quorate_platform.pgbouncer_socket_dir }}"
 quorate_pooler_arguments: >-
   {{ ['--config', quorate_pooler_dir ~ '/quorate.yaml', '--name', inventory_hostname,
