@@ -126,7 +126,11 @@ export type ExplainJson = z.infer<typeof explainShape>;
 export const uriShape = z.looseObject({
   schema: z.literal("quorate.uri/1"),
   cluster: z.string(),
+  /** Always for libpq. With `--driver`, it includes the timeouts. */
   uri: z.string().startsWith("postgresql://"),
+  driver: z.string().optional(),
+  /** The text that `--driver` prints. */
+  settings: z.string().optional(),
 });
 
 /**

@@ -105,8 +105,13 @@ async function prependSocket(uri: string, node: NodeConfig): Promise<string> {
 }
 
 /** @param uri in the form that the sidecars report: superuser, all hosts, database `postgres`, read-write. */
-export function clientUri(uri: string, { user, database, preferStandby }: ClientOptions): string {
+export function splitUri(uri: string): { readonly superuser: string; readonly hosts: string } {
   const [, superuser = "", hosts = ""] = /^postgresql:\/\/([^@/]*)@([^/]*)\//.exec(uri) ?? [];
+  return { superuser, hosts };
+}
+
+export function clientUri(uri: string, { user, database, preferStandby }: ClientOptions): string {
+  const { superuser, hosts } = splitUri(uri);
   const login = user === undefined ? superuser : encodeURIComponent(user);
   const kind = preferStandby ? "prefer-standby" : "read-write";
   return `postgresql://${login}@${hosts}/${encodeURIComponent(database)}?target_session_attrs=${kind}`;

@@ -1,0 +1,232 @@
+/** The connection settings with which each driver follows a failover. `npm run bench:drivers` runs this exact text. */
+import { CommandFailed, EXIT } from "../errors.js";
+
+export const DRIVERS = ["libpq", "psycopg", "asyncpg", "jdbc", "pgx", "rails", "node-postgres"] as const;
+export type Driver = (typeof DRIVERS)[number];
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface Destination {
+  /** With `direct`, the addresses are the nodes. Otherwise there is one, which outlives any node. */
+  readonly route: "direct" | "proxy" | "pgbouncer";
+  readonly addresses: readonly Address[];
+  readonly user: string;
+  readonly database: string;
+  readonly preferStandby: boolean;
+}
+
+/** A client that waits for a reply sends nothing else. The server's kernel answers, however long the query runs. */
+const KEEPALIVE_S = 1;
+/** A virtual IP's next host resets the connection at the first probe, so the count can tolerate packet loss. */
+const KEEPALIVE_COUNT = 10;
+/**
+ * Keepalives pause while sent data is unacknowledged, so only this ends a statement that was sent to a dead host. Linux
+ * also applies it to a live server that does not read, as in a blocked COPY. Only direct connections therefore get it.
+ */
+const USER_TIMEOUT_MS = 3000;
+/** The same 3 s, as a number of retransmissions that start at 200 ms and double. */
+const RETRANSMISSIONS = 3;
+/** Each new direct connection waits this long for a dead host. It is the minimum of libpq before version 17. */
+const HOST_TIMEOUT_S = 2;
+const CONNECT_TIMEOUT_S = 5;
+
+type Parameters = Readonly<Record<string, string | number | boolean>>;
+/** `false` omits a line. */
+type Lines = readonly (string | false)[];
+
+const RENDERERS: Readonly<Record<Driver, (to: Destination) => Lines>> = {
+  libpq: (to) => [uri(to, libpqParameters(to))],
+  psycopg,
+  asyncpg,
+  jdbc,
+  pgx,
+  rails,
+  "node-postgres": nodePostgres,
+};
+
+export function driverSettings(driver: Driver, to: Destination): string {
+  return RENDERERS[driver](to)
+    .filter((line) => line !== false)
+    .join("\n");
+}
+
+const isDirect = ({ route }: Destination) => route === "direct";
+/** PgBouncer's transaction mode supports named prepared statements by default only since 1.24. */
+const isPooled = ({ route }: Destination) => route === "pgbouncer";
+const connectTimeout = (to: Destination) => (isDirect(to) ? HOST_TIMEOUT_S : CONNECT_TIMEOUT_S);
+const quote = (text: string) => JSON.stringify(text);
+
+function sessionAttributes(to: Destination): Parameters {
+  return isDirect(to) ? { target_session_attrs: to.preferStandby ? "prefer-standby" : "read-write" } : {};
+}
+
+function libpqParameters(to: Destination): Parameters {
+  return {
+    ...sessionAttributes(to),
+    connect_timeout: connectTimeout(to),
+    keepalives_idle: KEEPALIVE_S,
+    keepalives_interval: KEEPALIVE_S,
+    keepalives_count: KEEPALIVE_COUNT,
+    ...(isDirect(to) && { tcp_user_timeout: USER_TIMEOUT_MS }),
+  };
+}
+
+function location({ addresses, database }: Destination, parameters: Parameters): string {
+  const hosts = addresses.map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`);
+  const query = Object.entries(parameters).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
+  return `${hosts.join(",")}/${encodeURIComponent(database)}${query.length > 0 ? "?" : ""}${query.join("&")}`;
+}
+
+function uri(to: Destination, parameters: Parameters): string {
+  return `postgresql://${encodeURIComponent(to.user)}@${location(to, parameters)}`;
+}
+
+/** For drivers that have no parameters for these. */
+function socketOptions(to: Destination): readonly (readonly [level: string, name: string, value: number])[] {
+  return [
+    ["SOL_SOCKET", "SO_KEEPALIVE", 1],
+    ["IPPROTO_TCP", "TCP_KEEPIDLE", KEEPALIVE_S],
+    ["IPPROTO_TCP", "TCP_KEEPINTVL", KEEPALIVE_S],
+    ["IPPROTO_TCP", "TCP_KEEPCNT", KEEPALIVE_COUNT],
+    ...(isDirect(to) ? [["IPPROTO_TCP", "TCP_USER_TIMEOUT", USER_TIMEOUT_MS] as const] : []),
+  ];
+}
+
+function psycopg(to: Destination): Lines {
+  return [
+    "# Use psycopg.connect(CONNINFO, **KWARGS) or ConnectionPool(CONNINFO, kwargs=KWARGS).",
+    `CONNINFO = ${quote(uri(to, libpqParameters(to)))}`,
+    `KWARGS = {${isPooled(to) ? '"prepare_threshold": None' : ""}}`,
+  ];
+}
+
+/** asyncpg has one timeout for all hosts, which a dead first host uses up. */
+function asyncpg(to: Destination): Lines {
+  const kinds = to.preferStandby ? ["standby", "any"] : ["read-write"];
+  const uris = kinds.flatMap((kind) =>
+    to.addresses.map((address) =>
+      uri({ ...to, addresses: [address] }, isDirect(to) ? { target_session_attrs: kind } : {}),
+    ),
+  );
+  const options = `timeout=${connectTimeout(to)}${isPooled(to) ? ", statement_cache_size=0" : ""}`;
+  return [
+    "# For Linux. Use connect() or asyncpg.create_pool(connect=connect).",
+    "import asyncio",
+    "import socket",
+    "import asyncpg",
+    "",
+    "async def connect(_dsn=None, **kwargs):",
+    "    errors = []",
+    "    for dsn in [",
+    ...uris.map((each) => `        ${quote(each)},`),
+    "    ]:",
+    "        try:",
+    `            connection = await asyncpg.connect(dsn, ${options}, **kwargs)`,
+    "        except (OSError, asyncio.TimeoutError, asyncpg.PostgresError, asyncpg.TargetServerAttributeNotMatched) as error:",
+    "            errors.append(error)",
+    "            continue",
+    '        tcp = connection._transport.get_extra_info("socket")',
+    ...socketOptions(to).map(
+      ([level, name, value]) => `        tcp.setsockopt(socket.${level}, socket.${name}, ${value})`,
+    ),
+    "        return connection",
+    "    raise ConnectionError(errors)",
+  ];
+}
+
+/** `socketTimeout` would also end long queries. */
+function jdbc(to: Destination): Lines {
+  const parameters = {
+    user: to.user,
+    ...(isDirect(to) && { targetServerType: to.preferStandby ? "preferSecondary" : "primary", hostRecheckSeconds: 0 }),
+    connectTimeout: isDirect(to) ? 1 : CONNECT_TIMEOUT_S,
+    tcpKeepAlive: true,
+    ...(isPooled(to) && { prepareThreshold: 0 }),
+  };
+  return [
+    "# HikariCP properties. The driver cannot set TCP timers, so it also needs these for its whole host or container:",
+    `#   sysctl net.ipv4.tcp_keepalive_time=${KEEPALIVE_S}`,
+    `#   sysctl net.ipv4.tcp_keepalive_intvl=${KEEPALIVE_S}`,
+    isDirect(to) && `#   sysctl net.ipv4.tcp_keepalive_probes=${RETRANSMISSIONS}`,
+    isDirect(to) && `#   sysctl net.ipv4.tcp_retries2=${RETRANSMISSIONS}`,
+    !isDirect(to) && "# They are not needed if the proxy runs on the application's host.",
+    `jdbcUrl=jdbc:postgresql://${location(to, parameters)}`,
+    "validationTimeout=1000",
+  ];
+}
+
+/**
+ * pgx dials a dead host twice, with and without TLS, and early versions apply `connect_timeout` to all hosts together.
+ */
+function pgx(to: Destination): Lines {
+  const unprepared = { prefer_simple_protocol: true, default_query_exec_mode: "exec" };
+  const parameters = { ...sessionAttributes(to), connect_timeout: CONNECT_TIMEOUT_S, ...(isPooled(to) && unprepared) };
+  return [
+    "// For Linux. Imports net, syscall, time, golang.org/x/sys/unix and pgxpool.",
+    "func poolConfig() (*pgxpool.Config, error) {",
+    `\tconfig, err := pgxpool.ParseConfig(${quote(uri(to, parameters))})`,
+    "\tif err != nil {",
+    "\t\treturn nil, err",
+    "\t}",
+    isPooled(to) && "\t// pgx 4 and 5 each read one of these, and would send the other to the server.",
+    ...Object.keys(unprepared).map((key) => isPooled(to) && `\tdelete(config.ConnConfig.RuntimeParams, "${key}")`),
+    `\tdialer := net.Dialer{${isDirect(to) ? "Timeout: time.Second" : `Timeout: ${CONNECT_TIMEOUT_S} * time.Second`}, KeepAlive: -1}`,
+    "\tdialer.Control = func(_, _ string, conn syscall.RawConn) error {",
+    "\t\treturn conn.Control(func(fd uintptr) {",
+    ...socketOptions(to).map(
+      ([level, name, value]) => `\t\t\tunix.SetsockoptInt(int(fd), unix.${level}, unix.${name}, ${value})`,
+    ),
+    "\t\t})",
+    "\t}",
+    "\tconfig.ConnConfig.DialFunc = dialer.DialContext",
+    "\treturn config, nil",
+    "}",
+  ];
+}
+
+/** The pg gem may give up at `connect_timeout` instead of trying the next host, so `tcp_user_timeout` must be first. */
+function rails(to: Destination): Lines {
+  const parameters = {
+    adapter: "postgresql",
+    host: quote(to.addresses.map(({ host }) => host).join(",")),
+    port: quote(to.addresses.map(({ port }) => port).join(",")),
+    database: quote(to.database),
+    username: quote(to.user),
+    ...libpqParameters(to),
+    connect_timeout: CONNECT_TIMEOUT_S,
+    ...(isPooled(to) && { prepared_statements: false, advisory_locks: false }),
+  };
+  return [
+    "# config/database.yml",
+    "production:",
+    ...Object.entries(parameters).map(([name, value]) => `  ${name}: ${value}`),
+  ];
+}
+
+function nodePostgres(to: Destination): Lines {
+  const [address] = to.addresses;
+  if (isDirect(to) || address === undefined)
+    throw new CommandFailed(
+      EXIT.usage,
+      "driver_needs_proxy",
+      "node-postgres accepts only one host. Hint: connect through PgBouncer or HAProxy, and specify its address with " +
+        "--pgbouncer or --proxy.",
+    );
+  return [
+    "const pool = new pg.Pool({",
+    `  host: ${quote(address.host)},`,
+    `  port: ${address.port},`,
+    `  database: ${quote(to.database)},`,
+    `  user: ${quote(to.user)},`,
+    `  connectionTimeoutMillis: ${CONNECT_TIMEOUT_S * 1000},`,
+    "  keepAlive: true,",
+    `  keepAliveInitialDelayMillis: ${KEEPALIVE_S * 1000},`,
+    "});",
+    "// Without both listeners, a broken connection terminates the process.",
+    'pool.on("error", console.error);',
+    'pool.on("connect", (client) => client.on("error", console.error));',
+  ];
+}
