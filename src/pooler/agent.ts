@@ -3,7 +3,6 @@
  * change.
  */
 import { randomUUID } from "node:crypto";
-import { createConnection } from "node:net";
 import type { ClusterConfig } from "../config/cluster_config.js";
 import { lookUp } from "../core/lookup.js";
 import { NO_POOLER_RESPONSE } from "../core/messages/poolers.js";
@@ -36,6 +35,7 @@ import {
   routesToReplacedSide,
   withNodes,
 } from "./routing.js";
+import { isPostgresReachable } from "./server_probe.js";
 import { loadStandaloneSource } from "./standalone_source.js";
 
 export interface ClusterConnection {
@@ -235,6 +235,7 @@ export class Agent {
     // Without targets, resumed clients would go to the placeholder.
     const hold = pausedSinceMs !== null || (this.startedWithoutRoute && this.unreported.size > 0);
     this.bouncer.setDesiredState({ hold, targets });
+    this.monitor.primaryCheck.setPrimary(hold || pauseExpired ? null : leader);
     this.respond();
     this.followerDrain.update(this.routing.nodes);
     if (event.kind === "lost") void this.probePostgres();
@@ -301,22 +302,4 @@ function readersOf({ nodes, leader }: RoutingState): Targets["readers"] {
       ? [{ host, port: route.port }]
       : [],
   );
-}
-
-/** An SSLRequest message. A running postmaster responds with one byte, before authentication. */
-const SSL_REQUEST = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47]);
-
-export function isPostgresReachable({ host, port }: HostPort, timeoutMs: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = createConnection({ host, port }, () => socket.write(SSL_REQUEST));
-    const end = (reachable: boolean) => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(reachable);
-    };
-    const timer = setTimeout(() => end(false), timeoutMs);
-    socket.on("error", () => end(false));
-    socket.on("close", () => end(false));
-    socket.on("data", () => end(true));
-  });
 }

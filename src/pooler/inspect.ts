@@ -35,6 +35,9 @@ export interface InspectOptions {
 
 export interface Inspection {
   readonly version: string;
+  /** From SHOW CONFIG. */
+  readonly config: ReadonlyMap<string, unknown>;
+  readonly pid: number | null;
   readonly findings: readonly Finding[];
   /** The databases whose address the agent does not control. */
   readonly fixed: readonly (HostPort & { readonly name: string })[];
@@ -97,6 +100,8 @@ export async function inspect(options: InspectOptions): Promise<Inspection> {
   const pooled = written.some((line) => ["transaction", "statement"].includes(optionOf(line, "pool_mode") ?? ""));
   return {
     version,
+    config,
+    pid: options.pid,
     fixed: [...fixed].map(([name, address]) => ({ name, ...address })),
     isLoaded,
     stamp: all.flatMap(({ name, database }) => (name === MARKER ? String(database) : []))[0] ?? null,

@@ -1,10 +1,16 @@
 /** Repeats `quorate pooler --check` in the running agent: PgBouncer's configuration can change at any time. */
+
+import { PGBOUNCER_SETTINGS } from "../config/pgbouncer_settings.js";
 import { errorMessage } from "../platform/errors.js";
 import { DatabasesFile } from "./databases_file.js";
 import { errorFinding, type Finding } from "./finding.js";
-import { inspect } from "./inspect.js";
+import { type Inspection, inspect } from "./inspect.js";
 import { type NodeAddress, NodeAddresses } from "./node_addresses.js";
+import type { HostPort } from "./node_view.js";
 import type { PgBouncerController, PoolerLog } from "./pgbouncer_controller.js";
+import { PrimaryCheck } from "./primary_check.js";
+import { probeServer } from "./server_probe.js";
+import { readServerTls } from "./server_tls.js";
 
 export interface MonitorOptions {
   readonly file: string;
@@ -30,10 +36,13 @@ const ADVICE = [
 ];
 
 export class Monitor {
+  readonly primaryCheck = new PrimaryCheck();
   private readonly databases: DatabasesFile | null;
   private readonly addresses = new NodeAddresses();
   private readonly timer: NodeJS.Timeout;
   private inspected: readonly Finding[] = [];
+  private latest: Inspection | null = null;
+  private tlsFindings: readonly Finding[] = [];
   private reported: readonly Finding[] = [];
   private inspecting = false;
 
@@ -54,6 +63,14 @@ export class Monitor {
     this.databases?.poll();
     if (this.databases !== null) this.bouncer.useLines(this.databases.lines);
     void this.inspect();
+    const { latest } = this;
+    if (latest !== null) void this.primaryCheck.poll((primary) => this.probe(primary, latest));
+  }
+
+  private async probe(primary: HostPort, { config, pid }: Inspection): Promise<string | null> {
+    const { tls, findings } = await readServerTls(config, pid);
+    this.tlsFindings = findings;
+    return probeServer(primary, tls, PGBOUNCER_SETTINGS.server_connect_timeout * 1000);
   }
 
   async inspect(): Promise<void> {
@@ -65,6 +82,7 @@ export class Monitor {
       const result = await this.bouncer.observe((console, pid) =>
         inspect({ console, pid, file, holdMs, pinned, nodes: nodes(), addresses: this.addresses }),
       );
+      this.latest = result ?? this.latest;
       if (result !== null) this.inspected = result.findings.filter(({ code }) => !ADVICE.includes(code));
     } catch (error) {
       const what = `could not inspect PgBouncer: ${errorMessage(error)}`;
@@ -77,7 +95,13 @@ export class Monitor {
   private report(): void {
     const { log, changed } = this.options;
     const problem = this.databases?.problem;
-    const all = [...this.bouncer.problems, ...(problem ? [problem] : []), ...this.inspected];
+    const all = [
+      ...this.primaryCheck.problems,
+      ...this.bouncer.problems,
+      ...(problem ? [problem] : []),
+      ...this.inspected,
+      ...this.tlsFindings,
+    ];
     const now = [...new Map(all.map((finding) => [finding.what, finding])).values()];
     const missingIn = (others: readonly Finding[]) => (finding: Finding) =>
       !others.some(({ what }) => what === finding.what);

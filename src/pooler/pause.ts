@@ -229,7 +229,7 @@ async function resumeAll(console: Console): Promise<boolean> {
  * The marker is paused first and resumed last. A later agent that finds it paused can conclude that an agent paused the
  * others.
  */
-async function resumeDatabases(console: Console, paused: Set<string>): Promise<void> {
+export async function resumeDatabases(console: Console, paused: Set<string>): Promise<void> {
   for (const name of [...paused].reverse()) {
     // An error means that the database is not paused or no longer exists.
     await tryCommand(console, `RESUME ${argumentOf(name)}`);

@@ -11,9 +11,10 @@ import type { ReadName, Targets } from "./hosts_file.js";
 import type { Inspection } from "./inspect.js";
 import { listenerOn } from "./listener.js";
 import type { HostPort } from "./node_view.js";
-import { FIRST_LOGINS_MS, Pause, resumeLeftovers, type Scope, serversInUse } from "./pause.js";
+import { argumentOf, FIRST_LOGINS_MS, Pause, resumeDatabases, resumeLeftovers, type Scope } from "./pause.js";
 import type { Placeholder } from "./placeholder.js";
 import { RouteLoader } from "./route_loader.js";
+import { DeadServers, killClientsOf, serverAddress, staleServers } from "./stale_clients.js";
 import { TlsFiles } from "./tls_files.js";
 
 export interface DesiredState {
@@ -53,6 +54,7 @@ export class PgBouncerController {
   private readonly spare: SpareConsole;
   private readonly route: RouteLoader;
   private readonly tlsFiles = new TlsFiles();
+  private readonly deadServers = new DeadServers();
   private pause: Pause | null = null;
   private readonly pausedDatabases = new Set<string>();
   private guard: Guard | null = null;
@@ -141,10 +143,12 @@ export class PgBouncerController {
     await this.reconciling;
     const { console, changes } = this;
     if (console === null || this.pause !== null) return null;
-    const inspection = await inspect(console, this.pid).catch((error: unknown) => {
-      if (this.console === console) throw error;
-      return null;
-    });
+    const inspection = await this.probeStaleServers(console)
+      .then(() => inspect(console, this.pid))
+      .catch((error: unknown) => {
+        if (this.console === console) throw error;
+        return null;
+      });
     if (inspection === null || changes !== this.changes) return null;
     this.ownsFallback = inspection.ownsFallback;
     // A different stamp means that the file was replaced, for example from a backup, and may name a former leader.
@@ -172,6 +176,7 @@ export class PgBouncerController {
     await this.reconciling;
     await this.reconcile();
     this.closed = true;
+    this.deadServers.reset();
     this.placeholder?.close();
     this.guard?.close();
     this.spare.close();
@@ -220,7 +225,7 @@ export class PgBouncerController {
       await this.load(console, targets);
       return true;
     }
-    if (pause === null) return false;
+    if (pause === null) return this.closeDeadConnections(console);
     // Clients resumed now would reach the former leader.
     const isStale = targets !== null && !this.route.isLoaded(targets) && !isSameAddress(targets.leader, pause.leader);
     if (isStale && this.pauseRemainingMs(pause) > 0) return false;
@@ -244,6 +249,8 @@ export class PgBouncerController {
     this.options.log.info(`routing clients to ${this.routedAddress}${this.describeReadRoute(targets)}`, "route_loaded");
     // At startup, existing connections may go to the same leader under another host name.
     if (before !== this.routedAddress && (before !== null || this.pause !== null)) await this.killStaleClients(console);
+    this.deadServers.reset();
+    await this.probeStaleServers(console);
     this.onFollowers = new Set(targets.readers.length === 0 ? [] : this.options.reads.map(({ name }) => name));
   }
 
@@ -318,26 +325,55 @@ export class PgBouncerController {
       );
   }
 
-  /**
-   * A frozen or disconnected leader does not close its connections, so clients in a transaction or session there would
-   * wait forever. PgBouncer sets close_needed on server connections whose address no longer matches its configuration.
-   */
+  /** Transactions on a former leader cannot commit, whether or not it responds. */
   private async killStaleClients(console: Console): Promise<void> {
-    const staleServers = (await serversInUse(console, this.scope)).filter(
-      (server) => String(server.close_needed) !== "0",
-    );
-    const stuck = new Set(staleServers.map(({ link }) => link));
-    if (stuck.size === 0) return;
-    for (const client of await console.query("SHOW CLIENTS")) {
-      if (!stuck.has(client.ptr)) continue;
-      if (client.id === undefined)
-        return this.options.log.warn(
-          `client ${formatClients([client])} is still connected to the former leader and may hang until TCP times out. ` +
-            "Hint: upgrade to PgBouncer 1.24 or later, which can disconnect such clients.",
-        );
-      // An error means that the client has already disconnected.
-      await tryCommand(console, `KILL_CLIENT ${String(client.id)}`);
+    const remaining = await killClientsOf(console, await staleServers(console, this.scope));
+    if (remaining.length > 0)
+      this.options.log.warn(
+        `client ${formatClients(remaining)} is still connected to the former leader. Hint: upgrade to PgBouncer ` +
+          "1.24 or later, which can disconnect such clients immediately.",
+      );
+  }
+
+  /** Includes the connections to standbys. */
+  private allStaleServers(console: Console) {
+    return staleServers(console, { ...this.scope, onFollowers: new Set() });
+  }
+
+  private async probeStaleServers(console: Console): Promise<void> {
+    const servers = await this.allStaleServers(console);
+    const { targets } = this.desired;
+    if (targets !== null && this.route.isLoaded(targets)) this.deadServers.probe(servers, targets);
+  }
+
+  /** @returns whether a dead server was found. */
+  private async closeDeadConnections(console: Console): Promise<boolean> {
+    const dead = this.deadServers.take();
+    if (dead.length === 0) return false;
+    const servers = (await this.allStaleServers(console)).filter((server) => dead.includes(serverAddress(server)));
+    const blocked = new Set((await killClientsOf(console, servers)).map(({ database }) => database));
+    for (const { name, paused } of await console.query("SHOW DATABASES"))
+      if (blocked.has(name) && !/\p{Cc}/u.test(String(name)))
+        await this.killDatabase(console, String(name), Number(paused) !== 0);
+    return true;
+  }
+
+  /** KILL also pauses the database. @param staysPaused the administrator or a drain has paused it. */
+  private async killDatabase(console: Console, name: string, staysPaused: boolean): Promise<void> {
+    this.changes++;
+    if (!staysPaused) {
+      this.pausedDatabases.add(name);
+      this.guard?.addDatabase(argumentOf(name));
+      this.guard?.arm(this.options.holdMs / 1000);
     }
+    const refusal = await tryCommand(console, `KILL ${argumentOf(name)}`);
+    await resumeDatabases(console, this.pausedDatabases);
+    this.guard?.disarm();
+    const clients = `all clients of database ${JSON.stringify(name)} to free its connections to a dead server`;
+    this.options.log.warn(
+      `${refusal === null ? `disconnected ${clients}` : `could not disconnect ${clients}: ${refusal}`}. Hint: ` +
+        "upgrade to PgBouncer 1.24 or later, which can disconnect only the affected clients.",
+    );
   }
 
   private failed(reason: string): void {

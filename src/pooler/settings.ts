@@ -5,7 +5,7 @@ import { errorFinding, type Finding, warningFinding } from "./finding.js";
 /** Limitations and the versions that removed them, from PgBouncer's changelog. */
 const FIXED_IN: readonly (readonly [string, string])[] = [
   ["1.21", "named prepared statements fail in transaction mode"],
-  ["1.24", "a client in a transaction on a frozen leader hangs until TCP times out"],
+  ["1.24", "a transaction that hangs on a dead server can only be ended by disconnecting all clients of its database"],
 ];
 
 const KEEPALIVE_MAX_S = 10;

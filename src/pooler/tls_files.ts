@@ -50,10 +50,12 @@ async function fingerprint(console: Console, pid: number | null): Promise<string
   return (await Promise.all(settings.map(({ value }) => versionOf(String(value), pid)))).join("\n");
 }
 
-/** The path is resolved as PgBouncer's process sees it, which may be in another container. */
+/** Where to find a file of PgBouncer's process, which may be in another container. The first that exists applies. */
+export const pathsSeenBy = (pid: number | null, path: string): readonly string[] =>
+  pid === null ? [path] : [`/proc/${pid}/${isAbsolute(path) ? "root" : "cwd/"}${path}`, path];
+
 async function versionOf(path: string, pid: number | null): Promise<string> {
-  const candidates = pid === null ? [path] : [`/proc/${pid}/${isAbsolute(path) ? "root" : "cwd/"}${path}`, path];
-  for (const candidate of candidates) {
+  for (const candidate of pathsSeenBy(pid, path)) {
     const file = await stat(candidate).catch(() => null);
     if (file !== null) return `${file.ino} ${file.size} ${file.ctimeMs}`;
   }

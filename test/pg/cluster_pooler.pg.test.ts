@@ -106,9 +106,7 @@ describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, ()
     expect(results.flatMap(({ rows }) => rows)).toEqual(clients.map(() => ({ transaction_read_only: "off" })));
   });
 
-  // Before 1.24, PgBouncer cannot disconnect a single client, so such a transaction waits for the TCP timeout.
-  test("continue after the leader's host freezes, and a transaction open on it is terminated", async ({ skip }) => {
-    skip(!KILLS_CLIENTS, "requires PgBouncer 1.24");
+  test("continue after the leader's host freezes, and a transaction open on it is terminated", async () => {
     const cluster = shared();
     const { leader } = await cluster.untilHealthy();
     const bouncer = await Bouncer.start(cluster);
@@ -121,7 +119,8 @@ describe("clients of a PgBouncer managed by quorate pooler", NEEDS_PGBOUNCER, ()
       () => "ended",
     );
     expect(await stuck).toBe("ended");
-    await idle.query("select 1");
+    // Before 1.24, all clients of the database are disconnected.
+    await (KILLS_CLIENTS ? idle : await bouncer.client()).query("select 1");
     thaw();
   });
 

@@ -35,10 +35,15 @@ export function isOnlyWarning({ code }: { readonly code?: unknown }): boolean {
 }
 
 /**
- * The problems of a pooler that send its clients to a server other than the leader, now or after the next leader
- * change.
+ * The problems of a pooler that keep its clients from reaching the leader, now or after the next leader change.
  */
-const MISROUTING: readonly unknown[] = ["database_pinned", "route_not_loaded", "not_included", "no_database_follows"];
+const MISROUTING: readonly unknown[] = [
+  "database_pinned",
+  "route_not_loaded",
+  "not_included",
+  "no_database_follows",
+  "primary_unreachable",
+];
 
 export function misroutesClients({ code }: { readonly code?: unknown }): boolean {
   return MISROUTING.includes(code);

@@ -13,7 +13,7 @@ import {
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chooseOsUser } from "../../../src/platform/os_user.js";
-import { isPostgresReachable } from "../../../src/pooler/agent.js";
+import { isPostgresReachable } from "../../../src/pooler/server_probe.js";
 import { skipUnless } from "../../setup/skip.js";
 import type { TestCluster } from "./cluster.js";
 import { waitFor } from "./waiting.js";

@@ -12,8 +12,8 @@ import { freePorts } from "../../../src/local_cluster/free_ports.js";
 import { hostsFile, killChild, prepareBouncer, runBouncer, runPooler } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
 import { chownToUser } from "../../../src/platform/os_user.js";
-import { isPostgresReachable } from "../../../src/pooler/agent.js";
 import { Console } from "../../../src/pooler/console.js";
+import { isPostgresReachable } from "../../../src/pooler/server_probe.js";
 import { issue, newAuthority } from "../../../src/tls/authority.js";
 import { fakeSidecar } from "../../pooler/fake_sidecar.js";
 import { tempDir } from "../../temp_dir.js";
@@ -25,7 +25,7 @@ import { waitFor } from "./waiting.js";
 const WAIT_MS = 120_000;
 
 /** Replaces all files of a directory at once, as the kubelet does. */
-async function project(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
+export async function project(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
   const version = `..${process.hrtime.bigint()}`;
   await mkdir(join(directory, version), { recursive: true });
   for (const [name, text] of Object.entries(files)) {
@@ -39,13 +39,13 @@ async function project(directory: string, files: Readonly<Record<string, string>
 }
 
 /** The files of a Secret, from a new CA. */
-async function newCertificate() {
+export async function newCertificate(hosts = [HOST]) {
   const [cluster, nowMs] = ["shop", Date.now()];
   const authority = await newAuthority(cluster, nowMs);
   const { cert, key } = await issue(authority, {
     cluster,
     identity: { kind: "pooler" },
-    hosts: [HOST],
+    hosts,
     days: 1,
     nowMs,
   });

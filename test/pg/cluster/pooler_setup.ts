@@ -16,9 +16,10 @@ import {
   runBouncer,
 } from "../../../src/local_cluster/pgbouncer.js";
 import { HOST } from "../../../src/local_cluster/plan.js";
-import { Agent, type AgentOptions, isPostgresReachable } from "../../../src/pooler/agent.js";
+import { Agent, type AgentOptions } from "../../../src/pooler/agent.js";
 import { type CheckOptions, checkPgBouncer } from "../../../src/pooler/check.js";
 import { Console } from "../../../src/pooler/console.js";
+import { isPostgresReachable } from "../../../src/pooler/server_probe.js";
 import { fakeSidecar } from "../../pooler/fake_sidecar.js";
 import { tempDir } from "../../temp_dir.js";
 import { testUser } from "../harness/instance.js";
@@ -43,6 +44,7 @@ interface ExistingConfig {
 /** Simulates each server with a port that forwards to the same PostgreSQL instance. */
 async function forwarders(to: number) {
   const origins = new Map<number | undefined, Server>();
+  const listeners = new Map<Server, ReturnType<typeof createServer>>();
   const listen = async (name: Server) => {
     const server = createServer((socket) => {
       const upstream = createConnection(to, HOST, () => origins.set(upstream.localPort, name));
@@ -50,16 +52,21 @@ async function forwarders(to: number) {
       socket.pipe(upstream).pipe(socket);
     });
     await new Promise<void>((done) => server.listen(0, HOST, done));
+    listeners.set(name, server);
     onTestFinished(() => void server.close());
     return (server.address() as AddressInfo).port;
   };
-  return { origins, ports: { n1: await listen("n1"), n2: await listen("n2"), other: await listen("other") } };
+  return {
+    origins,
+    listeners,
+    ports: { n1: await listen("n1"), n2: await listen("n2"), other: await listen("other") },
+  };
 }
 
 export async function poolerSetup(existing: (at: Record<Server, string>) => ExistingConfig = () => ({})) {
   const directory = await tempDir();
   await chmod(directory, 0o755);
-  const { origins, ports } = await forwarders((await StandaloneServer.start(directory)).port);
+  const { origins, listeners, ports } = await forwarders((await StandaloneServer.start(directory)).port);
   const [port = 0] = await freePorts(1);
   const bouncerOptions: BouncerOptions = {
     binary: PGBOUNCER ?? "",
@@ -100,6 +107,7 @@ export async function poolerSetup(existing: (at: Record<Server, string>) => Exis
   const setup = {
     at,
     ports,
+    listeners,
     bouncerOptions,
     process,
     console,
