@@ -96,9 +96,11 @@ function socketOptions(to: Destination): readonly (readonly [level: string, name
 }
 
 function psycopg(to: Destination): Lines {
+  const parameters = { ...libpqParameters(to), ...(to.preferStandby && { target_session_attrs: "standby" }) };
   return [
     "# Use psycopg.connect(CONNINFO, **KWARGS) or ConnectionPool(CONNINFO, kwargs=KWARGS).",
-    `CONNINFO = ${quote(uri(to, libpqParameters(to)))}`,
+    to.preferStandby && "# This never selects the primary. With prefer-standby, psycopg 3.2 would take the first host.",
+    `CONNINFO = ${quote(uri(to, parameters))}`,
     `KWARGS = {${isPooled(to) ? '"prepare_threshold": None' : ""}}`,
   ];
 }
