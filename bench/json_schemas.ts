@@ -51,29 +51,6 @@ export const benchFailoverShape = z.looseObject({
   beside: outages.optional(),
 });
 
-export const benchClientsShape = z.looseObject({
-  ...bench,
-  bench: z.literal("clients"),
-  /** One entry for each fault and connection method. */
-  summary: z.array(
-    z.looseObject({
-      fault: z.enum(["switchover", "postmaster"]),
-      way: z.string(),
-      /** Clients times trials. */
-      clients: count,
-      errors: count,
-      /** Clients whose transaction in progress failed. */
-      cut: count,
-      /** Clients that saw errors only outside a transaction. */
-      idle_with_errors: count,
-      wait_median_ms: ms,
-      wait_max_ms: ms,
-      /** Measured before the fault. */
-      transaction_median_ms: ms,
-    }),
-  ),
-});
-
 export const benchMigrationShape = z.looseObject({
   ...bench,
   bench: z.literal("move"),

@@ -49,6 +49,11 @@ export interface Node {
   readonly pgPort?: number;
 }
 
+interface Overrides {
+  readonly settings?: Readonly<Record<string, number>>;
+  readonly timings?: { readonly detect: string };
+}
+
 /** Three nodes with default timings, each with its own network and file system. The first one bootstraps the cluster and leads it. */
 export class RtoCluster {
   readonly nodes: Node[] = [];
@@ -58,7 +63,7 @@ export class RtoCluster {
 
   private constructor(
     private readonly bench: Bench,
-    private readonly home: ClusterPaths,
+    readonly home: ClusterPaths,
   ) {
     this.disks = new StallingDisks(home.dir);
   }
@@ -68,7 +73,7 @@ export class RtoCluster {
   }
 
   /** Resolves with the leader once the cluster is healthy. */
-  async start(entryPoint: string, leaderDiskCanHang: boolean): Promise<Node> {
+  async start(entryPoint: string, leaderDiskCanHang: boolean, overrides: Overrides = {}): Promise<Node> {
     const { home, nodes } = this;
     for (const number of [1, 2, 3])
       nodes.push({
@@ -85,13 +90,15 @@ export class RtoCluster {
       id,
       { host: host.address, port: SIDECAR_PORT, data_dir: id, postgres: { port: PG_PORT } },
     ]);
-    const postgres = { bin_dir: this.bench.binaries.binDir, settings: SETTINGS, hba: [`host all all ${SUBNET} trust`] };
+    const settings = { ...SETTINGS, ...overrides.settings };
+    const postgres = { bin_dir: this.bench.binaries.binDir, settings, hba: [`host all all ${SUBNET} trust`] };
     const config = {
       cluster: CLUSTER,
       policy: "majority",
       insecure: true,
       nodes: Object.fromEntries(members),
       postgres,
+      timings: overrides.timings,
     };
     await writeFile(home.config, stringify(config));
     for (const node of nodes) await this.#startSidecar(node, entryPoint);

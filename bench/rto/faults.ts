@@ -38,9 +38,11 @@ export interface Outcome {
 }
 
 /** Runs after writes have resumed, and throws if the fault was not the one that the row names. */
-type Verify = (outcome: Outcome) => void | Promise<void>;
+type Verify<Seen = Pick<Outcome, "newPrimary">> = (outcome: Seen) => void | Promise<void>;
 
-export const FAULTS: Readonly<Record<Row, (target: Target) => Promise<Verify>>> = {
+type NodeTarget = Omit<Target, "primary" | "standbys" | "clients">;
+
+export const FAULTS: Readonly<Record<Row, (target: Target) => Promise<Verify<Outcome>>>> = {
   postmaster: killPostmaster,
   crash: (target) => prepareCrash(target)(),
   record: crashInsideRecord,
@@ -54,7 +56,7 @@ export function ensure(condition: boolean, problem: string): void {
   if (!condition) throw new Error(`invalid measurement: ${problem}`);
 }
 
-async function killPostmaster({ cluster, leader, begin }: Target): Promise<Verify> {
+export async function killPostmaster({ cluster, leader, begin }: NodeTarget): Promise<Verify> {
   const [postmaster] = listPostgresOf(leader.dataDir);
   if (postmaster === undefined) throw new Error(`PostgreSQL is not running on ${leader.id}`);
   begin();
@@ -63,7 +65,7 @@ async function killPostmaster({ cluster, leader, begin }: Target): Promise<Verif
 }
 
 /** Lists the processes in advance, so that the crash itself takes no time. */
-function prepareCrash({ cluster, leader, begin }: Target): () => Promise<Verify> {
+export function prepareCrash({ cluster, leader, begin }: NodeTarget): () => Promise<Verify> {
   const processes = cluster.processesOf(leader);
   return async () => {
     begin();
@@ -78,7 +80,7 @@ function prepareCrash({ cluster, leader, begin }: Target): () => Promise<Verify>
   };
 }
 
-async function crashInsideRecord(target: Target): Promise<Verify> {
+async function crashInsideRecord(target: Target): Promise<Verify<Outcome>> {
   const { cluster, leader, primary, standbys, signal } = target;
   const writer = await cluster.session(leader);
   const crash = prepareCrash(target);
@@ -115,7 +117,7 @@ async function crashInsideRecord(target: Target): Promise<Verify> {
 }
 
 /** Clients still reach the isolated primary, so an acknowledgement without a quorum would count as a lost row. */
-async function partition({ cluster, leader, begin }: Target): Promise<Verify> {
+export async function partition({ cluster, leader, begin }: NodeTarget): Promise<Verify> {
   begin();
   await leader.host.block(cluster.nodes.filter((node) => node !== leader).map(({ host }) => host.address));
   return async ({ newPrimary }) => {
@@ -156,7 +158,7 @@ async function refuseConnections({ leader, primary, clients, begin }: Target): P
   return ({ newPrimary }) => ensure(newPrimary !== leader, "the damaged node is still the primary");
 }
 
-async function switchover({ leader, limitMs, signal, begin }: Target): Promise<Verify> {
+export async function switchover({ leader, limitMs, signal, begin }: NodeTarget): Promise<Verify> {
   const { id, host } = leader;
   const to = { id, host: host.address, port: SIDECAR_PORT, cluster: CLUSTER, deadlineMs: limitMs, tls: null };
   begin();

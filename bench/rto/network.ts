@@ -10,6 +10,8 @@ const OUTPUT_MAX_BYTES = 64 * 1024 * 1024;
 const BRIDGE = "br0";
 const PREFIX = "10.43.0";
 export const SUBNET = `${PREFIX}.0/24`;
+/** No host has this address of its own. */
+export const VIRTUAL_IP = `${PREFIX}.253`;
 
 /** Creates the bridge that connects the hosts with this process. Refuses to change the network of the machine itself. */
 export async function createBridge(): Promise<void> {
@@ -30,7 +32,7 @@ export class Host {
     private readonly port: string,
   ) {}
 
-  /** @param number from 1 to 253. */
+  /** @param number from 1 to 252. */
   static async create(dir: string, number: number): Promise<Host> {
     const host = new Host(`${PREFIX}.${number}`, join(dir, `net${number}`), `port${number}`);
     await writeFile(host.namespace, "");

@@ -128,7 +128,7 @@ export class LeaderFinder {
 const CHECK_TIMEOUT_MS = 500;
 
 /** Checks `/primary` on one sidecar over a persistent connection, as a proxy does. */
-export class PrimaryCheck {
+class PrimaryCheck {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   readonly #host: string;
   readonly #port: number;

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type * as z from "zod";
 import {
-  benchClientsShape,
   benchCommandsShape,
   benchCommitShape,
   benchFailoverShape,
@@ -246,27 +245,6 @@ const SAMPLES: readonly (readonly [string, z.ZodType, object])[] = [
       pause_ms: 400,
       acked: 90_000,
       lost: 0,
-    },
-  ],
-  [
-    "bench clients",
-    benchClientsShape,
-    {
-      ...BENCH,
-      bench: "clients",
-      summary: [
-        {
-          fault: "switchover",
-          way: "HAProxy with health checks",
-          clients: 100,
-          errors: 12,
-          cut: 3,
-          idle_with_errors: 9,
-          wait_median_ms: 700,
-          wait_max_ms: 1_500,
-          transaction_median_ms: 4.2,
-        },
-      ],
     },
   ],
   ["bench peers", benchPeersShape, PEERS],
